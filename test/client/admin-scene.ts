@@ -3,6 +3,7 @@ import type { Admin } from "../../src/client/admin/admin.ts";
 import type { Cluster } from "../../src/client/cluster/cluster.ts";
 import { Kafka } from "../../src/client/kafka.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
+import { createServedTopic } from "./served-topic.ts";
 import { startTarget, uniqueName, type Target } from "./target.ts";
 
 /** A cluster and an admin client for it. */
@@ -27,7 +28,7 @@ export async function startAdmin(settings: readonly string[] = []): Promise<Admi
     admin,
     async topic(t, partitions = 1) {
       const name = uniqueName("admin");
-      await admin.createTopic({ name, partitions });
+      await createServedTopic(cluster, name, partitions);
       t.after(() => admin.deleteTopics([name]));
       return name;
     },

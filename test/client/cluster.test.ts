@@ -8,19 +8,15 @@ import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
-import {
-  createTopicsRequest,
-  createTopicsResponse,
-} from "../../src/protocol/messages/create-topics.ts";
 import { fetchRequest, fetchResponse } from "../../src/protocol/messages/fetch.ts";
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../src/records/build.ts";
 import { startNode, type RunningNode } from "../../src/server/node.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
 import { scratchFolder } from "../cli/moldau.fixture.ts";
+import { createServedTopic } from "./served-topic.ts";
 import { onKafka, startTarget, uniqueName, type Target } from "./target.ts";
 
-const createTopicsCall = apiCall(ApiKey.CREATE_TOPICS, createTopicsRequest, createTopicsResponse);
 const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
 const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
 
@@ -37,14 +33,6 @@ after(async () => {
   await target.close();
 });
 
-async function makeTopic(of: Cluster, name: string, numPartitions = 1): Promise<void> {
-  const deadline = of.deadline();
-  const connection = await of.controllerConnection(deadline);
-  const body = { topics: [{ name, numPartitions, replicationFactor: 1 }], timeoutMs: 10_000 };
-  const { topics } = await connection.request(createTopicsCall, body, of.bounds(deadline));
-  assert.equal(topics[0]?.errorCode, ErrorCode.NONE);
-}
-
 function failureOf(promise: Promise<unknown>): Promise<KafkaError> {
   return promise.then(
     () => assert.fail("it should have failed"),
@@ -57,7 +45,7 @@ function failureOf(promise: Promise<unknown>): Promise<KafkaError> {
 
 test("a topic is found by name and by id, with leaders and their epochs", async () => {
   const name = uniqueName("known");
-  await makeTopic(cluster, name, 3);
+  await createServedTopic(cluster, name, 3);
   const topic = await cluster.topic(name);
   assert.deepEqual(
     topic.partitions.map(({ partitionIndex }) => partitionIndex),
@@ -119,7 +107,7 @@ test("a connection to the wrong broker is refused", async () => {
 
 test("records pass through pipelined requests unchanged", async () => {
   const name = uniqueName("pipelined");
-  await makeTopic(cluster, name);
+  await createServedTopic(cluster, name);
   const { topicId } = await cluster.topic(name);
   const leader = await cluster.leaderOf({ topic: name, partition: 0 });
   const deadline = cluster.deadline();
@@ -175,7 +163,7 @@ test("a restarted broker is found at its port or at another bootstrap address", 
   const events: string[] = [];
   const listen = (event: unknown): void => void events.push((event as { kind: string }).kind);
   subscribe("moldau:client:connection", listen);
-  await makeTopic(restarted, "kept");
+  await createServedTopic(restarted, "kept");
   await restarted.topic("kept");
   for (const next of [port, spare.port, port]) {
     await node.close();

@@ -10,6 +10,7 @@ import type {
   OffsetToCommit,
   RevocationReason,
 } from "../../src/client/group/membership.ts";
+import { createServedTopic } from "./served-topic.ts";
 import { uniqueName } from "./target.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
@@ -19,10 +20,6 @@ import {
   createPartitionsResponse,
 } from "../../src/protocol/messages/create-partitions.ts";
 import {
-  createTopicsRequest,
-  createTopicsResponse,
-} from "../../src/protocol/messages/create-topics.ts";
-import {
   deleteTopicsRequest,
   deleteTopicsResponse,
 } from "../../src/protocol/messages/delete-topics.ts";
@@ -31,7 +28,6 @@ import {
   incrementalAlterConfigsResponse,
 } from "../../src/protocol/messages/incremental-alter-configs.ts";
 
-const createTopicsCall = apiCall(ApiKey.CREATE_TOPICS, createTopicsRequest, createTopicsResponse);
 const createPartitionsCall = apiCall(
   ApiKey.CREATE_PARTITIONS,
   createPartitionsRequest,
@@ -66,22 +62,8 @@ export class GroupScene {
     return new GroupScene(bootstrap, await connectTo(bootstrap));
   }
 
-  async createTopic(name: string, numPartitions: number): Promise<void> {
-    const deadline = this.admin.deadline();
-    const connection = await this.admin.controllerConnection(deadline);
-    const { topics } = await connection.request(
-      createTopicsCall,
-      { topics: [{ name, numPartitions, replicationFactor: 1 }], timeoutMs: 10_000 },
-      this.admin.bounds(deadline),
-    );
-    assert.equal(errorName(topics[0]?.errorCode ?? -1), "NONE");
-    // Brokers learn of a new topic a moment after its creation.
-    for (;;) {
-      const [found] = await this.admin.metadataOf([name]);
-      if (found?.errorCode === ErrorCode.NONE) return;
-      deadline.check();
-      await sleep(LOOK_MS);
-    }
+  createTopic(name: string, partitions: number): Promise<void> {
+    return createServedTopic(this.admin, name, partitions);
   }
 
   /** Creates a topic with a unique name. */

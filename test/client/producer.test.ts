@@ -17,6 +17,7 @@ import { Producer } from "../../src/client/producer/producer.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic } from "../../src/client/topics/topic.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
+import { createServedTopic } from "./served-topic.ts";
 import { startTarget, uniqueName, type Target } from "./target.ts";
 
 let target: Target;
@@ -40,17 +41,8 @@ async function makeTopic(
   config: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   const name = uniqueName(about);
-  await createTopic(name, partitions, config);
+  await createServedTopic(cluster, name, partitions, config);
   return name;
-}
-
-async function createTopic(
-  name: string,
-  partitions: number,
-  configs: Readonly<Record<string, string>>,
-): Promise<void> {
-  const [created] = await admin.createTopics([{ name, partitions, replicationFactor: 1, configs }]);
-  if (created?.error !== undefined) throw created.error;
 }
 
 async function readAll(name: string): Promise<RecordOf<string>[]> {
@@ -586,7 +578,7 @@ test("a recreated topic gets the next records", async () => {
   await admin.deleteTopics([name]);
   for (let tries = 0; ; tries++) {
     try {
-      await createTopic(name, 2, {});
+      await admin.createTopic({ name, partitions: 2, replicationFactor: 1 });
       break;
     } catch (thrown) {
       if (tries > 100) throw thrown;
