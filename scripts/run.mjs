@@ -14,8 +14,9 @@ const [oldestMajor, oldestMinor] = [22, 15];
 const PARENT_CHECK_MS = 250;
 
 /**
- * The file of each npm script. `bundled`: runs as a bundle; `withPage`: needs the console's page.
- * @type {Record<string, { file: string, before?: string[], bundled?: boolean, fromSource?: boolean, withPage?: boolean }>}
+ * The file of each npm script. `bundled`: runs as a bundle; `withPage`: needs the console's page;
+ * `startsBundle`: its nodes run the bundle, unless `MOLDAU_BIN` names another Moldau.
+ * @type {Record<string, { file: string, before?: string[], bundled?: boolean, fromSource?: boolean, withPage?: boolean, startsBundle?: boolean }>}
  */
 const commands = {
   start: { file: "src/cli/bin.ts", before: ["start"], bundled: true },
@@ -27,7 +28,7 @@ const commands = {
   bench: { file: "bench/run.ts" },
   sim: { file: "src/simulator/run.ts" },
   soak: { file: "test/client/soak.ts" },
-  chaos: { file: "test/chaos/run.ts" },
+  chaos: { file: "test/chaos/run.ts", startsBundle: true },
   "stream-store": { file: "examples/stream-store/run.ts", fromSource: true, withPage: true },
   scenarios: { file: "test/scenarios/run.ts" },
   screenshots: { file: "scripts/screenshots.ts" },
@@ -102,8 +103,12 @@ await setUp();
 const node = chooseNode();
 const args = [...(command.before ?? []), ...rest];
 let bundle;
-if (command.bundled || command.withPage) {
+if (command.bundled || command.withPage || command.startsBundle) {
   bundle = cachedBundle() ?? (await makeCachedBundle(node));
+}
+if (command.startsBundle && bundle !== undefined) {
+  process.env.MOLDAU_BIN ??= bundle;
+  keepWhileRunning(bundle);
 }
 const file = command.bundled ? (bundle ?? source) : source;
 if (file === bundle) keepWhileRunning(bundle);

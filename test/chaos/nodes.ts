@@ -4,6 +4,8 @@ import { javaClassPath } from "../interop/cache.ts";
 import { MixedNodes } from "../interop/mixed-nodes.ts";
 
 const REPLICAS_MAX = 3;
+/** The smallest size that Kafka allows. */
+export const SEGMENT_BYTES = 1024 * 1024;
 
 /** How many nodes there are, and how many of them run Apache Kafka. */
 export interface NodeCounts {
@@ -33,6 +35,11 @@ export class Nodes {
       "min.insync.replicas": String(Math.max(1, replicas - 1)),
       "offsets.topic.num.partitions": "5",
       "offsets.topic.replication.factor": String(replicas),
+      "transaction.state.log.num.partitions": "5",
+      // Small segments, so that the internal topics are compacted between the kills.
+      "offsets.topic.segment.bytes": String(SEGMENT_BYTES),
+      "transaction.state.log.segment.bytes": String(SEGMENT_BYTES),
+      "log.cleaner.backoff.ms": "1000",
       "transaction.state.log.replication.factor": String(replicas),
       "transaction.state.log.min.isr": String(Math.max(1, replicas - 1)),
       "group.initial.rebalance.delay.ms": "100",

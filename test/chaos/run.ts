@@ -1,7 +1,7 @@
 /**
- * `npm run chaos -- [--nodes N] [--kafka N] [--cycles N] [--seed N] [--pauses] [--transactions] [--keep]`: real nodes,
- * killed again and again at random moments while Kafka's Java client, librdkafka and Moldau's client write (idempotent,
- * acks=all) and a consumer group reads. Prints a table as it goes, and ends with the count of invariants that held.
+ * `npm run chaos`, whose options are in the README: real nodes, killed again and again at random moments while Kafka's
+ * Java client, librdkafka and Moldau's client write (idempotent, acks=all) and a consumer group reads. Prints a table as
+ * it goes, and ends with the count of invariants that held.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,7 +14,7 @@ import { SimRandom } from "../../src/simulator/sim-random.ts";
 import { waitFor } from "../interop/processes.ts";
 import { clientKinds, prepareClients, startClient, type Client } from "./clients.ts";
 import { Ledger, type LoggedRecord } from "./ledger.ts";
-import { Nodes } from "./nodes.ts";
+import { Nodes, SEGMENT_BYTES } from "./nodes.ts";
 import { readTopic } from "./reading.ts";
 
 const TOPIC = "chaos";
@@ -23,7 +23,6 @@ const GROUP = "chaos-readers";
 const COPY = "chaos-copy";
 const COPIERS = "chaos-copiers";
 const PARTITIONS = 4;
-const RATE = 150;
 /** The time between two kills. */
 const LIFE_MS: readonly [min: number, max: number] = [300, 1600];
 /** With `--pauses` one in so many nodes is stopped for a time instead of killed. */
@@ -32,7 +31,8 @@ const PAUSE_EVERY = 3;
 const PAUSE_MS: readonly [min: number, max: number] = [100, 15_000];
 const READY_MS_MAX = 5000;
 const DRAIN_MS_MAX = 90_000;
-const AUDIT_EVERY = 10;
+/** An audit reads the whole topic, so audits get rarer as it grows: after 10 kills, then 20, 40, 80. */
+const FIRST_AUDIT = 10;
 const ROW_EVERY = 10;
 
 const invariants = [
@@ -53,6 +53,7 @@ const { values } = parseArgs({
     nodes: { type: "string", default: "1" },
     cycles: { type: "string", default: "20" },
     seed: { type: "string", default: "1" },
+    rate: { type: "string", default: "150" },
     kafka: { type: "string", default: "0" },
     pauses: { type: "boolean", default: false },
     transactions: { type: "boolean", default: false },
@@ -62,6 +63,8 @@ const { values } = parseArgs({
 
 interface ChaosOptions {
   readonly seed: number;
+  /** Records a second of each writer. */
+  readonly rate: string;
   readonly pauses: boolean;
   /** Whether transactions copy the topic. */
   readonly transactions: boolean;
@@ -78,6 +81,7 @@ class Chaos {
   /** How often a node of each product was the active controller. */
   readonly #controllers = { kafka: 0, moldau: 0 };
   readonly #options: ChaosOptions;
+  #nextAudit = FIRST_AUDIT;
 
   constructor(scratch: string, nodes: Nodes, options: ChaosOptions) {
     this.#options = options;
@@ -93,7 +97,7 @@ class Chaos {
     if (this.#options.transactions) await this.#createTopic(COPY);
     const at = { bootstrap: this.#nodes.bootstrap, topic: TOPIC };
     for (const kind of clientKinds) {
-      const args = { ...at, partitions: String(PARTITIONS), rate: String(RATE) };
+      const args = { ...at, partitions: String(PARTITIONS), rate: this.#options.rate };
       const common = { commands, kind, scratch: this.#scratch };
       const name = `writer-${kind}`;
       this.#clients.push(startClient({ ...common, mode: "produce", name, args }));
@@ -108,9 +112,8 @@ class Chaos {
       this.#gather();
       return this.ledger.consumedCount > 0 ? true : undefined;
     });
-    console.log(
-      rowOf("kills", "acknowledged", "consumed", "start p50 ms", "start max ms", "broken"),
-    );
+    const counts = ["kills", "acknowledged", "consumed", "copied"];
+    console.log(rowOf(...counts, "start p50 ms", "start max ms", "broken"));
     for (let cycle = 1; cycle <= cycles; cycle++) await this.#cycle(cycle);
     await this.#end();
   }
@@ -131,11 +134,11 @@ class Chaos {
       await this.#nodes.kill(id);
       await this.#start(id);
     }
-    if (cycle % AUDIT_EVERY === 0) await this.#audit();
-    if (cycle % ROW_EVERY === 0) {
-      this.#gather();
-      this.#printRow(cycle);
+    if (cycle === this.#nextAudit) {
+      this.#nextAudit *= 2;
+      await this.#audit();
     }
+    if (cycle % ROW_EVERY === 0) this.#printRow(cycle, await this.#look());
   }
 
   async #start(id: number): Promise<void> {
@@ -161,7 +164,7 @@ class Chaos {
       name,
       partitions: PARTITIONS,
       replicationFactor: this.#nodes.replicationFactor,
-      configs: { "segment.bytes": "1048576" },
+      configs: { "segment.bytes": String(SEGMENT_BYTES) },
     });
     await kafka.close();
   }
@@ -175,19 +178,27 @@ class Chaos {
   /** Reads everything: what was acknowledged before the reading began must be there. */
   async #audit(): Promise<void> {
     this.#gather();
-    const kafka = await connect(this.#nodes.bootstrap);
-    const { leaderId } = await kafka.admin.describeMetadataQuorum();
-    this.#controllers[this.#nodes.productOf(leaderId)]++;
-    await kafka.close();
     this.ledger.audit(await readTopic(this.#nodes.bootstrap, TOPIC, PARTITIONS));
   }
 
-  #printRow(cycle: number): void {
+  /** Counts the active controller. Resolves with the number of records that committed transactions have copied. */
+  async #look(): Promise<number> {
+    await using kafka = await connect(this.#nodes.bootstrap);
+    const { leaderId } = await kafka.admin.describeMetadataQuorum();
+    this.#controllers[this.#nodes.productOf(leaderId)]++;
+    if (!this.#options.transactions) return 0;
+    const offsets = await kafka.admin.groupOffsets(COPIERS);
+    return offsets.reduce((sum, { offset }) => sum + offset, 0);
+  }
+
+  #printRow(cycle: number, copied: number): void {
+    this.#gather();
     const sorted = [...this.#startsMs].sort((a, b) => a - b);
     const median = sorted[Math.floor(sorted.length / 2)] ?? 0;
     const broken = [...this.ledger.failures.values()].reduce((sum, { length }) => sum + length, 0);
     const { acknowledgedCount, consumedCount } = this.ledger;
-    console.log(rowOf(cycle, acknowledgedCount, consumedCount, median, sorted.at(-1) ?? 0, broken));
+    const counts = [cycle, acknowledgedCount, consumedCount, copied];
+    console.log(rowOf(...counts, median, sorted.at(-1) ?? 0, broken));
   }
 
   /** Writers finish, readers catch up, and everything is compared. */
