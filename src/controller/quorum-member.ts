@@ -204,8 +204,11 @@ function driverOptions(options: QuorumMemberOptions, listener: RaftListener<Clus
     autoJoin: config.get("controller.quorum.auto.join.enable"),
     codec: { encode: encodeClusterRecord, decode: decodeClusterRecord },
     listener,
-    makeSpaceFor: (records: readonly ClusterRecord[]) =>
-      !records.some(({ kind }) => refusedOnFullDisk.has(kind)) && logManager.makeMetadataSpace(),
+    reserve: {
+      release: () => logManager.releaseMetadataSpace(),
+      isFor: (records: readonly ClusterRecord[]) =>
+        !records.some(({ kind }) => refusedOnFullDisk.has(kind)),
+    },
     timeouts: {
       electionTimeoutMs: config.get("controller.quorum.election.timeout.ms"),
       fetchTimeoutMs: config.get("controller.quorum.fetch.timeout.ms"),

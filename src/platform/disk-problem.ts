@@ -56,3 +56,8 @@ export function diskProblemOf(thrown: unknown): DiskProblem | undefined {
 export function isTemporaryDiskError(thrown: unknown): boolean {
   return diskProblemOf(thrown)?.isTemporary === true;
 }
+
+/** Whether the disk has refused a write for lack of space. */
+export function isDiskFull(error: unknown): boolean {
+  return error instanceof DiskError && error.kind === "full";
+}

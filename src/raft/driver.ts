@@ -1,7 +1,8 @@
 import { assert } from "../core/assert.ts";
 import { MoldauError, messageOf } from "../core/errors.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
-import { DiskError, type Disk } from "../platform/disk.ts";
+import { isDiskFull } from "../platform/disk-problem.ts";
+import type { Disk } from "../platform/disk.ts";
 import type { Random } from "../platform/random.ts";
 import { BatchBuilder } from "../records/build.ts";
 import type { RefusedAppend } from "../storage/append.ts";
@@ -18,7 +19,7 @@ import {
 import { EventQueue } from "./event-queue.ts";
 import { LogLoader } from "./log-loader.ts";
 import { LogServer, type FetchLimits } from "./log-server.ts";
-import { LogWriter } from "./log-writer.ts";
+import { LogWriter, type DiskReserve, type LeaderAppend } from "./log-writer.ts";
 import type {
   FetchRequest,
   FetchSnapshotRequest,
@@ -28,6 +29,7 @@ import type {
 } from "./messages.ts";
 import { MetadataDirectory } from "./metadata-directory.ts";
 import { describeQuorum, type QuorumDescription } from "./quorum-description.ts";
+import type { ElectionState } from "./quorum-state.ts";
 import type { AnsweredFetch, FetchedSnapshotBytes } from "./peer-fetch-messages.ts";
 import type { AnsweringReplica } from "./peer-requests.ts";
 import type { Peers } from "./peers.ts";
@@ -69,8 +71,11 @@ export interface RaftDriverOptions<T> {
   /** `controller.quorum.auto.join.enable`. Default false. */
   readonly autoJoin?: boolean;
   readonly retention: SnapshotRetention;
-  /** Makes space for a proposal on a full disk; false if there is none to make. */
-  readonly makeSpaceFor?: (records: readonly T[]) => boolean;
+  /** Space for a full disk. Elections and the records of the leader always use it. */
+  readonly reserve?: DiskReserve & {
+    /** Whether a proposal may use it. */
+    isFor(records: readonly T[]): boolean;
+  };
   /** The metadata log failed, or contradicts itself: this process must end. */
   readonly onFatal: (error: Error) => void;
 }
@@ -120,6 +125,7 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#loader = new LogLoader({ log, directory, voters, codec, listener, logger });
     this.#writer = new LogWriter(log, {
       clock: this.#clock,
+      reserve: options.reserve,
       onDurable: () => this.#events.run(() => this.#persisted()),
       onFailure: (error) => this.#fail(error),
     });
@@ -267,10 +273,8 @@ export class RaftDriver<T> implements AnsweringReplica {
       this.#fail(thrown);
       throw thrown;
     }
-    let refusal = this.#tryAppend(bytes, epoch, nowMs);
-    if (isDiskFull(refusal?.cause) && this.#options.makeSpaceFor?.(records) === true) {
-      refusal = this.#tryAppend(bytes, epoch, nowMs);
-    }
+    const usesReserve = this.#options.reserve?.isFor(records) ?? false;
+    const refusal = this.#tryAppend(bytes, { epoch, nowMs, usesReserve });
     if (refusal !== undefined) {
       // The log was cut back to its end before; the state must forget the batch too.
       this.#loader.revert();
@@ -462,11 +466,9 @@ export class RaftDriver<T> implements AnsweringReplica {
   /** The steps have an order: what a request or an answer promises is on disk before it is sent. */
   #doReady(): boolean {
     const ready = this.#raft.takeReady(this.#clock.monotonicMs());
-    const { listener, staticVoters, self } = this.#options;
+    const { listener, self } = this.#options;
     const { election, truncateTo, elected, highWatermark, leader, fetchedSnapshot } = ready;
-    if (election !== undefined) {
-      this.#directory.writeElection(election, this.kraftVersion, staticVoters.ids);
-    }
+    if (election !== undefined) this.#writeElection(election);
     if (truncateTo !== undefined) {
       this.#log.truncateTo(truncateTo);
       this.#loader.revert();
@@ -489,6 +491,21 @@ export class RaftDriver<T> implements AnsweringReplica {
     for (const request of ready.requests) this.#send(request);
     const steps = [election, truncateTo, elected, highWatermark, leader];
     return steps.some((step) => step !== undefined);
+  }
+
+  #writeElection(election: ElectionState): void {
+    const { staticVoters, reserve } = this.#options;
+    const write = (): void => {
+      this.#directory.writeElection(election, this.kraftVersion, staticVoters.ids);
+    };
+    try {
+      write();
+    } catch (error) {
+      const holdRest = isDiskFull(error) ? reserve?.release() : undefined;
+      if (holdRest === undefined) throw error;
+      write();
+      holdRest();
+    }
   }
 
   #watchLeader(epoch: number): void {
@@ -553,7 +570,7 @@ export class RaftDriver<T> implements AnsweringReplica {
     const baseOffset = this.#log.logEndOffset;
     const lastOffset = baseOffset + control.length - 1;
     const bytes = buildControlRecords(control, { baseOffset, epoch, timestampMs: nowMs });
-    const refusal = this.#tryAppend(bytes, epoch, nowMs);
+    const refusal = this.#tryAppend(bytes, { epoch, nowMs, usesReserve: true });
     if (refusal !== undefined) {
       const { message, cause } = refusal;
       throw new MetadataLogError(`the metadata log cannot be written: ${message}`, cause);
@@ -574,8 +591,8 @@ export class RaftDriver<T> implements AnsweringReplica {
   }
 
   /** Appends, or returns the refusal of a full disk. */
-  #tryAppend(bytes: Buffer, epoch: number, nowMs: number): RefusedAppend | undefined {
-    const refusal = this.#writer.appendAsLeader(bytes, epoch, nowMs);
+  #tryAppend(bytes: Buffer, append: LeaderAppend): RefusedAppend | undefined {
+    const refusal = this.#writer.appendAsLeader(bytes, append);
     if (refusal === undefined) this.#raft.appended(this.#log.logEndOffset);
     return refusal;
   }
@@ -619,8 +636,4 @@ function outlineOf(
     epochs: log.leaderEpochs.entries,
     latestSnapshot,
   });
-}
-
-function isDiskFull(error: unknown): boolean {
-  return error instanceof DiskError && error.kind === "full";
 }

@@ -1,5 +1,6 @@
 import { messageOf } from "../core/errors.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
+import { isDiskFull } from "../platform/disk-problem.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import type { AppendResult, RefusedAppend } from "../storage/append.ts";
 import type { Log } from "../storage/log.ts";
@@ -9,8 +10,22 @@ import { MetadataLogError } from "./errors.ts";
 /** How long to wait before the next attempt after a full disk refused an fsync. */
 const FLUSH_RETRY_MS = 1000;
 
+/** Space that is reserved for a full disk. */
+export interface DiskReserve {
+  /** Frees a part of it. Returns the function that reserves what a write has left; `undefined` if all is used. */
+  release(): (() => void) | undefined;
+}
+
+export interface LeaderAppend {
+  readonly epoch: number;
+  readonly nowMs: number;
+  /** Whether the batch may take reserved space on a full disk. */
+  readonly usesReserve: boolean;
+}
+
 export interface LogWriterOptions {
   readonly clock: Clock;
+  readonly reserve: DiskReserve | undefined;
   /** More of the log is on disk than before. */
   readonly onDurable: () => void;
   /** The log failed; nothing is written any more. */
@@ -47,13 +62,44 @@ export class LogWriter {
    * @returns the refusal of a full disk, which leaves no trace in the log
    * @throws MetadataLogError
    */
-  appendAsLeader(batch: Buffer, epoch: number, nowMs: number): RefusedAppend | undefined {
-    return this.#refusalIn(this.#log.appendAsLeader(batch, epoch, { origin: "raft", nowMs }));
+  appendAsLeader(batch: Buffer, append: LeaderAppend): RefusedAppend | undefined {
+    const { epoch, nowMs, usesReserve } = append;
+    const write = (): AppendResult =>
+      this.#log.appendAsLeader(batch, epoch, { origin: "raft", nowMs });
+    return usesReserve ? this.#appendWithReserve(write) : this.#refusalIn(write());
   }
 
-  /** Appends batches of the leader as they are; see {@link appendAsLeader} for refusals. */
+  /**
+   * Appends batches of the leader as they are; see {@link appendAsLeader} for refusals. They may take reserved space:
+   * replicas fill their disks at the same time, and a change that frees space needs a majority too.
+   */
   appendAsFollower(batches: Buffer, nowMs: number): RefusedAppend | undefined {
-    return this.#refusalIn(this.#log.appendAsFollower(batches, nowMs));
+    return this.#appendWithReserve(() => this.#log.appendAsFollower(batches, nowMs));
+  }
+
+  #appendWithReserve(write: () => AppendResult): RefusedAppend | undefined {
+    const refusal = this.#refusalIn(write());
+    const holdRest = this.#releaseFor(refusal?.cause);
+    if (holdRest === undefined) return refusal;
+    const result = write();
+    holdRest();
+    return this.#refusalIn(result);
+  }
+
+  /** The first flush of an epoch writes the file of leader epochs, so it takes space too. */
+  async #flushWithReserve(): Promise<void> {
+    try {
+      await this.#log.flush();
+    } catch (thrown) {
+      const isRefused = thrown instanceof FlushRefusedError && !this.#isClosed;
+      const holdRest = isRefused ? this.#releaseFor(thrown.cause) : undefined;
+      if (holdRest === undefined) throw thrown;
+      await this.#log.flush().finally(holdRest);
+    }
+  }
+
+  #releaseFor(error: unknown): (() => void) | undefined {
+    return isDiskFull(error) ? this.#options.reserve?.release() : undefined;
   }
 
   #refusalIn(result: AppendResult): RefusedAppend | undefined {
@@ -101,7 +147,7 @@ export class LogWriter {
   async #flushAll(): Promise<void> {
     try {
       while (!this.#isClosed && this.#log.recoveryPoint < this.#log.logEndOffset) {
-        await this.#log.flush();
+        await this.#flushWithReserve();
         if (!this.#isClosed) this.#options.onDurable();
       }
       this.#release();

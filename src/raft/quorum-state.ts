@@ -37,7 +37,7 @@ export function sameElection(a: ElectionState, b: ElectionState): boolean {
   return sameReplica(a.voted, b.voted);
 }
 
-const NOBODY = -1;
+const NO_NODE = -1;
 
 /**
  * Writes the file as one line of JSON without an end of line. kraft.version 0 has data version 0, with the
@@ -48,8 +48,8 @@ export function encodeQuorumState(
   kraftVersion: number,
   staticVoterIds: readonly number[],
 ): Buffer {
-  const leaderId = state.leaderId ?? NOBODY;
-  const votedId = state.voted?.id ?? NOBODY;
+  const leaderId = state.leaderId ?? NO_NODE;
+  const votedId = state.voted?.id ?? NO_NODE;
   if (kraftVersion >= 1) {
     const votedDirectoryId = state.voted?.directoryId ?? ZERO_UUID;
     const fields = { leaderId, leaderEpoch: state.epoch, votedId, votedDirectoryId };
@@ -75,15 +75,16 @@ export function decodeQuorumState(bytes: Buffer, path: string): ElectionState {
   const epoch = integerField(fields, "leaderEpoch", path);
   const leaderId = integerField(fields, "leaderId", path);
   const votedId = integerField(fields, "votedId", path);
-  if (epoch < 0 || leaderId < NOBODY || votedId < NOBODY) throw damaged(path, "a negative number");
+  if (epoch < 0 || leaderId < NO_NODE || votedId < NO_NODE)
+    throw damaged(path, "a negative number");
   const directoryId = version === 0 ? ZERO_UUID : fields.get("votedDirectoryId");
   if (typeof directoryId !== "string" || uuidBytes(directoryId) === undefined) {
     throw damaged(path, "votedDirectoryId is no uuid");
   }
   return {
     epoch,
-    leaderId: leaderId === NOBODY ? undefined : leaderId,
-    voted: votedId === NOBODY ? undefined : { id: votedId, directoryId },
+    leaderId: leaderId === NO_NODE ? undefined : leaderId,
+    voted: votedId === NO_NODE ? undefined : { id: votedId, directoryId },
   };
 }
 

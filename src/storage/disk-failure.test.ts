@@ -141,8 +141,10 @@ test("on a full disk a node stops cleanly and starts again, however the last one
     await clock.advance(10_000);
   }
   assert.deepEqual(node.failures, []);
-  assert.ok(node.manager.makeMetadataSpace());
-  assert.ok(disk.space("/data").freeBytes > 0);
+  const holdRest = node.manager.releaseMetadataSpace();
+  assert.ok(holdRest !== undefined && disk.space("/data").freeBytes > 0);
+  holdRest();
+  assert.equal(node.append(), ErrorCode.KAFKA_STORAGE_ERROR);
 });
 
 test("appends are refused while no file can be opened, and the directory stays online", async () => {

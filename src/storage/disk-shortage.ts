@@ -1,6 +1,5 @@
 import type { Clock, Timer } from "../platform/clock.ts";
-import { DiskError } from "../platform/disk.ts";
-import { diskProblemOf } from "../platform/disk-problem.ts";
+import { diskProblemOf, isDiskFull } from "../platform/disk-problem.ts";
 import type { Logger } from "../telemetry/logger.ts";
 import type { LogDirectory } from "./log-directory.ts";
 
@@ -42,7 +41,7 @@ export class DiskShortage {
   /** An operation in the directory failed for a temporary reason. */
   note(directory: LogDirectory, error: unknown): void {
     this.#log(directory, error);
-    if (!isFull(error) || this.#isStopped) return;
+    if (!isDiskFull(error) || this.#isStopped) return;
     this.#fullAtMs.set(directory, this.#clock.monotonicMs());
     if (this.#busy.has(directory)) return;
     this.#busy.add(directory);
@@ -93,8 +92,4 @@ export class DiskShortage {
       { error },
     );
   }
-}
-
-function isFull(error: unknown): boolean {
-  return error instanceof DiskError && error.kind === "full";
 }

@@ -168,15 +168,21 @@ export class LogManager {
   }
 
   /**
-   * On a full disk, frees a part of the reserved space for the next write to the metadata log.
-   * False when none is left.
+   * On a full disk, frees a part of the reserved space for a write to the metadata directory.
+   * Returns the function that reserves what the write has left, before producers use it up;
+   * `undefined` when no space is reserved any more.
    */
-  makeMetadataSpace(): boolean {
-    let isMade = false;
-    this.#onDisk(this.metadataDirectory, () => {
-      isMade = this.#reserves.get(this.metadataDirectory)?.releasePart() ?? false;
+  releaseMetadataSpace(): (() => void) | undefined {
+    const directory = this.metadataDirectory;
+    const reserve = this.#reserves.get(directory);
+    let isFreed = false;
+    this.#onDisk(directory, () => {
+      isFreed = reserve?.releasePart() ?? false;
     });
-    return isMade;
+    if (!isFreed) return undefined;
+    return () => {
+      if (!this.#isClosing) this.#onDisk(directory, () => reserve?.hold());
+    };
   }
 
   /** The directory with the metadata log, its snapshots and `quorum-state`. */

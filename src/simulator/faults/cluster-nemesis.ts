@@ -1,5 +1,7 @@
+import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/space-reserve.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { ClusterFaultKind, ClusterPlan } from "../knobs/cluster-plan.ts";
+import { CAPACITY_BYTES } from "../sim-disk.ts";
 import type { SimRandom } from "../sim-random.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { between, NetworkCuts, type Direction } from "./network-cuts.ts";
@@ -8,6 +10,9 @@ import { resetSome } from "./network-faults.ts";
 import { Outages } from "./outages.ts";
 
 const CUT_MS_MAX = 8000;
+const FULL_MS_MAX = 8000;
+/** Free space of a full volume, at most. */
+const FREE_BYTES_MAX = 2000;
 const SLOW_MS_MAX = 5000;
 const SLOW_DELAY_MS: readonly [number, number] = [10, 400];
 const SLOW_SYNC_MS: readonly [number, number] = [20, 800];
@@ -110,6 +115,8 @@ export class ClusterNemesis {
         return resetSome(this.#scene.world.network, random);
       case "slow disk":
         return this.#slowDisk(random.pick(this.#scene.cluster.nodes));
+      case "full disk":
+        return this.#fillDisk(this.#targets.pick(this.#scene.cluster.nodes));
       case "clock step": {
         const { host } = random.pick(this.#scene.cluster.nodes);
         const stepMs = random.between(-CLOCK_STEP_MS_MAX, CLOCK_STEP_MS_MAX);
@@ -156,6 +163,27 @@ export class ClusterNemesis {
       delayMs: [0.05, this.#plan.networkDelayMsMax],
     };
     trace.milestone("fault over", "slow network");
+  }
+
+  /**
+   * The volume of a node is full, but for the space of files that are deleted. The node must not end, if it has had the
+   * time to reserve space.
+   */
+  async #fillDisk({ host }: NodeUnderTest): Promise<void> {
+    const { excuses, world } = this.#scene;
+    const { disk, name } = host;
+    const { metadataLogDir, logDirs } = this.#plan.directories;
+    const reserve = disk.status(`${metadataLogDir ?? logDirs[0]}/${SPACE_RESERVE_FILE}`);
+    if (reserve?.sizeBytes !== SPACE_RESERVE_BYTES) return;
+    world.trace.milestone("fault", "full disk", name);
+    world.trace.reached("full disks");
+    const explains = ["KAFKA_STORAGE_ERROR"];
+    const excuse = excuses.begin({ name: "full disk", explains, host: name });
+    disk.capacityBytes = disk.usedBytes + this.#random.below(FREE_BYTES_MAX);
+    await this.#scene.sleep(this.#random.fraction() * FULL_MS_MAX);
+    disk.capacityBytes = CAPACITY_BYTES;
+    excuses.end(excuse);
+    world.trace.milestone("fault over", "full disk", name);
   }
 
   async #slowDisk({ host }: NodeUnderTest): Promise<void> {

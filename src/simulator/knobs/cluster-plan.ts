@@ -19,6 +19,7 @@ const clusterFaultKinds = [
   "connection reset",
   "slow disk",
   "clock step",
+  "full disk",
 ] as const;
 /** The faults that a cluster of several nodes may have. */
 export type ClusterFaultKind = (typeof clusterFaultKinds)[number];
