@@ -103,6 +103,25 @@ test("before version 7 a complete batch with zstd is refused for its codec", asy
   });
 });
 
+test("a batch outside of its transaction is refused with the answer of the coordinator", async () => {
+  await SimulatedNode.run(async (node) => {
+    await node.createTopic("orders");
+    const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
+    for (const version of [9, 12]) {
+      const records = batchOf(1, { isTransactional: true, ...producer });
+      const { responses } = await node.send(produceRequest, produceResponse, version, {
+        acks: -1,
+        timeoutMs: 1000,
+        transactionalId: "payments",
+        topicData: [{ name: "orders", partitionData: [{ index: 0, records }] }],
+      });
+      const { errorCode, errorMessage } = responses[0]!.partitionResponses[0]!;
+      assert.notEqual(errorName(errorCode), "NONE");
+      assert.match(errorMessage ?? "", /^the transaction coordinator answers [A-Z_]+$/);
+    }
+  });
+});
+
 test("a transactional batch with an impossible producer id is refused as damaged", async () => {
   await SimulatedNode.run(async (node) => {
     await node.createTopic("orders");

@@ -2,7 +2,7 @@ import { assert } from "../../core/assert.ts";
 import { UnsafeIntegerError } from "../../core/bytes.ts";
 import type { TransactionalWriter } from "../../coordinator/transaction/add-partitions.ts";
 import { AclOperation } from "../../protocol/constants.ts";
-import { ErrorCode } from "../../protocol/error-code.ts";
+import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import {
   produceRequest,
   produceResponse,
@@ -16,16 +16,12 @@ import {
   producerEpochAt,
   producerIdAt,
 } from "../../records/record-batch.ts";
-import {
-  LargeBatch,
-  refused,
-  type CheckedBatch,
-  type RefusedAppend,
-} from "../../storage/append.ts";
+import { LargeBatch, type CheckedBatch, type RefusedAppend } from "../../storage/append.ts";
 import { ADMIN_CLIENT_ID, isInternalTopic } from "../metadata/internal-topics.ts";
 import { Partition } from "../partition/partition.ts";
 import { ACKS_ALL, ACKS_LEADER, ACKS_NONE, type Acks } from "../partition/waiting-appends.ts";
 import {
+  errorInVersion,
   refuse,
   refuseBatch,
   type PartitionAnswer,
@@ -240,7 +236,7 @@ class Appends {
     });
   }
 
-  /** Whether the batch may be written in the producer's transaction: NONE, or what the producer gets. */
+  /** Whether the batch may be written in the producer's transaction: NONE, or the error of its coordinator. */
   #checkTransaction(partition: Partition, records: Buffer): ErrorCode {
     const { transactionalId } = this.#request;
     const producer = transactionalId === null ? undefined : transactionalProducer(records);
@@ -248,18 +244,13 @@ class Appends {
     const { producerId, producerEpoch } = producer;
     if (partition.log.producerState.isInTransaction(producerId, producerEpoch))
       return ErrorCode.NONE;
-    const joins = this.#joins;
     const { config, transactionPeers } = this.#broker;
-    if (!joins && !config.get("transaction.partition.verification.enable")) return ErrorCode.NONE;
+    if (!this.#joins && !config.get("transaction.partition.verification.enable"))
+      return ErrorCode.NONE;
     // The transaction may have ended since its partitions were added.
-    const error =
-      this.#joinError === ErrorCode.NONE && transactionPeers.isCoordinator(transactionalId)
-        ? this.#broker.transactions.verify(
-            { transactionalId, producerId, producerEpoch },
-            partition,
-          )
-        : this.#joinError;
-    return writeErrorOf(error, joins);
+    return this.#joinError === ErrorCode.NONE && transactionPeers.isCoordinator(transactionalId)
+      ? this.#broker.transactions.verify({ transactionalId, producerId, producerEpoch }, partition)
+      : this.#joinError;
   }
 
   /** `undefined` when the client has closed its connection before the check began. */
@@ -305,7 +296,9 @@ class Appends {
     }
     const transactionError = this.#checkTransaction(partition, records);
     if (transactionError !== ErrorCode.NONE) {
-      return refuseBatch(partition, refused(transactionError, ""), apiVersion);
+      const reason = `the transaction coordinator answers ${errorName(transactionError)}`;
+      const errorCode = writeErrorOf(transactionError, this.#joins);
+      return refuse(index, errorInVersion(errorCode, apiVersion), reason);
     }
     const nowMs = this.#broker.clock.nowMs();
     const valid = checked ?? partition.checkBatch(records, nowMs, acks, this.#allowed);

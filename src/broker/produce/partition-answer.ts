@@ -27,6 +27,12 @@ export function refuse(index: number, errorCode: number, message?: string): Part
   };
 }
 
+/** The error as a client of this version of Produce knows it. */
+export function errorInVersion(errorCode: number, apiVersion: number): number {
+  const isUnknown = errorCode === ErrorCode.TRANSACTION_ABORTABLE && apiVersion < ABORTABLE_VERSION;
+  return isUnknown ? ErrorCode.INVALID_TXN_STATE : errorCode;
+}
+
 /** The answer for a batch that the partition refused. */
 export function refuseBatch(
   { log, partition: index }: Partition,
@@ -34,10 +40,8 @@ export function refuseBatch(
   apiVersion: number,
 ): PartitionAnswer {
   const { errorCode, message, recordErrors = [], isInvalidRequest = false } = refusal;
-  const isUnknownCode =
-    errorCode === ErrorCode.TRANSACTION_ABORTABLE && apiVersion < ABORTABLE_VERSION;
   const answer = {
-    ...refuse(index, isUnknownCode ? ErrorCode.INVALID_TXN_STATE : errorCode, message),
+    ...refuse(index, errorInVersion(errorCode, apiVersion), message),
     logStartOffset: isInvalidRequest || withoutLogStart.has(errorCode) ? -1 : log.logStartOffset,
   };
   if (recordErrors.length === 0) return answer;
