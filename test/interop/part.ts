@@ -19,6 +19,8 @@ export interface Context extends PartContext {
 interface Named {
   readonly name: string;
   readonly about: string;
+  /** It takes long, so it runs only when the command names it. */
+  readonly isOptional?: boolean;
 }
 
 /** A group of tests with one client or one subject. */

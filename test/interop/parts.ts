@@ -16,6 +16,7 @@ import { loginsPart } from "./parts/logins.ts";
 import { compactionPart } from "./parts/compaction.ts";
 import { connectPart } from "./parts/connect.ts";
 import { crossReadingPart } from "./parts/cross-reading.ts";
+import { differentialPart } from "./parts/differential.ts";
 import { examplesPart } from "./parts/examples.ts";
 import { flinkPart } from "./parts/flink.ts";
 import { javaToolsPart } from "./parts/java-tools.ts";
@@ -95,6 +96,7 @@ export const parts: readonly (Part | PartWithOwnBrokers)[] = [
   clientSecurityPart,
   refusedLoginsPart,
   authorizationPart,
+  differentialPart,
   loginsPart,
   clientClusterPart,
   clientSharePart,

@@ -45,7 +45,9 @@ function parseOptions(): Options {
   return {
     product: values.target,
     keep: values.keep,
-    chosen: positionals.length === 0 ? parts : parts.filter((p) => positionals.includes(p.name)),
+    chosen: parts.filter(({ name, isOptional }) =>
+      positionals.length === 0 ? isOptional !== true : positionals.includes(name),
+    ),
   };
 }
 

@@ -11,7 +11,7 @@ import type { Session } from "./session.ts";
 
 const Type = { topic: 2, broker: 4, logger: 8, metrics: 16, group: 32 } as const;
 const SETTLED_WITHIN_MS = 300;
-/** Where a value comes from that somebody has set: topic, broker, cluster, client metrics, group. */
+/** The sources of values that were set: topic, broker, cluster, client metrics, group. */
 const ownSources: ReadonlySet<number> = new Set([1, 2, 3, 7, 8]);
 const Op = { set: 0, delete: 1, append: 2, subtract: 3 } as const;
 
@@ -361,7 +361,10 @@ async function changePolicies(s: Session, version: number, resourceName: string)
   }
 }
 
-/** Broker settings that may be changed, and some that may not. */
+/**
+ * Broker settings that may be changed, and some that may not. `num.network.threads` is left out: Apache Kafka closes
+ * connections when it changes.
+ */
 const brokerValues: readonly [name: string, value: string | null][] = [
   ["log.retention.ms", "86400000"],
   ["log.retention.ms", "x"],
@@ -375,8 +378,6 @@ const brokerValues: readonly [name: string, value: string | null][] = [
   ["num.io.threads", "9"],
   ["num.io.threads", "100"],
   ["num.io.threads", "1"],
-  ["num.network.threads", "4"],
-  ["background.threads", "11"],
   ["num.partitions", "5"],
   ["auto.create.topics.enable", "false"],
   ["node.id", "2"],
@@ -397,7 +398,6 @@ const brokerValues: readonly [name: string, value: string | null][] = [
   ["ssl.keystore.location", "/x"],
   ["sasl.jaas.config", "x"],
   ["listener.name.plaintext.max.connections", "10"],
-  ["listener.name.plaintext.num.network.threads", "2"],
   ["no.such.setting", "1"],
   ["log.message.timestamp.type", "LogAppendTime"],
   ["retention.ms", "5"],

@@ -272,11 +272,11 @@ function withWrongFraming(sound: Buffer): Damaged[] {
   return list;
 }
 
-/** What Apache Kafka cannot compress anew. */
+/** Batches that Apache Kafka cannot compress again. */
 const cannotBeRebuilt = new Set(["base timestamp -2", "producer id -2", "attributes 8"]);
 
 const rebuilt: Scenario = {
-  name: "batches that cannot be compressed anew",
+  name: "batches that cannot be compressed again",
   async run(s) {
     for (const [note, bytes] of damagedBatches()) {
       if (!cannotBeRebuilt.has(note)) continue;

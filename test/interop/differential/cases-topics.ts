@@ -48,7 +48,10 @@ const wanted: readonly [note: string, topic: Partial<NewTopic>][] = [
     },
   ],
   ["assigned and counted", { ...one, assignments: [{ partitionIndex: 0, brokerIds: [1] }] }],
-  ["assigned to nobody", { ...byAssignment, assignments: [{ partitionIndex: 0, brokerIds: [] }] }],
+  [
+    "assigned to no broker",
+    { ...byAssignment, assignments: [{ partitionIndex: 0, brokerIds: [] }] },
+  ],
   ["assigned to 2", { ...byAssignment, assignments: [{ partitionIndex: 0, brokerIds: [2] }] }],
   ["assigned twice", { ...byAssignment, assignments: [{ partitionIndex: 0, brokerIds: [1, 1] }] }],
   ["assigned from 1", { ...byAssignment, assignments: [{ partitionIndex: 1, brokerIds: [1] }] }],

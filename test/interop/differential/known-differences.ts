@@ -1,4 +1,4 @@
-import type { Difference } from "./differential/compare.ts";
+import type { Difference } from "./compare.ts";
 
 /** A difference that stays, and why. */
 export interface Known {
@@ -10,49 +10,7 @@ export interface Known {
   readonly reason: string;
 }
 
-/** What later stages of the project serve. An API that is not there is not advertised. */
-const notAdvertised = [
-  "SaslHandshake",
-  "SaslAuthenticate",
-  "AddPartitionsToTxn",
-  "AddOffsetsToTxn",
-  "EndTxn",
-  "WriteTxnMarkers",
-  "TxnOffsetCommit",
-  "DescribeTransactions",
-  "ListTransactions",
-  "DescribeAcls",
-  "CreateAcls",
-  "DeleteAcls",
-  "DescribeUserScramCredentials",
-  "AlterUserScramCredentials",
-  "AddRaftVoter",
-  "RemoveRaftVoter",
-  "ConsumerGroupHeartbeat",
-  "ConsumerGroupDescribe",
-  "ShareGroupHeartbeat",
-  "ShareGroupDescribe",
-  "ShareFetch",
-  "ShareAcknowledge",
-  "InitializeShareGroupState",
-  "ReadShareGroupState",
-  "WriteShareGroupState",
-  "DeleteShareGroupState",
-  "ReadShareGroupStateSummary",
-  "DescribeShareGroupOffsets",
-  "AlterShareGroupOffsets",
-  "DeleteShareGroupOffsets",
-  "StreamsGroupHeartbeat",
-  "StreamsGroupDescribe",
-  "StreamsGroupTopologyDescriptionUpdate",
-];
-
 export const known: readonly Known[] = [
-  {
-    where: new RegExp(`: ApiVersions .*: apiKeys\\.(${notAdvertised.join("|")})$`),
-    moldau: /^nothing$/,
-    reason: "transactions, security, quotas, the newer group protocols and clusters come later",
-  },
   {
     where: /: (errorMessage|.*\.errorMessage)$/,
     kafka: /^(null|"")$/,
@@ -63,7 +21,7 @@ export const known: readonly Known[] = [
     where: /errorCode$/,
     kafka: /^"UNKNOWN_SERVER_ERROR"$/,
     moldau: /^"(?!NONE|UNKNOWN_SERVER_ERROR)/,
-    reason: "Apache Kafka fails on an exception that nobody handles; Moldau names what is wrong",
+    reason: "Apache Kafka fails on an unhandled exception; Moldau names what is wrong",
   },
   {
     where: /^null records: /,
@@ -75,16 +33,24 @@ export const known: readonly Known[] = [
     reason: "the answer waits until the topic is there, so that a client need not ask again",
   },
   {
-    where:
-      /^control, transactional and compressed batches: Produce v\d+ transactional: .*errorCode$/,
-    kafka: /NOT_ENOUGH_REPLICAS/,
-    moldau: /INVALID_TXN_STATE|TRANSACTION_ABORTABLE/,
-    reason: "transactions come later; until then a client is told that there is none",
+    where: /: ApiVersions .*: apiKeys\.(GetTelemetrySubscriptions|PushTelemetry)$/,
+    kafka: /^nothing$/,
+    reason: "Apache Kafka serves client metrics only with a plugin that takes them",
   },
   {
-    where: /^find coordinator: FindCoordinator v6: coordinators\[\d\]\.errorCode$/,
-    moldau: /UNSUPPORTED_VERSION/,
-    reason: "share groups come later",
+    where: /^(broker configs: .*num\.io\.threads|topic configs .*remote\.log\.delete\.on\.disable)/,
+    reason: "a running Moldau refuses to change a setting that has no effect in it",
+  },
+  {
+    where: /^topic configs .*: own configs: /,
+    kafka: /remote\.log\.delete\.on\.disable/,
+    reason: "Moldau has refused this setting, and the topic keeps those that it had",
+  },
+  {
+    where: /^configs of what there is not: .*AlterConfigs v\d+: responses\[0\]\.errorCode$/,
+    kafka: /NONE/,
+    moldau: /INVALID_REQUEST/,
+    reason: "Apache Kafka stores a topic's setting for a broker, where it has no effect",
   },
   {
     where: /^offset deltas that do not count up: Produce/,
@@ -97,7 +63,7 @@ export const known: readonly Known[] = [
     reason: "Apache Kafka drops all but one without a word; Moldau writes and answers each",
   },
   {
-    where: /^batches that cannot be compressed anew: /,
+    where: /^batches that cannot be compressed again: /,
     reason:
       "Apache Kafka fails on negative times, and gives all records the time of a batch that says " +
       "LogAppendTime; Moldau keeps what was sent",
@@ -109,7 +75,7 @@ export const known: readonly Known[] = [
   {
     where: /: (Fetch|ListOffsets) v\d+ (max -1|partition max -1|isolation -?\d)[^:]*: /,
     reason:
-      "Apache Kafka fails on an isolation level that there is not and on negative sizes; Moldau reads " +
+      "Apache Kafka fails on an unknown isolation level and on negative sizes; Moldau reads " +
       "the first as uncommitted, the others as 0",
   },
   {
@@ -129,7 +95,7 @@ export const known: readonly Known[] = [
   },
   {
     where: /: DescribeConfigs .*\.configs\.log\.dir\b/,
-    reason: "where data lie when nothing is said is each product's own affair",
+    reason: "each product has its own default directory",
   },
   {
     where: /^levels of loggers: /,

@@ -204,7 +204,7 @@ export class Normaliser {
     return keyed.map(({ item }) => this.#value(element, item, path, name));
   }
 
-  /** Everything in it but ids of this broker's own that nobody has named before. */
+  /** Everything in it, except ids that this broker has made and that appear for the first time. */
   #sortKey(value: unknown): string {
     return JSON.stringify(value, (_key, inner: unknown) => {
       if (typeof inner === "bigint") return String(inner);
@@ -240,7 +240,7 @@ function recordsOf(batch: RecordBatchView): Buffer {
   return Buffer.from(JSON.stringify(records));
 }
 
-/** A compressed batch may have been written anew by the broker: then its records are what counts. */
+/** The broker may have compressed a batch again, so only its records count. */
 function describeBatch(batch: RecordBatchView): string {
   const isCompressed = batch.compression !== "none";
   const body = isCompressed ? recordsOf(batch) : batch.body();

@@ -95,7 +95,7 @@ export async function until(what: string, ask: () => Promise<boolean>): Promise<
   }
 }
 
-/** A time that both brokers are told, so that what they store is the same. */
+/** The time of the records for both brokers, so that they store the same bytes. */
 export const baseTime = Date.now() - 3_600_000;
 
 /** `count` records with keys, values and times that follow from their index. */

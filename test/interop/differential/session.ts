@@ -40,7 +40,7 @@ export interface AskOptions {
   readonly quiet?: boolean;
 }
 
-/** A place to send requests from: a connection that is opened anew after it was closed. */
+/** A connection that is opened again after it was closed. */
 export class Lane {
   readonly #port: number;
   #wire: Wire | undefined;
@@ -198,7 +198,7 @@ function safely(act: () => Plain): Plain {
   }
 }
 
-/** The answer, or why it cannot be read. Bytes that are left over, or lost in reading, are told. */
+/** The answer, or why it cannot be read. Bytes that are left over, or lost in decoding, are such a reason. */
 function decode<R extends AnyMessage>(
   response: R,
   version: number,
