@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { startAdmin, until, type AdminScene } from "./admin-scene.ts";
-import { skipOnMoldau, uniqueName } from "./target.ts";
+import { uniqueName } from "./target.ts";
 
 let scene: AdminScene;
 
@@ -117,8 +117,7 @@ test("SCRAM users are created and deleted, and passwords are not sent", async ()
   await admin.alterUserScramCredentials([{ user, mechanism: "SCRAM-SHA-512", password: null }]);
 });
 
-test("quotas are set, described and removed", async (t) => {
-  if (skipOnMoldau(t, "quotas")) return;
+test("quotas are set, described and removed", async () => {
   const { admin } = scene;
   const user = uniqueName("user");
   const both = { user, "client-id": "shop" };
@@ -148,8 +147,7 @@ test("quotas are set, described and removed", async (t) => {
   assert.deepEqual(await admin.describeClientQuotas({ user: null }), []);
 });
 
-test("ACLs need an authorizer, and delegation tokens need authentication", async (t) => {
-  if (skipOnMoldau(t, "ACLs and delegation tokens")) return;
+test("ACLs need an authorizer, and delegation tokens need authentication", async () => {
   const { admin } = scene;
   await assert.rejects(admin.describeAcls(), { code: "SECURITY_DISABLED" });
   const [created] = await admin.createAcls([

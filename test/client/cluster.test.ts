@@ -79,13 +79,9 @@ test("coordinators of several groups are found in one request", async () => {
   for (const nodeId of await Promise.all(found)) assert.ok(cluster.brokers.has(nodeId));
   const connection = await cluster.coordinatorOf(groups[0]!, deadline);
   assert.equal(connection.isOpen, true);
-  if (onKafka) {
-    const options = { type: "transaction" } as const;
-    const tx = await deadline.retry(() =>
-      cluster.coordinatorOf(uniqueName("tx"), deadline, options),
-    );
-    assert.equal(tx.isOpen, true);
-  }
+  const options = { type: "transaction" } as const;
+  const tx = await deadline.retry(() => cluster.coordinatorOf(uniqueName("tx"), deadline, options));
+  assert.equal(tx.isOpen, true);
 });
 
 test("a connection to the wrong broker is refused", async () => {
