@@ -175,7 +175,7 @@ test(
     const topic = uniqueName("moved");
     await kafka.admin.createTopic({ name: topic, partitions: 4 });
     const lasting = { groupProtocol: "classic", assignors: ["roundrobin"] } as const;
-    // Whoever is there first leads. Where kafkajs is to join later, the page says which options are needed.
+    // The first member leads. Where kafkajs is to join later, the page says which options are needed.
     for (const options of [undefined, lasting]) {
       const group = uniqueName("group");
       const read = (): moldau.Consumer => {

@@ -46,7 +46,6 @@ const payment = z.object({
   amount,
   paidMs: z.number(),
 });
-export type Payment = z.infer<typeof payment>;
 
 export const payments = topic("shop.payments", {
   key: "string",

@@ -1,5 +1,5 @@
 /** Settings of client metrics subscriptions (KIP-714) and quotas of clients. */
-import { byName, setting, settings, type ValuesOf } from "./setting.ts";
+import { byName, setting, settings } from "./setting.ts";
 import { INT_MAX, LONG_MAX, double, int32, int64, list } from "./value-type.ts";
 
 /** What a subscription to the metrics of clients may say. */
@@ -62,7 +62,6 @@ export const clientQuotaSettings = settings(
   }),
 );
 
-export type ClientMetricsValues = ValuesOf<typeof clientMetricsSettings>;
 export const clientMetricsSettingsByName = byName(clientMetricsSettings);
 export const ipQuotaSettingsByName = byName(ipQuotaSettings);
 export const clientQuotaSettingsByName = byName(clientQuotaSettings);

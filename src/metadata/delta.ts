@@ -46,10 +46,8 @@ export class MetadataDelta {
   readonly #changedBrokers = new Set<number>();
   readonly #changedControllers = new Set<number>();
   readonly #changedFeatures = new Set<string>();
-  readonly #changedQuotas = new Set<string>();
   readonly #changedAcls = new Set<Uuid>();
   readonly #changedScram = new Set<string>();
-  readonly #changedTokens = new Set<string>();
   #brokers: Map<number, BrokerImage> | undefined;
   #controllers: Map<number, ControllerImage> | undefined;
   #levels: Map<string, number> | undefined;
@@ -104,11 +102,6 @@ export class MetadataDelta {
     return this.#changedFeatures;
   }
 
-  /** By `quotaKey`. */
-  get changedClientQuotas(): ReadonlySet<string> {
-    return this.#changedQuotas;
-  }
-
   get changedAcls(): ReadonlySet<Uuid> {
     return this.#changedAcls;
   }
@@ -116,14 +109,6 @@ export class MetadataDelta {
   /** By `scramKey`. */
   get changedScram(): ReadonlySet<string> {
     return this.#changedScram;
-  }
-
-  get changedDelegationTokens(): ReadonlySet<string> {
-    return this.#changedTokens;
-  }
-
-  get producerIdsChanged(): boolean {
-    return this.#nextProducerId !== this.base.nextProducerId;
   }
 
   applyRecord(record: ClusterRecord): void {
@@ -213,7 +198,6 @@ export class MetadataDelta {
         return this.#applyToken(record.value);
       case "RemoveDelegationTokenRecord":
         this.#tokens.delete(record.value.tokenId);
-        this.#changedTokens.add(record.value.tokenId);
         return;
       default:
         return unreachable(record, "a record kind without effect");
@@ -291,7 +275,6 @@ export class MetadataDelta {
     else values.set(value.key, value.value);
     if (values.size === 0) this.#clientQuotas.delete(key);
     else this.#clientQuotas.set(key, { entity, values });
-    this.#changedQuotas.add(key);
   }
 
   // ---- brokers and controllers
@@ -401,7 +384,6 @@ export class MetadataDelta {
       maxTimestampMs: value.maxTimestamp,
       expirationTimestampMs: value.expirationTimestamp,
     });
-    this.#changedTokens.add(value.tokenId);
   }
 }
 

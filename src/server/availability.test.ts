@@ -117,7 +117,7 @@ test("a connection with many requests does not block the others", async (t) => {
   modest.destroy();
 });
 
-test("when a connection ends, waiting handlers are told and responses are released once", async (t) => {
+test("when a connection ends, waiting handlers are called back and responses are released once", async (t) => {
   const exchanges: Exchange[] = [];
   const calls: string[] = [];
   const { port } = await listen(t, {

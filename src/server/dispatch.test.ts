@@ -128,7 +128,7 @@ test("a failed assertion in a handler ends the process", async (t) => {
   );
 });
 
-test("a waiting handler is told when its client disconnects", async (t) => {
+test("a waiting handler is called back when its client disconnects", async (t) => {
   const closed = new Promise<void>((resolve) => {
     void dispatching(t, (context) => {
       context.onClosed = resolve;

@@ -1,6 +1,6 @@
 import { existsSync, openSync, readSync, closeSync, fstatSync } from "node:fs";
 
-/** What a client program tells, a line each. */
+/** A line of output of a client program. */
 export type Fact =
   | {
       readonly kind: "acknowledged";
@@ -61,7 +61,7 @@ export class FactReader {
   readonly #path: string;
   #position = 0;
   #rest = "";
-  /** Lines that are no facts: complaints, for people. */
+  /** Lines that are no facts, such as warnings. */
   readonly others: string[] = [];
 
   constructor(path: string) {

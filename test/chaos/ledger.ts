@@ -1,13 +1,13 @@
 import type { Fact } from "./facts.ts";
 
-/** A record as somebody read it from the log. */
+/** A record that a consumer or an audit has read. */
 export interface LoggedRecord {
   readonly partition: number;
   readonly offset: number;
   readonly value: string;
 }
 
-/** What was promised and what was seen; the invariants that were broken, by name. */
+/** Acknowledged and consumed records, and the broken invariants by name. */
 export class Ledger {
   readonly #log = new Map<number, Map<number, string>>();
   readonly #acknowledged = new Map<string, { partition: number; offset: number }>();
@@ -31,7 +31,7 @@ export class Ledger {
     this.#failures.get(invariant)?.push(message);
   }
 
-  /** A client told something. */
+  /** Takes a fact that a client has printed. */
   take(client: string, fact: Fact): void {
     switch (fact.kind) {
       case "acknowledged":
@@ -110,7 +110,7 @@ export class Ledger {
       } else if (offset >= 0 && found.offset !== offset) {
         this.fail(
           "one value at each offset",
-          `${value} told at ${offset}, found at ${found.offset}`,
+          `${value} acknowledged at ${offset}, found at ${found.offset}`,
         );
       }
     }
@@ -158,5 +158,5 @@ export class Ledger {
   }
 }
 
-/** Clients round their clocks to milliseconds, and tell of what happened a little later. */
+/** Clients round their clocks to milliseconds, and print their facts a little later. */
 const CLOCK_MARGIN_MS = 5;

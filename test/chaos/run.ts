@@ -118,7 +118,7 @@ class Chaos {
     await this.#end();
   }
 
-  /** Lets go of everything. */
+  /** Kills all clients and nodes. */
   async stop(): Promise<void> {
     for (const { running } of this.#clients) await running.stop("SIGKILL");
     await Promise.all(this.#nodes.ids.map((id) => this.#nodes.kill(id)));

@@ -164,7 +164,7 @@ test("an address without a page or a group says so and offers no actions", skip,
 });
 
 test(
-  "a topic that somebody else deletes is gone from its page, with its actions",
+  "a topic that another client deletes is gone from its page, with its actions",
   skip,
   async () => {
     const { admin } = console_.kafka;

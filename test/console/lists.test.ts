@@ -146,7 +146,7 @@ test("several topics are emptied and deleted after a preview", skip, async () =>
   await button("Done").click();
   await page.getByLabel("Select all rows").check();
   await button("Delete topics").click();
-  // Somebody else deletes one of them first.
+  // Another client deletes one of them first.
   await console_.kafka.admin.deleteTopic("tmp-2");
   await confirm.fill("3");
   await page.keyboard.press("Enter");

@@ -133,7 +133,7 @@ export function start(
   };
 }
 
-/** A port that nobody listens on at the moment. */
+/** A port without a listener at the moment. */
 export function freePort(): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer();

@@ -22,7 +22,7 @@ export class Report {
     console.log(`skipped ${part}: ${reason}`);
   }
 
-  /** Runs one test; what it throws is its failure. Tells whether it passed. */
+  /** Runs one test; what it throws is its failure. Returns whether it passed. */
   async test(part: string, name: string, body: () => Promise<void>): Promise<boolean> {
     const started = performance.now();
     try {

@@ -114,7 +114,7 @@ async function act(of: Show, action: object): Promise<void> {
   assert.equal(status, 202);
 }
 
-/** What the page is told, until it is what is waited for; as a page, it asks again while the shop is away. */
+/** Reads the page's events until one meets the condition. Like a page, it asks again while the shop is away. */
 async function until(of: Show, about: string, holds: (view: View) => boolean): Promise<View> {
   const abort = AbortSignal.timeout(WAIT_MS);
   let last = "";

@@ -63,7 +63,7 @@ function lagOf(group: string): Promise<number> {
     .then((text) => Number(text.replaceAll(",", "")));
 }
 
-/** Waits until something holds; what it is about is told when it never does. */
+/** Waits until a condition holds. The failure names it. */
 async function until(about: string, holds: () => Promise<boolean>): Promise<void> {
   const end = Date.now() + WAIT_MS;
   while (!(await holds())) {

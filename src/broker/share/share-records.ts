@@ -82,13 +82,6 @@ export class ShareRecords {
     return this.#records.length > 0 && offset >= this.endOffset;
   }
 
-  /** Records after the start that are done. */
-  get doneCount(): number {
-    let count = 0;
-    for (const record of this.#records) if (isFinal(record)) count++;
-    return count;
-  }
-
   /** Where the next fetch begins: at the first record that is available again, else after the last one. */
   nextOffset(): number {
     const index = this.#records.findIndex(isFree);

@@ -95,11 +95,6 @@ export function parseFlags(flags: string): Flags {
   };
 }
 
-/** The name of an option in {@link Options}. */
-export function optionName(flags: string): string {
-  return parseFlags(flags).name;
-}
-
 /** How often an argument must and can be given. */
 export function argumentBounds(name: string): { readonly min: number; readonly max: number } {
   return { min: name.startsWith("<") ? 1 : 0, max: name.includes("...") ? Infinity : 1 };

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Clock } from "../../platform/clock.ts";
 import { FailedLogins } from "./failed-logins.ts";
 
-test("wrong passwords lock a user at an address for a short time, and nobody elsewhere", () => {
+test("wrong passwords lock a user at an address for a short time, and no other user or address", () => {
   let nowMs = 0;
   const failed = new FailedLogins({ monotonicMs: () => nowMs } as Clock);
   for (let count = 0; count < 5; count++) {

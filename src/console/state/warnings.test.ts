@@ -15,7 +15,7 @@ function titlesOf(groupRows: readonly GroupRow[]): string[] {
   );
 }
 
-test("a group in trouble comes before those that nobody uses", () => {
+test("a group in trouble comes before unused ones", () => {
   const unused = Array.from({ length: 1500 }, (_, index) =>
     group(`job-${index}`, { members: 0, lag: 300 + index, isStuck: true }),
   );

@@ -166,7 +166,7 @@ function withoutMembers(unused: readonly GroupRow[]): Warning[] {
         : `Records wait for ${named(unused.map(({ name }) => name))}.`,
       remedy: isOne
         ? "Start a consumer of the group, or delete it."
-        : "Start their consumers, or delete those that nobody needs, all at once.",
+        : "Start their consumers, or delete the unused groups all at once.",
       link: isOne ? linkTo(first) : "#/groups?members=0&by=lag&desc=1",
     },
   ];

@@ -7,10 +7,6 @@ export class Reply<T> {
     this.#respond = respond;
   }
 
-  get isGiven(): boolean {
-    return this.#given;
-  }
-
   give(value: T): void {
     if (this.#given) return;
     this.#given = true;

@@ -117,7 +117,7 @@ async function startJavaMember(
   return start("java", [...(await javaLoadArgs(256)), tool, ...args], logPath);
 }
 
-/** Moldau's members and one of Apache Kafka's own share records: each is somebody's, once. */
+/** Moldau's members and one of Apache Kafka's own share records: each goes to one member, once. */
 async function withJava(brokers: readonly Broker[], scratch: string): Promise<void> {
   const scene = await Scene.open(brokers, "java");
   const java = await startJavaMember(brokers[0]!, scene, join(scratch, "java-member.log"));

@@ -84,7 +84,7 @@ async function handOver(context: PartContext, first: Product, second: Product): 
   }
 }
 
-/** Compacted logs hold the same records whoever compacted them, and either goes on with the other's. */
+/** Compacted logs hold the same records in both products, and each goes on with the other's. */
 export const compactionPart: PartWithOwnBrokers = {
   name,
   about: "logs compacted by Moldau and by Apache Kafka, and by both in turn",

@@ -24,7 +24,7 @@ export interface AssignorCase {
 }
 
 /**
- * Moldau's client in groups with others, by every assignor that they have in common; whoever comes first
+ * Moldau's client in groups with others, by every assignor that they have in common; the first member
  * leads, and each comes first once.
  */
 export function ownMemberPart(cases: readonly AssignorCase[]): Part {

@@ -27,7 +27,7 @@ async function java(broker: Broker, args: readonly string[]): Promise<string> {
 
 /**
  * Hashes of the users' segments as they lie after the end of a broker. After a clean stop the closed
- * segments' indexes are among them; after a kill they are built anew for what was not flushed.
+ * segments' indexes are among them; after a kill they are rebuilt for records that were not flushed.
  */
 function segmentHashes(dataDir: string, how: End): Map<string, string> {
   const hashes = new Map<string, string>();
@@ -37,7 +37,7 @@ function segmentHashes(dataDir: string, how: End): Map<string, string> {
     const active = files.findLast((file) => file.endsWith(".log"))?.slice(0, 20);
     for (const file of files) {
       const isActive = file.startsWith(active ?? "none");
-      // The active segment's indexes are sized anew on open; its records are not touched.
+      // The active segment's indexes get a new size on open; its records are not touched.
       const settled = how === "clean stop" && !isActive && /\.(index|timeindex)$/.test(file);
       if (!file.endsWith(".log") && !settled) continue;
       const hash = createHash("sha256").update(readFileSync(join(dataDir, folder, file)));

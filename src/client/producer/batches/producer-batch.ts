@@ -114,10 +114,6 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     return this.#bytes;
   }
 
-  get isSealed(): boolean {
-    return this.#bytes !== undefined;
-  }
-
   /** Appends a record. This may increase {@link memoryBytes}. */
   append(
     timestamp: number,

@@ -18,8 +18,6 @@ const byName = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 12);
 /** The last version before that. */
 const beforeImplicit = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11);
 const TOPIC_ID_VERSION = 13;
-/** Since this version writing to a partition adds it to the transaction. */
-export const IMPLICIT_ADD_VERSION = 12;
 
 export type PartitionResponse = ElementOf<
   ElementOf<ProduceResponse["responses"]>["partitionResponses"]

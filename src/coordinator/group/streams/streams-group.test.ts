@@ -160,7 +160,7 @@ function readyWorld(standbyReplicas = 0, log = new MemoryLog()): World {
   return world;
 }
 
-test("the first member is told about missing topics, and gets its tasks when they exist", () => {
+test("the first member learns of missing topics, and gets its tasks when they exist", () => {
   const world = streamsWorld();
   const a = new Instance(world, "a").beat();
   assert.deepEqual(
