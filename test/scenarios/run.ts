@@ -5,16 +5,19 @@
 import { execFile } from "node:child_process";
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { build } from "esbuild";
 import { applyScenario, copySource, scenarios, type Copy, type Scenario } from "./patches.ts";
 
 /** Default limit of seeds per bug. */
 const SEEDS_MAX = 1000;
-/** Seeds per process. */
-const SEEDS_AT_ONCE = 50;
+/** Seeds per process. The first ones are slow, until the code is compiled. */
+const SEEDS_AT_ONCE = 250;
 /** Bugs that are searched in parallel. */
 const AT_ONCE = 2;
 /** Time limit of a process, many times what it needs. */
-const PROCESS_MS_MAX = 10 * 60_000;
+const PROCESS_MS_MAX = 50 * 60_000;
+/** The simulator of a copy as one file, which loads in a fraction of the time of its sources. */
+const BUNDLE = "simulator.mjs";
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 const NAME_WIDTH = 34;
 
@@ -32,6 +35,19 @@ const write = (text: string): void => {
   process.stdout.write(`${text}\n`);
 };
 
+async function bundle({ path }: Copy): Promise<void> {
+  await build({
+    absWorkingDir: path,
+    entryPoints: ["src/simulator/run.ts"],
+    outfile: BUNDLE,
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    packages: "external",
+    logLevel: "silent",
+  });
+}
+
 /** Runs `count` seeds. Returns the first that fails. */
 function runSeeds(
   copy: Copy,
@@ -40,7 +56,7 @@ function runSeeds(
   count: number,
 ): Promise<Found | undefined> {
   const seeds = ["--seed", `${first}`, "--seeds", `${count}`];
-  const args = ["src/simulator/run.ts", "--first", "--nodes", `${nodes}`, ...seeds];
+  const args = [BUNDLE, "--first", "--nodes", `${nodes}`, ...seeds];
   return new Promise((resolve, reject) => {
     const options = { cwd: copy.path, timeout: PROCESS_MS_MAX, maxBuffer: OUTPUT_BYTES_MAX };
     execFile(process.execPath, args, options, (error, stdout, stderr) => {
@@ -61,6 +77,7 @@ async function find(scenario: Scenario, sound: Copy, seedsMax: number): Promise<
   const copy = copySource(sound.path);
   try {
     applyScenario(scenario, copy);
+    await bundle(copy);
     for (let first = 1; first <= seedsMax;) {
       const count = Math.min(SEEDS_AT_ONCE, seedsMax - first + 1);
       const found = await runSeeds(copy, nodes, first, count);
@@ -109,6 +126,7 @@ const next = async (): Promise<void> => {
   for (const scenario of waiting) if (await judge(scenario, sound, seedsMax)) passed++;
 };
 try {
+  await bundle(sound);
   await Promise.all(Array.from({ length: AT_ONCE }, next));
 } finally {
   sound.remove();
