@@ -5,6 +5,7 @@ import { LegacyBatchView } from "../../records/legacy.ts";
 import { recompressLargeBatch } from "../../records/recompress.ts";
 import { magicAt, NO_TIMESTAMP, RecordBatchView } from "../../records/record-batch.ts";
 import { RecordCursor } from "../../records/record-cursor.ts";
+import type { CleanerPace } from "./cleaner-pace.ts";
 import type { OffsetMap } from "./offset-map.ts";
 
 /** Larger batches are decompressed and compressed in other threads. */
@@ -20,8 +21,7 @@ export interface CleaningRules {
   readonly nowMs: number;
   /** `delete.retention.ms`. */
   readonly deleteRetentionMs: number;
-  /** Lets other events be handled. */
-  readonly pause: () => Promise<void>;
+  readonly pace: CleanerPace;
 }
 
 /** A cursor over the records of a batch. Large batches are decompressed in another thread. */
@@ -71,9 +71,12 @@ export async function cleanRecords(
   const kept: boolean[] = [];
   let keptCount = 0;
   let hasTombstone = false;
-  const first = await cursorOf(batch, rules.pause);
+  const { pace } = rules;
+  const pause = (): Promise<void> => pace.nextTurn();
+  const first = await cursorOf(batch, pause);
   const { bytes, at: start, end } = first;
   while (first.next()) {
+    if (pace.isTurnOverAfterRecord()) await pause();
     const stays =
       first.offset >= rules.mappedTo ||
       (first.keyLength >= 0 &&
@@ -96,6 +99,7 @@ export async function cleanRecords(
   });
   const cursor = new RecordCursor(batch, bytes, start, end);
   for (const stays of kept) {
+    if (pace.isTurnOverAfterRecord()) await pause();
     cursor.next();
     if (!stays) continue;
     const { offsetDelta, timestamp } = cursor;
@@ -106,7 +110,7 @@ export async function cleanRecords(
   return recompressLargeBatch(new RecordBatchView(cleaned), batch.compression, {
     capBytes: BATCH_BYTES_MAX,
     batchBytesMax: BATCH_BYTES_MAX,
-    pause: rules.pause,
+    pause,
     keepsDeleteHorizon: true,
   });
 }

@@ -2,6 +2,8 @@ import type { Clock } from "../../platform/clock.ts";
 
 /** The cleaner works this long before other events are handled. */
 const TURN_MS = 2;
+/** Within a batch the cleaner looks at the clock after so many records. */
+const RECORDS_PER_LOOK = 256;
 
 /** The log was closed, or the node stops, during the compaction. */
 export class CleaningStoppedError extends Error {
@@ -20,6 +22,7 @@ export class CleanerPace {
   readonly #startMs: number;
   #turnStartMs: number;
   #bytes = 0;
+  #records = 0;
 
   constructor(
     clock: Clock,
@@ -39,6 +42,11 @@ export class CleanerPace {
 
   get isTurnOver(): boolean {
     return this.#clock.monotonicMs() - this.#turnStartMs >= TURN_MS;
+  }
+
+  /** Counts a record, and returns whether the turn is over. One batch may have a million. */
+  isTurnOverAfterRecord(): boolean {
+    return ++this.#records % RECORDS_PER_LOOK === 0 && this.isTurnOver;
   }
 
   /**

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
+import type { Clock } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { buildBatch, buildControlBatch, type BatchOptions } from "../../records/build.ts";
 import { anyBatchesIn } from "../../records/legacy.ts";
@@ -10,6 +11,9 @@ import { silentLogger } from "../../telemetry/logger.ts";
 import { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";
 import { logConfig, settings, TOPIC_ID } from "../storage.fixture.ts";
+import { cleanableRange } from "./cleanable-range.ts";
+import { CleanerPace } from "./cleaner-pace.ts";
+import { LogCompaction } from "./log-compaction.ts";
 
 const topicPartition = { topic: "accounts", partition: 0 };
 const MINUTE_MS = 60_000;
@@ -143,6 +147,36 @@ test("the records of large compressed batches are compacted too", async () => {
   const records = setting.records();
   assert.equal(records.length, 2001);
   assert.deepEqual(records.at(-1), [8003, "only", "zstd"]);
+});
+
+test("other events are handled while the records of one batch are compacted", async () => {
+  const setting = new Setting({ segmentBytes: 1_000_000 });
+  await setting.open();
+  const { log, world } = setting;
+  setting.append(Array.from({ length: 20_000 }, (_, i) => [`key-${i % 10_000}`, "v"]));
+  log.roll();
+  await world.clock.wait(log.flush());
+  // Each look at this clock finds that the turn is over.
+  let [nowMs, turns] = [0, 0];
+  const clock: Clock = {
+    nowMs: () => nowMs,
+    monotonicMs: () => (nowMs += 10),
+    setTimer: (delayMs, fire) => world.clock.setTimer(delayMs, fire),
+    defer(fire) {
+      turns++;
+      world.clock.defer(fire);
+    },
+  };
+  const pace = new CleanerPace(clock, {
+    bytesPerSecondMax: () => Infinity,
+    isStopped: () => false,
+  });
+  const range = cleanableRange(log, undefined, world.clock.nowMs())!;
+  const options = { pace, nowMs: world.clock.nowMs(), mapBytesMax: 1e6, mapLoadFactor: 0.9 };
+  await world.clock.wait(new LogCompaction(log, range, options).run());
+  assert.equal(setting.records().length, 10_000);
+  // Three times through the records: keys, choice and copy.
+  assert.ok(turns >= (3 * 20_000) / 300, `${turns} turns`);
 });
 
 test("a tombstone is removed delete.retention.ms after the first pass that kept it", async () => {

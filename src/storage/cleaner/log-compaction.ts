@@ -74,7 +74,7 @@ export class LogCompaction {
       mappedTo,
       nowMs: this.#options.nowMs,
       deleteRetentionMs: this.#log.config.deleteRetentionMs,
-      pause: () => this.#options.pace.nextTurn(),
+      pace: this.#options.pace,
     };
     const transactions = this.#transactionsFrom(this.#log.logStartOffset);
     const sources = this.#range.segments.filter((segment) => segment.baseOffset < mappedTo);
@@ -107,8 +107,10 @@ export class LogCompaction {
 
   /** Returns the first offset whose key did not fit. */
   async #collectFrom(batch: RecordBatchView): Promise<number | undefined> {
-    const cursor = await cursorOf(batch, () => this.#options.pace.nextTurn());
+    const { pace } = this.#options;
+    const cursor = await cursorOf(batch, () => pace.nextTurn());
     while (cursor.next()) {
+      if (pace.isTurnOverAfterRecord()) await pace.nextTurn();
       if (cursor.keyLength < 0 || cursor.offset < this.#range.firstDirtyOffset) continue;
       if (!this.#newest.put(cursor.key()!, cursor.offset)) return cursor.offset;
     }

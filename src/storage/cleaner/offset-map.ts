@@ -4,7 +4,8 @@ import { assert } from "../../core/assert.ts";
 /** 16 bytes for the digest and 8 for the offset. */
 const SLOT_BYTES = 24;
 const DIGEST_WORDS = 4;
-const FREE = -1;
+/** Slots hold the offset plus one, so new memory is free slots, and a large table need not be filled first. */
+const FREE = 0;
 
 /**
  * The newest offset of each key, by the MD5 digest of the key, in a fixed amount of memory. The
@@ -28,7 +29,7 @@ export class OffsetMap {
     this.#keysMax = Math.min(Math.floor(slots * loadFactor), slots - 1);
     assert(this.#keysMax > 0, "the table of keys has no memory", { bytesMax });
     this.#digests = new Int32Array(slots * DIGEST_WORDS);
-    this.#offsets = new Float64Array(slots).fill(FREE);
+    this.#offsets = new Float64Array(slots);
   }
 
   /** Number of keys. */
@@ -47,13 +48,13 @@ export class OffsetMap {
       this.#size++;
       this.#digests.set(this.#digest, slot * DIGEST_WORDS);
     }
-    this.#offsets[slot] = offset;
+    this.#offsets[slot] = offset + 1;
     return true;
   }
 
   /** The newest offset of a key, or −1. */
   get(key: Uint8Array): number {
-    return this.#offsets[this.#find(key)]!;
+    return this.#offsets[this.#find(key)]! - 1;
   }
 
   /** The slot of a key, or the free one for it. Sets {@link #digest}. */
