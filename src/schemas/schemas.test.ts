@@ -172,6 +172,14 @@ test("Protobuf messages are read and written in their JSON form, by message inde
   assert.throws(() => schema.decode(other, [7]), { message: "the schema has no message 7" });
 });
 
+test("a comment of a Protobuf schema ends with every kind of line end", async () => {
+  const lines = ['syntax = "proto3";', "// An order.", "message Order { int32 id = 1; }"];
+  for (const end of ["\n", "\r\n", "\r"]) {
+    const schema = await parseSchema("PROTOBUF", lines.join(end));
+    assert.deepEqual(schema.decode(schema.encode({ id: 7 })), { id: 7 });
+  }
+});
+
 test("an invalid Protobuf schema is refused with the line or name", async () => {
   for (const [text, message] of [
     ['syntax = "proto3";\nmessage A { string a 1; }', /line 2: expected "=" at "1"/],
