@@ -1,6 +1,7 @@
 /** Tests the lists of topics and groups in a real browser: several rows at once. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
 import { buildConsolePage } from "../../scripts/console-page.ts";
 import { launchBrowser, withoutBrowser } from "../browser.ts";
@@ -90,6 +91,37 @@ test("the list and the overview say how far a group is behind", skip, async () =
   await admin.deleteGroup("slow");
   await admin.deleteTopic("late");
 });
+
+test(
+  "a group in a crash loop is stuck in the list, and has a warning of its own",
+  skip,
+  async () => {
+    const { admin } = console_.kafka;
+    await admin.alterGroupOffsets("fraud", [{ topic: "orders", partition: 0, offset: 0 }]);
+    const stop = new AbortController();
+    const crashLoop = async (): Promise<void> => {
+      while (!stop.signal.aborted) {
+        const consumer = console_.kafka.consume("orders", { group: "fraud", commit: "manual" });
+        await consumer[Symbol.asyncIterator]().next();
+        await consumer.close();
+        await sleep(1000);
+      }
+    };
+    const looping = crashLoop();
+    try {
+      await page.goto(`${console_.address}/#/`);
+      await page.getByText("Its members start again and again").waitFor({ timeout: 60_000 });
+      await page.getByText("Group fraud makes no progress").waitFor();
+      await page.goto(`${console_.address}/#/groups`);
+      await page.getByRole("row", { name: /fraud/ }).getByText("stuck").waitFor();
+      await page.getByRole("row", { name: /job-1/ }).getByText("no consumer").waitFor();
+    } finally {
+      stop.abort();
+      await looping;
+    }
+    await admin.deleteGroup("fraud");
+  },
+);
 
 test("the lag of groups fits a width of 360", skip, async () => {
   const size = page.viewportSize();

@@ -87,6 +87,7 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     lag: partitionRows.reduce((sum, { lag }) => sum + lag, 0),
     lagTrend: row?.lagTrend ?? 0,
     isStuck: row?.isStuck ?? false,
+    isRestarting: row?.isRestarting ?? false,
     ...(row?.oldestMs === undefined ? {} : { oldestMs: row.oldestMs }),
     isLate: row?.isLate ?? false,
     protocol: description.protocolType,

@@ -23,6 +23,8 @@ export interface GroupSample {
   readonly type: GroupRow["type"];
   readonly state: string;
   readonly members: number;
+  /** How often members were seen to join it while it was empty. */
+  readonly starts: number;
   /** Partitions assigned to its members, by topic. The group may not have committed an offset there yet. */
   readonly reads: ReadonlyMap<string, readonly number[]>;
   /** Hash of the assignment: changes if a partition moves to another member. Empty until the group was described. */

@@ -24,6 +24,9 @@ interface Known {
   listing: GroupListing;
   membership: Membership;
   committed: GroupSample["committed"];
+  starts: number;
+  /** The epoch of an empty group. It grows with members that come and go between two samples. */
+  emptyEpoch: number | undefined;
   sample: GroupSample | undefined;
 }
 
@@ -65,10 +68,14 @@ export class GroupSampler {
           listing,
           membership: NO_MEMBERS,
           committed: NO_OFFSETS,
+          starts: 0,
+          emptyEpoch: undefined,
           sample: undefined,
         });
         changed.add(group);
       } else if (known.listing.state !== state || known.listing.type !== type) {
+        if (!isBusy(known)) known.starts++;
+        known.emptyEpoch = undefined;
         known.listing = listing;
         known.sample = undefined;
         changed.add(group);
@@ -116,29 +123,31 @@ export class GroupSampler {
 
   /** Describes groups that changed, and some of the others in turn. */
   async #learnMembers(changed: ReadonlySet<string>): Promise<void> {
-    const isBusy = ({ listing: { state } }: Known): boolean =>
-      state !== "Empty" && state !== "Dead";
     for (const known of this.#groups.values()) {
       if (isBusy(known) || known.membership.members === 0) continue;
       known.membership = NO_MEMBERS;
       known.sample = undefined;
     }
     if (this.#toDescribe.length === 0) this.#toDescribe = [...this.#groups.keys()];
-    const names = [...changed];
+    const names = [...changed].filter((name) => isBusy(this.#groups.get(name)!));
     while (names.length < DESCRIBED_MAX && this.#toDescribe.length > 0) {
       const name = this.#toDescribe.shift() ?? "";
       const known = this.#groups.get(name);
-      if (known !== undefined && isBusy(known) && !changed.has(name)) names.push(name);
+      if (known !== undefined && isDescribed(known) && !changed.has(name)) names.push(name);
     }
     const selectors = names.flatMap((group) => {
       const known = this.#groups.get(group);
-      return known !== undefined && isBusy(known) ? [{ group, type: known.listing.type }] : [];
+      return known !== undefined && isDescribed(known) ? [{ group, type: known.listing.type }] : [];
     });
     if (selectors.length === 0) return;
     const described = await this.#kafka.admin.describeGroups(selectors, { timeoutMs: CALL_MAX_MS });
     for (const { name, value } of described) {
       const known = this.#groups.get(name);
       if (known === undefined || value === undefined) continue;
+      if (!isBusy(known)) {
+        if ("groupEpoch" in value) noteEmptyEpoch(known, value.groupEpoch);
+        continue;
+      }
       const now = membersOf(value);
       // A classic group has no assignment during a rebalance. Keep the last one until then.
       const isUnassigned = now.members > 0 && now.reads.size === 0;
@@ -152,6 +161,23 @@ export class GroupSampler {
       known.sample = undefined;
     }
   }
+}
+
+function isBusy({ listing: { state } }: Known): boolean {
+  return state !== "Empty" && state !== "Dead";
+}
+
+/** The description of an empty classic group says nothing. Its new members wait for others, so samples see them. */
+function isDescribed(known: Known): boolean {
+  return isBusy(known) || (known.listing.type === "Consumer" && known.committed.size > 0);
+}
+
+function noteEmptyEpoch(known: Known, epoch: number): void {
+  if (epoch > (known.emptyEpoch ?? epoch)) {
+    known.starts++;
+    known.sample = undefined;
+  }
+  known.emptyEpoch = epoch;
 }
 
 function membersOf({ members }: AnyGroupDescription): Membership {
@@ -193,8 +219,9 @@ function byTopic(offsets: readonly GroupOffset[]): GroupSample["committed"] {
   return topics;
 }
 
-function sampleOf(name: string, { listing, membership, committed }: Known): GroupSample {
-  return { name, type: groupType(listing.type), state: listing.state, ...membership, committed };
+function sampleOf(name: string, { listing, membership, committed, starts }: Known): GroupSample {
+  const { type, state } = listing;
+  return { name, type: groupType(type), state, ...membership, committed, starts };
 }
 
 /** The type of a group in the console's API. */

@@ -356,6 +356,8 @@ export interface GroupRow {
   /** Change of the lag per second over the last ten seconds. */
   readonly lagTrend: number;
   readonly isStuck: boolean;
+  /** It is stuck, and its members start again and again. At most times it may have none. */
+  readonly isRestarting: boolean;
   /**
    * When the oldest record was written that the group has not read, to a few percent of its age. Missing without lag, and
    * until it is known. A record of the last minute may be younger than this says.

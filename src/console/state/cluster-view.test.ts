@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterSample, GroupSample } from "../sampling/cluster-sample.ts";
+import type { GroupRow } from "../shared/api.ts";
 import { ClusterView } from "./cluster-view.ts";
 
 interface Setting {
@@ -9,6 +10,7 @@ interface Setting {
   readonly starts?: readonly number[];
   readonly committed?: readonly (number | undefined)[];
   readonly members?: number;
+  readonly memberStarts?: number;
   /** Partitions that members are assigned. */
   readonly reads?: readonly number[];
   readonly topicId?: string;
@@ -20,6 +22,7 @@ function sampleOf({
   starts,
   committed,
   members = 1,
+  memberStarts = 0,
   reads = [],
   topicId = "A",
 }: Setting): ClusterSample {
@@ -32,6 +35,7 @@ function sampleOf({
             type: "classic",
             state: "Stable",
             members,
+            starts: memberStarts,
             reads: new Map([["orders", reads]]),
             assignmentHash: "",
             committed: new Map([
@@ -156,6 +160,7 @@ test("a sample with ten thousand partitions and a thousand groups takes only mil
     members: 1,
     reads: new Map(),
     assignmentHash: "",
+    starts: 0,
     committed: new Map([[`topic-${index}`, new Map(partitions.map((p) => [p.partition, 5]))]]),
   }));
   const first = view.apply({ atMs: 0, topics, groups });
@@ -177,4 +182,32 @@ test("unchanged objects create no rows and keep their rates", () => {
   assert.equal(view.apply(next).topics.changed[0]?.inRecords, 16.7);
   assert.equal(view.groupRow("billing")?.lag, 90);
   assert.equal(view.groupRow("billing")?.isStuck, false);
+});
+
+test("a group is restarting from its second start without progress, until no more follow", () => {
+  const view = new ClusterView();
+  const isRestartingAt = (atMs: number, memberStarts: number, offset = 20): boolean | undefined => {
+    view.apply(sampleOf({ atMs, ends: [300], committed: [offset], members: 0, memberStarts }));
+    return view.groupRows[0]?.isRestarting;
+  };
+  assert.equal(isRestartingAt(0, 5), false);
+  assert.equal(isRestartingAt(20_000, 6), false);
+  assert.equal(isRestartingAt(21_000, 7), true);
+  assert.equal(isRestartingAt(90_000, 7), false);
+  assert.equal(isRestartingAt(91_000, 8), true);
+  assert.equal(isRestartingAt(92_000, 9, 21), false);
+});
+
+test("a row has changed when only the time of its oldest record has become known", () => {
+  const view = new ClusterView();
+  const apply = (atMs: number): readonly GroupRow[] =>
+    view.apply(sampleOf({ atMs, ends: [300], committed: [20], members: 0 })).groups.changed;
+  apply(1_000_000);
+  apply(1_020_000);
+  assert.deepEqual(apply(1_040_000), []);
+  for (const { times } of view.nextRecords()) times.learn(0, 20, 5000);
+  assert.deepEqual(
+    apply(1_041_000).map(({ oldestMs }) => oldestMs !== undefined),
+    [true],
+  );
 });

@@ -27,6 +27,9 @@ const RATE_WINDOW_MS = 3000;
 const TREND_WINDOW_MS = 10_000;
 /** A group with lag is stuck if it has committed nothing for this long. */
 const STUCK_AFTER_MS = 15_000;
+/** A stuck group is in a crash loop after this many starts without progress, until none follows for this long. */
+const CRASH_LOOP_STARTS = 2;
+const CRASH_LOOP_PAUSE_MS = 60_000;
 
 interface TopicState {
   readonly written: CounterRate;
@@ -48,6 +51,9 @@ interface GroupState {
   sample: GroupSample;
   committedSum: number;
   movedMs: number;
+  /** Starts of members since it moved, and when the last one was seen. */
+  failedStarts: number;
+  startedMs: number;
   row: GroupRow;
 }
 
@@ -237,7 +243,8 @@ export class ClusterView {
         before?.sample === group &&
         before.row.lag === lag &&
         before.row.oldestMs === oldestMs &&
-        before.row.isLate === isLate;
+        before.row.isLate === isLate &&
+        !before.row.isRestarting;
       if (isSame && before.lag.isStill && before.row.isStuck === isStuckAt(before, lag, atMs)) {
         states.set(group.name, before);
         continue;
@@ -303,6 +310,10 @@ function nextGroup(
   const committedSum = before?.sample === group ? before.committedSum : sumOf(group.committed);
   const hasMoved = before === undefined || before.committedSum !== committedSum || lag === 0;
   const movedMs = hasMoved ? atMs : before.movedMs;
+  const newStarts = group.starts - (before?.sample.starts ?? group.starts);
+  const failedStarts = hasMoved ? 0 : before.failedStarts + newStarts;
+  const startedMs = newStarts > 0 ? atMs : (before?.startedMs ?? -Infinity);
+  const isStuck = isStuckAt({ movedMs }, lag, atMs);
   const row: GroupRow = {
     name: group.name,
     type: group.type,
@@ -311,7 +322,9 @@ function nextGroup(
     topics: [...topicsOf(group)].sort(),
     lag,
     lagTrend: roundedRate(movement.perSecond),
-    isStuck: isStuckAt({ movedMs }, lag, atMs),
+    isStuck,
+    isRestarting:
+      isStuck && failedStarts >= CRASH_LOOP_STARTS && atMs - startedMs < CRASH_LOOP_PAUSE_MS,
     ...(oldestMs === undefined ? {} : { oldestMs }),
     isLate,
   };
@@ -319,7 +332,16 @@ function nextGroup(
     before?.sample === group
       ? before.offsets
       : withChangedOffsets(before?.offsets, group.committed, atMs);
-  return { lag: movement, offsets, sample: group, committedSum, movedMs, row };
+  return {
+    lag: movement,
+    offsets,
+    sample: group,
+    committedSum,
+    movedMs,
+    failedStarts,
+    startedMs,
+    row,
+  };
 }
 
 /** Committed offsets with the time of their last change. */
@@ -362,6 +384,7 @@ function withEstimatedBytes(facts: TopicFacts): TopicFacts {
 }
 
 function sameRow<T extends TopicRow | GroupRow>(a: T, b: T): boolean {
+  if (Object.keys(a).length !== Object.keys(b).length) return false;
   for (const [key, value] of Object.entries(a)) {
     const other: unknown = Reflect.get(b, key);
     if (value === other) continue;

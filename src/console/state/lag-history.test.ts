@@ -13,6 +13,7 @@ function group(changes: Partial<GroupSample> = {}, offset = 10): GroupSample {
     members: 2,
     reads: new Map([["orders", [0]]]),
     assignmentHash: "a",
+    starts: 0,
     committed: new Map([["orders", new Map([[0, offset]])]]),
     ...changes,
   };

@@ -5,7 +5,15 @@ import { warningsOf } from "./warnings.ts";
 
 function group(name: string, changes: Partial<GroupRow>): GroupRow {
   const row = { name, type: "classic", state: "Stable", members: 1, topics: ["orders"] } as const;
-  return { ...row, lag: 0, lagTrend: 0, isStuck: false, isLate: false, ...changes };
+  return {
+    ...row,
+    lag: 0,
+    lagTrend: 0,
+    isStuck: false,
+    isRestarting: false,
+    isLate: false,
+    ...changes,
+  };
 }
 
 function titlesOf(groupRows: readonly GroupRow[]): string[] {
@@ -21,6 +29,12 @@ test("a group in trouble comes before unused ones", () => {
   );
   const titles = titlesOf([...unused, group("fraud-check", { lag: 20, isStuck: true })]);
   assert.deepEqual(titles, ["Group fraud-check makes no progress", "1,500 groups have no members"]);
+});
+
+test("a group in a crash loop is not one of the unused groups", () => {
+  const stuck = { members: 0, lag: 300, isStuck: true };
+  const titles = titlesOf([group("job", stuck), group("fraud", { ...stuck, isRestarting: true })]);
+  assert.deepEqual(titles, ["Group fraud makes no progress", "Group job has no members"]);
 });
 
 test("a group whose lag keeps growing is reported, a short peak is not", () => {

@@ -87,22 +87,21 @@ function underReplicated(view: Cluster): Warning[] {
 /** Groups that make no progress, then late ones, then those that fall behind, then those without members. */
 function groups({ groupRows, sample }: Cluster): Warning[] {
   const byLag = (a: GroupRow, b: GroupRow): number => b.lag - a.lag;
-  const active = groupRows.filter(({ members }) => members > 0);
+  const isUsed = ({ members, isRestarting }: GroupRow): boolean => members > 0 || isRestarting;
+  const active = groupRows.filter(isUsed);
   const stuck = active.filter(({ isStuck }) => isStuck).sort(byLag);
   const late = groupRows
-    .filter(({ isLate, isStuck, members }) => isLate && !(isStuck && members > 0))
+    .filter((row) => row.isLate && !(row.isStuck && isUsed(row)))
     .sort((a, b) => (a.oldestMs ?? 0) - (b.oldestMs ?? 0));
   const growing = active
     .filter((row) => !row.isStuck && !row.isLate && fallsBehind(row))
     .sort(byLag);
-  const unused = groupRows
-    .filter(({ members, isStuck, isLate }) => members === 0 && isStuck && !isLate)
-    .sort(byLag);
+  const unused = groupRows.filter((row) => !isUsed(row) && row.isStuck && !row.isLate).sort(byLag);
   return [
     ...stuck.slice(0, NAMED_MAX).map((row) => ({
       severity: "warning" as const,
       title: `Group ${row.name} makes no progress`,
-      why: `It has ${counted(row.members, "member")} and a lag of ${counted(row.lag, "record")}, but commits no offsets.${waits(row, sample.atMs)}`,
+      why: `${whyStuck(row)}${waits(row, sample.atMs)}`,
       remedy: "Its page shows the reason.",
       link: linkTo(row),
     })),
@@ -125,6 +124,13 @@ function groups({ groupRows, sample }: Cluster): Warning[] {
     })),
     ...withoutMembers(unused),
   ];
+}
+
+function whyStuck({ members, lag, isRestarting }: GroupRow): string {
+  const records = counted(lag, "record");
+  return isRestarting
+    ? `Its members start again and again, and its lag is ${records}.`
+    : `It has ${counted(members, "member")} and a lag of ${records}, but commits no offsets.`;
 }
 
 function growth({ lagTrend }: GroupRow): string {

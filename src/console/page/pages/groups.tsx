@@ -105,8 +105,8 @@ export function Groups(): JSX.Element {
   const [isDeleting, setDeleting] = useState(false);
   const all = groupList.value;
   const found = all.filter(
-    ({ name, topics, members }) =>
-      (!onlyUnused || members === 0) &&
+    ({ name, topics, members, isRestarting }) =>
+      (!onlyUnused || (members === 0 && !isRestarting)) &&
       (name.toLowerCase().includes(search) ||
         topics.some((topic) => topic.toLowerCase().includes(search))),
   );

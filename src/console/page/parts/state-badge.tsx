@@ -21,11 +21,11 @@ export function StateBadge({ state }: { state: string }): JSX.Element {
 export function GroupBadge({
   group,
 }: {
-  group: Pick<GroupRow, "state" | "members" | "isStuck" | "isLate">;
+  group: Pick<GroupRow, "state" | "members" | "isStuck" | "isRestarting" | "isLate">;
 }): JSX.Element {
   if (!group.isStuck && group.isLate) return <span class="badge warn">late</span>;
   if (!group.isStuck) return <StateBadge state={group.state} />;
-  return group.members === 0 ? (
+  return group.members === 0 && !group.isRestarting ? (
     <span class="badge warn">no consumer</span>
   ) : (
     <span class="badge bad">stuck</span>
