@@ -53,6 +53,7 @@ function usage(problem: string): never {
   console.error(
     "or: npm run bench -- cluster [--quick] [--save], which compares three nodes of each",
   );
+  console.error("or: npm run bench -- compaction [--save]");
   console.error("or: npm run bench -- starts [--save] [--runs N] [clone|package]");
   console.error("--save writes the table into docs/performance.md");
   process.exit(2);
@@ -214,6 +215,9 @@ if (process.argv[2] === "client") {
   buildMoldau();
   const { measureClusters } = await import("./cluster.ts");
   await measureClusters(process.argv.slice(3));
+} else if (process.argv[2] === "compaction") {
+  const { measureCompaction } = await import("./compaction.ts");
+  await measureCompaction(process.argv.slice(3));
 } else if (process.argv[2] === "starts") {
   const { measureStarts } = await import("./starts.ts");
   await measureStarts(process.argv.slice(3));
