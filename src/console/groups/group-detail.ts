@@ -6,7 +6,13 @@ import {
   type StreamsNode,
 } from "../../client/admin/streams-groups.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
-import type { GroupDetail, GroupPartition, MemberRow, Subtopology } from "../shared/api.ts";
+import type {
+  GroupDetail,
+  GroupPartition,
+  GroupRow,
+  MemberRow,
+  Subtopology,
+} from "../shared/api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import type {
   ClientAddress,
@@ -77,7 +83,6 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
       ends: ends.get(keyOf(partition)) ?? { start: 0, end: 0, stable: 0 },
     }),
   );
-  const row = state.view.groupRow(name);
   return {
     name,
     type: groupType(description.type),
@@ -85,17 +90,26 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     members: memberRows.length,
     topics: [...new Set(sorted.map(({ topic }) => topic))],
     lag: partitionRows.reduce((sum, { lag }) => sum + lag, 0),
-    lagTrend: row?.lagTrend ?? 0,
-    isStuck: row?.isStuck ?? false,
-    isRestarting: row?.isRestarting ?? false,
-    ...(row?.oldestMs === undefined ? {} : { oldestMs: row.oldestMs }),
-    isLate: row?.isLate ?? false,
+    ...progressOf(state.view.groupRow(name)),
     protocol: description.protocolType,
     assignor: description.assignor ?? "",
     coordinator: description.coordinatorId,
     memberRows,
     partitionRows: await withProducers(state, await withRecords(state, partitionRows)),
     ...(description.type === "Streams" ? { subtopologies: subtopologiesOf(description) } : {}),
+  };
+}
+
+/** What only the samples over time say. A new group has no row yet. */
+function progressOf(
+  row: GroupRow | undefined,
+): Pick<GroupRow, "lagTrend" | "isStuck" | "isRestarting" | "oldestMs" | "isLate"> {
+  return {
+    lagTrend: row?.lagTrend ?? 0,
+    isStuck: row?.isStuck ?? false,
+    isRestarting: row?.isRestarting ?? false,
+    ...(row?.oldestMs === undefined ? {} : { oldestMs: row.oldestMs }),
+    isLate: row?.isLate ?? false,
   };
 }
 
