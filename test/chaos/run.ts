@@ -52,6 +52,7 @@ const { values } = parseArgs({
   options: {
     nodes: { type: "string", default: "1" },
     cycles: { type: "string", default: "20" },
+    minutes: { type: "string", default: "0" },
     seed: { type: "string", default: "1" },
     rate: { type: "string", default: "150" },
     kafka: { type: "string", default: "0" },
@@ -90,7 +91,8 @@ class Chaos {
     this.#nodes = nodes;
   }
 
-  async run(cycles: number): Promise<void> {
+  /** Runs at least so many cycles, and at least so long. */
+  async run(cycles: number, durationMs: number): Promise<void> {
     const commands = await prepareClients(this.#scratch);
     await Promise.all(this.#nodes.ids.map((id) => this.#nodes.start(id)));
     await this.#createTopic(TOPIC);
@@ -114,7 +116,10 @@ class Chaos {
     });
     const counts = ["kills", "acknowledged", "consumed", "copied"];
     console.log(rowOf(...counts, "start p50 ms", "start max ms", "broken"));
-    for (let cycle = 1; cycle <= cycles; cycle++) await this.#cycle(cycle);
+    const endMs = performance.now() + durationMs;
+    let cycle = 0;
+    while (cycle < cycles || performance.now() < endMs) await this.#cycle(++cycle);
+    console.log(`${cycle} ${this.#options.pauses ? "kills and pauses" : "kills"}`);
     await this.#end();
   }
 
@@ -248,7 +253,7 @@ const nodes = await Nodes.prepare(scratch, {
 const chaos = new Chaos(scratch, nodes, { ...values, seed: Number(values.seed) });
 let problem: unknown;
 try {
-  await chaos.run(Number(values.cycles));
+  await chaos.run(Number(values.cycles), Number(values.minutes) * 60_000);
 } catch (thrown) {
   problem = thrown;
 } finally {
