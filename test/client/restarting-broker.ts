@@ -6,7 +6,7 @@ import { startNode, type RunningNode } from "../../src/server/node.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
 import { scratchFolder } from "../cli/moldau.fixture.ts";
 import type { Broker } from "../interop/broker.ts";
-import { startKafka } from "../interop/kafka.ts";
+import { SMALL_JVM, startKafka } from "../interop/kafka.ts";
 import { freePort } from "../interop/processes.ts";
 import { onKafka, uniqueName } from "./target.ts";
 
@@ -100,6 +100,7 @@ class RestartingKafka implements RestartingBroker {
       port: this.#port,
       controllerPort: this.#controllerPort,
       settings: QUICK_GROUPS,
+      runtimeArgs: SMALL_JVM,
     });
   }
 

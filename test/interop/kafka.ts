@@ -20,6 +20,15 @@ const startScriptOptions = [
   "-Dcom.sun.management.jmxremote.ssl=false",
 ];
 
+/** Little heap and the quick compiler: for brokers that share a machine, or start often. */
+export const SMALL_JVM = [
+  "-Xms64M",
+  "-Xmx256M",
+  "-XX:-UseG1GC",
+  "-XX:+UseSerialGC",
+  "-XX:TieredStopAtLevel=1",
+];
+
 export const KAFKA_CLUSTER_ID = "TW9sZGF1SW50ZXJvcDEyMw";
 
 /** What a single node sets away from Kafka's defaults, as its own example of one does. */

@@ -4,18 +4,10 @@ import { join } from "node:path";
 import { formatStorage, type InitialQuorum } from "../../src/controller/format.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { waitUntilReady, type Product } from "./broker.ts";
-import { KAFKA_CLUSTER_ID, prepareKafka } from "./kafka.ts";
+import { KAFKA_CLUSTER_ID, prepareKafka, SMALL_JVM } from "./kafka.ts";
 import { prepareMoldau } from "./moldau.ts";
 import { freePort, start, waitFor, type Running } from "./processes.ts";
 
-/** Little heap and the quick compiler: several of them share a machine. */
-const SMALL_JVM = [
-  "-Xms64M",
-  "-Xmx256M",
-  "-XX:-UseG1GC",
-  "-XX:+UseSerialGC",
-  "-XX:TieredStopAtLevel=1",
-];
 const START_MS_MAX = 300_000;
 
 export type Roles = "broker" | "controller" | "broker,controller";
