@@ -42,6 +42,11 @@ export const known: readonly Known[] = [
     reason: "a running Moldau refuses to change a setting that has no effect in it",
   },
   {
+    where: /^broker configs: .*( |configs\.)(no\.such\.setting|retention\.ms|metric\.reporters)\b/,
+    reason:
+      "Apache Kafka stores names that no broker has, and plugins in Java; Moldau refuses them",
+  },
+  {
     where: /^topic configs .*: own configs: /,
     kafka: /remote\.log\.delete\.on\.disable/,
     reason: "Moldau has refused this setting, and the topic keeps those that it had",
