@@ -147,6 +147,22 @@ test("on a full disk a node stops cleanly and starts again, however the last one
   assert.equal(node.append(), ErrorCode.KAFKA_STORAGE_ERROR);
 });
 
+test("a log is truncated on a full disk, and the directory stays online", async () => {
+  const node = new Node();
+  const { disk } = node.host;
+  await node.open();
+  for (let i = 0; i < 5; i++) assert.equal(node.append(), ErrorCode.NONE);
+  await node.world.clock.wait(node.log.flush({ complete: true }));
+  await node.world.clock.advance(10_000);
+  disk.capacityBytes = disk.usedBytes;
+  while (node.append() === ErrorCode.NONE) continue;
+  await node.world.clock.wait(node.log.flush().catch(() => undefined));
+  node.log.truncateTo(4);
+  assert.equal(node.log.logEndOffset, 4);
+  assert.deepEqual(node.failures, []);
+  assert.match(disk.readWritten("/data/recovery-point-offset-checkpoint").toString(), / 4\n$/);
+});
+
 test("appends are refused while no file can be opened, and the directory stays online", async () => {
   const node = new Node();
   await node.open();

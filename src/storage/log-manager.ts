@@ -4,7 +4,7 @@ import { topicPartitionName, type TopicPartition } from "../core/topic-partition
 import { isReservedUuid, METADATA_TOPIC_ID, type Uuid } from "../core/uuid.ts";
 import type { LogConfig } from "../config/log-config.ts";
 import { DiskError, type Disk } from "../platform/disk.ts";
-import { diskProblemOf } from "../platform/disk-problem.ts";
+import { diskProblemOf, isDiskFull } from "../platform/disk-problem.ts";
 import { fileBudget } from "../platform/file-budget.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { Logger } from "../telemetry/logger.ts";
@@ -173,7 +173,10 @@ export class LogManager {
    * `undefined` when no space is reserved any more.
    */
   releaseMetadataSpace(): (() => void) | undefined {
-    const directory = this.metadataDirectory;
+    return this.#releaseSpace(this.metadataDirectory);
+  }
+
+  #releaseSpace(directory: LogDirectory): (() => void) | undefined {
     const reserve = this.#reserves.get(directory);
     let isFreed = false;
     this.#onDisk(directory, () => {
@@ -661,9 +664,19 @@ export class LogManager {
    */
   #checkpointNow(directory: LogDirectory): void {
     if (!directory.isLoaded) return;
-    this.#onDisk(directory, () => {
+    const write = (): void => {
       directory.logStartOffsets.writeNow(this.#offsets(directory, "logStartOffsets"));
       directory.recoveryPoints.writeNow(this.#offsets(directory, "recoveryPoints"));
+    };
+    this.#onDisk(directory, () => {
+      try {
+        write();
+      } catch (error) {
+        const holdRest = isDiskFull(error) ? this.#releaseSpace(directory) : undefined;
+        if (holdRest === undefined) throw error;
+        write();
+        holdRest();
+      }
     });
   }
 
