@@ -8,6 +8,7 @@ import {
   type CoordinatorMachine,
   type Decision,
   type ShardContext,
+  type ShardTimers,
   type StoredRecord,
   type TransactionalProducer,
 } from "./coordinator-machine.ts";
@@ -30,7 +31,10 @@ export class RegisterMachine implements CoordinatorMachine<RegisterRecord> {
   /** Topics of the metadata that the machine got, in order. */
   readonly topicsSeen: string[][] = [];
 
-  constructor({ timeline }: ShardContext<RegisterMachine, RegisterRecord>) {
+  readonly timers: ShardTimers<RegisterMachine, RegisterRecord>;
+
+  constructor({ timeline, timers }: ShardContext<RegisterMachine, RegisterRecord>) {
+    this.timers = timers;
     this.registers = new TimelineMap(timeline);
     this.#pending = new TimelineMap(timeline);
   }

@@ -154,3 +154,17 @@ test("an operation shares the fate of its own batch, not of the one appended to 
   assert.equal(second.error, ErrorCode.NOT_COORDINATOR);
   assert.deepEqual(registers.newest, { a: value });
 });
+
+test("a timer runs again when its records were not appended, whatever the reason", () => {
+  const { KAFKA_STORAGE_ERROR, NOT_ENOUGH_REPLICAS, NOT_LEADER_OR_FOLLOWER } = ErrorCode;
+  for (const error of [NOT_ENOUGH_REPLICAS, KAFKA_STORAGE_ERROR, NOT_LEADER_OR_FOLLOWER]) {
+    const registers = new Registers().elect();
+    const records = [{ name: "session", value: "expired" }];
+    registers.machine.timers.schedule("session", 100, () => ({ records, reply: undefined }), 500);
+    registers.log.failNextAppend = error;
+    registers.clock.advance(200);
+    assert.deepEqual(registers.newest, {});
+    registers.clock.advance(500);
+    assert.deepEqual(registers.committed, { session: "expired" });
+  }
+});

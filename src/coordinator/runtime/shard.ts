@@ -169,8 +169,9 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
     this.write<void>({
       decide,
       succeed: () => undefined,
-      fail: (error) => {
-        if (error !== ErrorCode.NOT_COORDINATOR) onFailure();
+      // Not by the error: a full disk gives NOT_COORDINATOR too, and the shard goes on.
+      fail: () => {
+        if (this.#state === "active") onFailure();
       },
     });
   }
