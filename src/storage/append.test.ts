@@ -2,11 +2,18 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { LogConfig } from "../config/log-config.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import { buildBatch, buildControlBatch } from "../records/build.ts";
+import { buildBatch } from "../records/build.ts";
 import { batchesIn, stampBatch } from "../records/record-batch.ts";
 import { LargeBatch, type AcceptedAppend, type AppendResult } from "./append.ts";
 import type { Log } from "./log.ts";
-import { batchOf, logConfig, openManager, temporaryFolder, TOPIC_ID } from "./storage.fixture.ts";
+import {
+  batchOf,
+  logConfig,
+  marker,
+  openManager,
+  temporaryFolder,
+  TOPIC_ID,
+} from "./storage.fixture.ts";
 
 const NOW = 1_700_000_000_000;
 const client = { origin: "client", nowMs: NOW } as const;
@@ -28,16 +35,6 @@ function accepted(result: AppendResult): AcceptedAppend {
 
 function idempotent(count: number, baseSequence: number, epoch = 0, producerId = 7): Buffer {
   return batchOf(count, { producerId, producerEpoch: epoch, baseSequence });
-}
-
-function marker(type: "abort" | "commit", epoch: number, coordinatorEpoch = 0): Buffer {
-  const key = Buffer.from([0, 0, 0, type === "abort" ? 0 : 1]);
-  const value = Buffer.alloc(6);
-  value.writeInt32BE(coordinatorEpoch, 2);
-  return buildControlBatch(
-    { timestamp: NOW, key, value },
-    { producerId: 7, producerEpoch: epoch, isTransactional: true },
-  );
 }
 
 function transactional(count: number, baseSequence: number, producerId = 7, epoch = 0): Buffer {

@@ -7,8 +7,9 @@ import { SimTrace } from "../simulator/sim-trace.ts";
 import { silentLogger } from "../telemetry/logger.ts";
 import { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
+import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "./space-reserve.ts";
 import { OfflineDirectoryError } from "./storage-error.ts";
-import { batchOf, logConfig, settings, TOPIC_ID } from "./storage.fixture.ts";
+import { batchOf, logConfig, marker, settings, TOPIC_ID } from "./storage.fixture.ts";
 
 const client = { origin: "client", nowMs: 1_700_000_000_000 } as const;
 const place = { topic: "orders", partition: 0 };
@@ -147,6 +148,58 @@ test("on a full disk a node stops cleanly and starts again, however the last one
   assert.equal(node.append(), ErrorCode.KAFKA_STORAGE_ERROR);
 });
 
+test("a transaction that was aborted while its index could not be written stays aborted", async () => {
+  const ends: Record<string, (node: Node) => Promise<void>> = {
+    "clean stop": (node) => node.manager.close(),
+    crash: (node) => node.manager.close({ clean: false }),
+    "roll and clean stop": (node) => {
+      node.log.roll(node.log.logEndOffset);
+      return node.manager.close();
+    },
+    "checkpoint and crash": async (node) => {
+      await node.log.flush({ complete: true });
+      await new Promise<void>((go) => void node.world.clock.setTimer(10_000, go));
+      await node.manager.close({ clean: false });
+    },
+  };
+  const full = { operation: "write", path: ".txnindex", kind: "full" } as const;
+  for (const [how, end] of Object.entries(ends)) {
+    for (const isRecovered of [false, true]) {
+      const node = new Node();
+      const { clock } = node.world;
+      await node.open();
+      const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true };
+      node.log.appendAsLeader(batchOf(2, producer), 0, client);
+      node.host.disk.faults.plan(full);
+      node.log.appendAsLeader(marker("abort", 0), 0, { ...client, origin: "coordinator" });
+      if (isRecovered) {
+        await clock.wait(node.manager.close({ clean: false }));
+        node.host.disk.faults.plan({ ...full, times: 2 });
+        await node.open();
+      }
+      await clock.wait(end(node));
+      await node.open();
+      assert.equal(node.log.abortedTransactions(0, 3)?.length, 1, `${how}, ${isRecovered}`);
+    }
+  }
+});
+
+test("a reserve whose blocks a power failure has taken is written again", async () => {
+  const node = new Node();
+  const { disk } = node.host;
+  await node.open();
+  await node.world.clock.wait(node.manager.close());
+  const file = disk.open(`/data/${SPACE_RESERVE_FILE}`, "write");
+  file.truncate(0);
+  file.truncate(SPACE_RESERVE_BYTES);
+  file.close();
+  await node.open();
+  node.manager.reserveSpace();
+  disk.capacityBytes = disk.usedBytes;
+  node.manager.releaseMetadataSpace();
+  assert.ok(disk.space("/data").freeBytes > 0);
+});
+
 test("a log is truncated on a full disk, and the directory stays online", async () => {
   const node = new Node();
   const { disk } = node.host;
@@ -161,6 +214,27 @@ test("a log is truncated on a full disk, and the directory stays online", async 
   assert.equal(node.log.logEndOffset, 4);
   assert.deepEqual(node.failures, []);
   assert.match(disk.readWritten("/data/recovery-point-offset-checkpoint").toString(), / 4\n$/);
+});
+
+test("a log that could not be created leaves no folder, whichever write has failed", async () => {
+  const node = new Node();
+  await node.open({}, ["/data", "/other"]);
+  const { disk } = node.host;
+  const create = (config: LogConfig): Log =>
+    node.manager.createLog({ topic: "orders", partition: 1 }, { topicId: TOPIC_ID, config });
+  const { capacityBytes, openFiles } = disk;
+  disk.capacityBytes = disk.usedBytes;
+  for (const preallocate of [false, true]) {
+    assert.throws(() => create(logConfig({ preallocate })), /cannot take orders-1/);
+    assert.deepEqual(
+      disk.files().filter((path) => path.includes("orders-1")),
+      [],
+    );
+    assert.equal(disk.openFiles, openFiles);
+  }
+  disk.capacityBytes = capacityBytes;
+  assert.equal(create(logConfig({})).logEndOffset, 0);
+  assert.deepEqual(node.failures, []);
 });
 
 test("appends are refused while no file can be opened, and the directory stays online", async () => {

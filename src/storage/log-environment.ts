@@ -4,6 +4,7 @@ import type { Random } from "../platform/random.ts";
 import type { Logger } from "../telemetry/logger.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { OpenFiles } from "./log-file.ts";
+import type { PrefetchedReads } from "./prefetched-reads.ts";
 import type { ReadAhead } from "./read-ahead.ts";
 import type { ReadBuffers } from "./read-buffers.ts";
 import type { TailCache } from "./tail-cache.ts";
@@ -25,6 +26,7 @@ export interface LogEnvironment {
   readonly readBuffers: ReadBuffers;
   readonly tailCache: TailCache;
   readonly readAhead: ReadAhead;
+  readonly prefetched: PrefetchedReads;
   /** `producer.id.expiration.ms`, which changes while the node runs. */
   producerIdExpirationMs: number;
   /** Deletes files, which have their `.deleted` names already, after a delay. */

@@ -34,6 +34,9 @@ export interface FoundFolder extends TopicPartition {
 /** The configuration of a partition of this node; `undefined` for a stray folder. */
 export type ConfigLookup = (folder: FoundFolder) => LogConfig | undefined;
 
+/** The id of the directory in which the metadata have this node's replica of a partition. */
+export type DirectoryLookup = (partition: TopicPartition) => Uuid | undefined;
+
 export interface LoadOptions {
   readonly lookup: ConfigLookup;
   /** The last process stopped cleanly. */
@@ -64,7 +67,7 @@ export async function loadDirectory(
     if (topicPartition === undefined) throw notAPartition(folder);
     const found = identify(environment, directory, folder, topicPartition, options.lookup);
     if (found === undefined) {
-      putAside(environment, directory, name, topicPartition);
+      putAside(environment, { directory, folder }, topicPartition, "is not assigned to this node");
       continue;
     }
     const { topic, partition } = topicPartition;
@@ -139,18 +142,16 @@ function readTopicId(environment: LogEnvironment, folder: string): Uuid | undefi
 }
 
 /** Renames a stray folder. A folder is never deleted because it lacks metadata. */
-function putAside(
+export function putAside(
   environment: LogEnvironment,
-  directory: LogDirectory,
-  name: string,
+  { directory, folder }: { readonly directory: LogDirectory; readonly folder: string },
   { topic, partition }: TopicPartition,
+  why: string,
 ): void {
   const unique = uniqueOf(environment.random.bytes(16));
   const aside = asideFolderName(topic, partition, unique, STRAY_FOLDER_SUFFIX);
-  environment.logger.warn(
-    `${directory.path}/${name} is not assigned to this node: kept as ${aside}`,
-  );
-  environment.disk.rename(`${directory.path}/${name}`, `${directory.path}/${aside}`);
+  environment.logger.warn(`${folder} ${why}: kept as ${aside}`);
+  environment.disk.rename(folder, `${directory.path}/${aside}`);
 }
 
 function notAPartition(folder: string): LogDirectoryError {

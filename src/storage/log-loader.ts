@@ -37,7 +37,7 @@ export interface LogToLoad {
   readonly highWatermark: number;
 }
 
-/** Creates the folder and the files of an empty log. */
+/** Creates the folder and the files of an empty log. A failure leaves no folder: the next attempt may be in another directory. */
 export function createLog(
   environment: LogEnvironment,
   log: Omit<LogToLoad, "wasClosed" | "recoveryPoint" | "logStartOffset" | "highWatermark">,
@@ -46,10 +46,16 @@ export function createLog(
   const isFresh = disk.status(log.folder) === undefined;
   disk.makeDirectory(log.folder);
   const loading = new Loading(environment, { ...log, ...NEW_LOG });
-  loading.epochs.create();
   const segment = loading.segmentAt(0, environment.clock.nowMs());
-  segment.create(isFresh);
-  if (log.topicId !== undefined) writePartitionMetadata(disk, log.folder, log.topicId);
+  try {
+    loading.epochs.create();
+    segment.create(isFresh);
+    if (log.topicId !== undefined) writePartitionMetadata(disk, log.folder, log.topicId);
+  } catch (error) {
+    segment.close();
+    if (isFresh) disk.removeTree(log.folder);
+    throw error;
+  }
   return loading.finish([segment], 0, { namesUnsynced: true, unflushedBytes: 0, unsynced: [] });
 }
 

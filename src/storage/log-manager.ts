@@ -19,15 +19,23 @@ import {
   FUTURE_FOLDER_SUFFIX,
   uniqueOf,
 } from "./file-names.ts";
+import { chooseLog, MOVED_FILE } from "./duplicate-logs.ts";
 import { GroupCommit } from "./group-commit.ts";
 import { openDirectories, type FormatOptions, type OpenedDirectories } from "./log-directories.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { LogEnvironment } from "./log-environment.ts";
 import { OpenFiles } from "./log-file.ts";
 import { createLog, loadLog } from "./log-loader.ts";
-import { loadDirectory, METADATA_FOLDER, type ConfigLookup } from "./log-folders.ts";
+import {
+  loadDirectory,
+  METADATA_FOLDER,
+  putAside,
+  type ConfigLookup,
+  type DirectoryLookup,
+} from "./log-folders.ts";
 import type { Log } from "./log.ts";
 import { PeriodicTask } from "./periodic-task.ts";
+import { PrefetchedReads } from "./prefetched-reads.ts";
 import { ReadAhead } from "./read-ahead.ts";
 import { ReadBuffers } from "./read-buffers.ts";
 import { SparingDisk } from "./sparing-disk.ts";
@@ -63,8 +71,6 @@ const LOGS_PER_TURN = 64;
 /** Segments that retention deletes before other events are handled. */
 const SEGMENTS_PER_TURN = 4;
 
-/** In the folder of a log that is copied from another directory, until the folder there is deleted. */
-const MOVED_FILE = "moved";
 const METADATA_PARTITION: TopicPartition = { topic: "__cluster_metadata", partition: 0 };
 
 /**
@@ -108,15 +114,17 @@ export class LogManager {
     });
     this.#backgroundFlush = new BackgroundFlush(bounds.unflushedBytes);
     const poison = options.poisonReleasedMemory ?? false;
+    const readBuffers = new ReadBuffers({ maxBytes: bounds.pooledReadBytes, poison });
     this.#environment = {
       disk,
       clock: platform.clock,
       random: platform.random,
       logger,
       openFiles,
-      readBuffers: new ReadBuffers({ maxBytes: bounds.pooledReadBytes, poison }),
+      readBuffers,
       tailCache: new TailCache({ maxBytes: bounds.tailCacheBytes, poison }),
       readAhead: new ReadAhead(platform),
+      prefetched: new PrefetchedReads(platform.clock, readBuffers),
       producerIdExpirationMs: settings.producerIdExpirationMs,
       unlinkLater: (directory, paths, delayMs) => this.#removeLater(directory, paths, delayMs),
       syncDirectory: (directory) => this.#syncDirectory(directory),
@@ -174,6 +182,13 @@ export class LogManager {
    */
   releaseMetadataSpace(): (() => void) | undefined {
     return this.#releaseSpace(this.metadataDirectory);
+  }
+
+  /** Reserves the space for a full disk now, unless the start needs it. */
+  reserveSpace(): void {
+    this.#forEachReserve((reserve) => {
+      if (!reserve.isNeeded) reserve.hold({ sync: true });
+    });
   }
 
   #releaseSpace(directory: LogDirectory): (() => void) | undefined {
@@ -246,7 +261,10 @@ export class LogManager {
    * the metadata assign to this node. Other folders are renamed and kept. Throws
    * `LogDirectoryError` for a folder that cannot be a partition.
    */
-  async loadLogs(lookup: ConfigLookup): Promise<void> {
+  async loadLogs(
+    lookup: ConfigLookup,
+    directoryOf: DirectoryLookup = () => undefined,
+  ): Promise<void> {
     for (const directory of this.#directories.logDirs) {
       if (directory.isOffline) continue;
       const wasClean = this.#cleanShutdowns.get(directory)?.wasClean ?? false;
@@ -256,7 +274,7 @@ export class LogManager {
           wasClean,
           isMetadataDirectory: directory === this.#directories.metadata,
           folderDeleteDelayMs: this.#options.settings.folderDeleteDelayMs,
-          add: (log) => this.#add(log),
+          add: (log) => this.#add(log, directoryOf),
           onUnfinishedMove: (name) => this.unfinishedMoves.set(name, directory),
         });
         directory.createCheckpoints();
@@ -550,28 +568,25 @@ export class LogManager {
     }
   }
 
-  #add(log: Log): void {
+  #add(log: Log, directoryOf: DirectoryLookup): void {
     const other = this.#logs.get(log.name);
-    const moved = other === undefined ? undefined : [log, other].find((one) => this.#wasMoved(one));
-    if (other !== undefined && moved !== undefined) {
-      // The node stopped after it had put the copy in another directory in its place.
-      const replaced = moved === log ? other : log;
-      this.#release(replaced);
-      this.#deleteFolder(replaced);
-      this.#logs.set(log.name, moved);
+    if (other === undefined) {
+      this.#logs.set(log.name, log);
       return;
     }
-    if (other !== undefined) {
-      throw new LogDirectoryError(log.folder, `is the same partition as ${other.folder}`, {
-        code: "LOG_FOLDER_TWICE",
-        remedy: "Move one of the two folders out of the log directories.",
-      });
+    const { disk } = this.#environment;
+    const { kept, outdated, wasMoved } = chooseLog(disk, [log, other], directoryOf(log));
+    this.#logs.set(log.name, kept);
+    this.#release(outdated);
+    if (wasMoved) {
+      this.#deleteFolder(outdated);
+      return;
     }
-    this.#logs.set(log.name, log);
-  }
-
-  #wasMoved({ folder }: Log): boolean {
-    return this.#environment.disk.status(`${folder}/${MOVED_FILE}`) !== undefined;
+    const { directory, folder } = outdated;
+    const why = `is the same partition as ${kept.folder}, which is used`;
+    this.#onDisk(directory, () =>
+      putAside(this.#environment, { directory, folder }, outdated, why),
+    );
   }
 
   async #closeLogs(): Promise<void> {

@@ -2,6 +2,7 @@ import { ErrorCode } from "../protocol/error-code.ts";
 import { batchSizeAt, nextOffsetAt, BATCH_PEEK_BYTES } from "../records/record-batch.ts";
 import type { LogSegment } from "./log-segment.ts";
 import type { LogSegments } from "./log-segments.ts";
+import { PREFETCH_BYTES_MIN, type PrefetchedReads } from "./prefetched-reads.ts";
 import { ColdReader, type ReadAhead } from "./read-ahead.ts";
 import type { ReadBuffers } from "./read-buffers.ts";
 import { DamagedFileError } from "./storage-error.ts";
@@ -32,6 +33,8 @@ export interface ReadResult {
   /** The offset after the last batch, or the requested offset if nothing was read. */
   readonly nextOffset: number;
   readonly release?: () => void;
+  /** Set far behind the log end. Calling it prepares the next read of the same size. */
+  readonly prefetch?: () => void;
 }
 
 /** The most bytes in one chunk. Larger reads have several. */
@@ -51,6 +54,7 @@ export interface ReaderMemory {
   readonly readBuffers: ReadBuffers;
   readonly tailCache: TailCache;
   readonly readAhead: ReadAhead;
+  readonly prefetched: PrefetchedReads;
 }
 
 const NO_CHUNKS: readonly Buffer[] = [];
@@ -65,19 +69,18 @@ export function emptyRead(errorCode: ReadResult["errorCode"], nextOffset: number
  */
 export class LogReader {
   readonly #segments: LogSegments;
-  readonly #buffers: ReadBuffers;
-  readonly #tailCache: TailCache;
-  readonly #readAhead: ReadAhead;
+  readonly #memory: ReaderMemory;
   #tail: LogTail | undefined;
   #coldReader: ColdReader | undefined;
   #places: Place[] | undefined;
   #nextPlace = 0;
+  #invalidations = 0;
+  /** How long prefetching took since the last read. It counts as time of the next one. */
+  #prefetchMs = 0;
 
   constructor(segments: LogSegments, memory: ReaderMemory) {
     this.#segments = segments;
-    this.#buffers = memory.readBuffers;
-    this.#tailCache = memory.tailCache;
-    this.#readAhead = memory.readAhead;
+    this.#memory = memory;
   }
 
   /** Batches were written at `position`. */
@@ -90,6 +93,8 @@ export class LogReader {
     this.#tail?.clear();
     this.#coldReader = undefined;
     this.#places = undefined;
+    this.#memory.prefetched.drop(this);
+    this.#invalidations++;
   }
 
   /**
@@ -104,24 +109,41 @@ export class LogReader {
     if (end.position <= start.position) return emptyRead(ErrorCode.NONE, fromOffset);
     const whole = end.position - start.position;
     const maxBytes = Math.max(options.maxBytes, 0);
-    const startMs = this.#readAhead.nowMs();
+    const { readAhead } = this.#memory;
+    const startMs = readAhead.nowMs();
     const result =
       whole <= maxBytes
         ? this.#readAll(start, end)
         : this.#readUpTo(start, maxBytes, fromOffset, options.minOneBatch);
-    if (result.sizeBytes > 0) {
-      const { segment, position } = start;
-      const endPosition = position + result.sizeBytes;
-      if (this.#isNearEnd(start)) {
-        this.#noteTailReader();
-      } else {
-        this.#coldReader ??= new ColdReader(this.#readAhead);
-        const tookMs = this.#readAhead.nowMs() - startMs;
-        this.#coldReader.noteRead(segment, position, endPosition, tookMs);
-      }
-      this.#remember(result.nextOffset, segment, endPosition);
+    if (result.sizeBytes === 0) return result;
+    const { segment, position } = start;
+    const endPosition = position + result.sizeBytes;
+    this.#remember(result.nextOffset, segment, endPosition);
+    if (this.#isNearEnd(start)) {
+      this.#noteTailReader();
+      return result;
     }
-    return result;
+    this.#coldReader ??= new ColdReader(readAhead);
+    const tookMs = readAhead.nowMs() - startMs + this.#prefetchMs;
+    this.#prefetchMs = 0;
+    this.#coldReader.noteRead(segment, position, endPosition, tookMs);
+    const length = Math.min(maxBytes, CHUNK_BYTES_MAX);
+    const isFarBehind = endPosition + length + TAIL_DISTANCE_BYTES <= end.position;
+    // Prefetching from a slow device would block the event loop.
+    if (!isFarBehind || length < PREFETCH_BYTES_MIN || this.#coldReader.isSlow) return result;
+    return { ...result, prefetch: this.#prefetchOf(segment, endPosition, length) };
+  }
+
+  #prefetchOf({ file }: LogSegment, position: number, length: number): () => void {
+    const invalidations = this.#invalidations;
+    return () => {
+      // The segment may be truncated, deleted or closed by now.
+      if (invalidations !== this.#invalidations) return;
+      const { readAhead, prefetched } = this.#memory;
+      const startMs = readAhead.nowMs();
+      prefetched.prefetch(this, { file, position, length });
+      this.#prefetchMs += readAhead.nowMs() - startMs;
+    };
   }
 
   /** The position of the first batch that ends at `offset` or above; `undefined` if there is none. */
@@ -165,7 +187,7 @@ export class LogReader {
         release,
       };
     }
-    const reading = new Reading(this.#buffers, segment, start.position);
+    const reading = new Reading(this.#memory, segment, start.position);
     while (reading.position < end.position) {
       reading.take(Math.min(CHUNK_BYTES_MAX, end.position - reading.position));
     }
@@ -176,7 +198,7 @@ export class LogReader {
   #readUpTo(start: Place, maxBytes: number, fromOffset: number, minOneBatch: boolean): ReadResult {
     const cached = this.#readTailUpTo(start, maxBytes);
     if (cached !== undefined) return cached;
-    const reading = new Reading(this.#buffers, start.segment, start.position);
+    const reading = new Reading(this.#memory, start.segment, start.position);
     let nextOffset = fromOffset;
     for (let left = maxBytes; ; left = maxBytes - reading.sizeBytes) {
       const batches = left < BATCH_PEEK_BYTES ? undefined : reading.takeBatches(left);
@@ -217,7 +239,7 @@ export class LogReader {
   }
 
   #noteTailReader(): void {
-    this.#tail ??= new LogTail(this.#tailCache);
+    this.#tail ??= new LogTail(this.#memory.tailCache);
     this.#tail.noteReader();
   }
 
@@ -237,14 +259,16 @@ export class LogReader {
 /** A read under way, with the part of a segment that is in memory. */
 class Reading {
   readonly #buffers: ReadBuffers;
+  readonly #prefetched: PrefetchedReads;
   readonly #segment: LogSegment;
   readonly #start: number;
   readonly #taken: Buffer[] = [];
   readonly #chunks: Buffer[] = [];
   position: number;
 
-  constructor(buffers: ReadBuffers, segment: LogSegment, start: number) {
-    this.#buffers = buffers;
+  constructor(memory: ReaderMemory, segment: LogSegment, start: number) {
+    this.#buffers = memory.readBuffers;
+    this.#prefetched = memory.prefetched;
     this.#segment = segment;
     this.#start = start;
     this.position = start;
@@ -310,6 +334,8 @@ class Reading {
   }
 
   #read(length: number): Buffer {
+    const prefetched = this.#prefetched.take(this.#segment.file, this.position, length);
+    if (prefetched !== undefined) return prefetched;
     const buffer = this.#buffers.take(length);
     const count = this.#segment.file.read(buffer, 0, length, this.position);
     if (count === length) return buffer;

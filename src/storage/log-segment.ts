@@ -324,8 +324,7 @@ export class LogSegment {
   finish(): void {
     const { timestamp, offset } = this.maxTimestamp;
     this.timeIndex.maybeAppend(timestamp, offset);
-    this.offsetIndex.file.trim();
-    this.timeIndex.file.trim();
+    this.trimIndexes();
   }
 
   /** Writes the indexes, and cuts their files to the size of a finished segment. */

@@ -544,7 +544,9 @@ export class Log implements TopicPartition {
     this.#cancelFlushTimer();
     try {
       if (this.directory.isOffline) return;
-      const { active } = this.#segments;
+      const { active, all } = this.#segments;
+      // Also of segments that were only recovered: after a clean stop their files are trusted.
+      for (const segment of all) segment.transactionIndex.writePending();
       if (this.#isTouched) {
         active.trimFile();
         if (options.keepIndexSize === true) active.writeIndexes();

@@ -106,6 +106,11 @@ export class ColdReader {
     this.#ahead = ahead;
   }
 
+  /** Whether the last reads came from a slow device. */
+  get isSlow(): boolean {
+    return this.#slowReads >= SLOW_READS;
+  }
+
   /** The log has read `[from, to)` in `tookMs`. */
   noteRead(segment: ReadSegment, from: number, to: number, tookMs: number): void {
     const isSlow = this.#ahead.wasSlow(to - from, tookMs);
@@ -118,8 +123,8 @@ export class ColdReader {
     this.#aheadTo = Math.max(this.#aheadTo, to);
     if (isSlow) this.#count(true);
     // Reads are fast because of those ahead of them, which are counted instead.
-    else if (this.#slowReads < SLOW_READS) this.#slowReads = 0;
-    if (this.#slowReads >= SLOW_READS) this.#fetch(segment);
+    else if (!this.isSlow) this.#slowReads = 0;
+    if (this.isSlow) this.#fetch(segment);
   }
 
   #count(isSlow: boolean): void {

@@ -17,6 +17,8 @@ export class SpaceReserve {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #path: string;
+  /** A power failure may have left the size of the file without its blocks, so each process writes it once. */
+  #isWritten = false;
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
@@ -47,15 +49,22 @@ export class SpaceReserve {
     return true;
   }
 
-  /** Reserves the space, or as much of it as is free. */
-  hold(): void {
-    let size = this.#disk.status(this.#path)?.sizeBytes ?? 0;
+  /**
+   * Reserves the space, or as much of it as is free. With `sync` it waits for the disk, and the space stays reserved
+   * after a power loss.
+   */
+  hold({ sync }: { readonly sync: boolean } = { sync: false }): void {
+    let size = this.#isWritten ? (this.#disk.status(this.#path)?.sizeBytes ?? 0) : 0;
     if (size >= SPACE_RESERVE_BYTES) return;
+    this.#isWritten = true;
     const chunk = Buffer.alloc(CHUNK_BYTES);
     const file = this.#disk.open(this.#path, "write");
     try {
       for (; size < SPACE_RESERVE_BYTES; size += CHUNK_BYTES)
         file.write(chunk, 0, CHUNK_BYTES, size);
+      if (!sync) return;
+      file.datasyncNow();
+      this.#disk.syncDirectory(this.#directory);
     } catch (error) {
       if (!isTemporaryDiskError(error)) throw error;
     } finally {

@@ -7,7 +7,7 @@ import type { LogConfig } from "../config/log-config.ts";
 import type { Platform } from "../platform/platform.ts";
 import { nodePlatform } from "../platform/node/platform.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import { buildBatch, type BatchOptions } from "../records/build.ts";
+import { buildBatch, buildControlBatch, type BatchOptions } from "../records/build.ts";
 import { silentLogger } from "../telemetry/logger.ts";
 import { LogManager, type LogManagerOptions } from "./log-manager.ts";
 import type { TimestampLookup } from "./log-timestamps.ts";
@@ -123,4 +123,15 @@ export function batchOf(
     value: Buffer.alloc(valueBytes, index),
   }));
   return buildBatch(records, rest);
+}
+
+/** The marker that ends a transaction of producer 7. */
+export function marker(type: "abort" | "commit", epoch: number, coordinatorEpoch = 0): Buffer {
+  const key = Buffer.from([0, 0, 0, type === "abort" ? 0 : 1]);
+  const value = Buffer.alloc(6);
+  value.writeInt32BE(coordinatorEpoch, 2);
+  return buildControlBatch(
+    { timestamp: 1_700_000_000_000, key, value },
+    { producerId: 7, producerEpoch: epoch, isTransactional: true },
+  );
 }

@@ -31,6 +31,8 @@ export interface Reading {
   readonly partitions: Partition[];
   readonly endOffsets: number[];
   readonly releases: (() => void)[];
+  /** To call when the response is sent. */
+  readonly prefetches: (() => void)[];
   /** What memory allows for records, 0 when none is left. A larger first batch may exceed it. */
   readonly memoryBytes: number;
   bytes: number;
@@ -63,6 +65,7 @@ export function* readAll(
     partitions: [],
     endOffsets: [],
     releases: [],
+    prefetches: [],
     memoryBytes: broker.fetchMemory.allowanceBytes,
     bytes: 0,
     isFull: false,
@@ -236,6 +239,10 @@ function readRecords(
   if (isThrottled) quota.record(result.sizeBytes);
   if (result.nextOffset < upToOffset && left <= wanted.partitionMaxBytes) reading.isFull = true;
   if (result.release !== undefined) reading.releases.push(result.release);
+  // A follower asks again at once, so it would gain nothing.
+  if (result.prefetch !== undefined && follower === undefined) {
+    reading.prefetches.push(result.prefetch);
+  }
   const records = result.sizeBytes === 0 ? {} : { records: result.chunks };
   if (!committed) return { ...answer, ...records };
   const aborted = log.abortedTransactions(wanted.fetchOffset, result.nextOffset);

@@ -36,6 +36,7 @@ export function* respond(
     context.onSent = () => {
       fetchMemory.release(reading.bytes);
       releaseRecords(reading);
+      for (const prefetch of reading.prefetches) prefetch();
     };
   }
   if (observer !== undefined) observe(observer, context, plan, reading);
