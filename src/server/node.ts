@@ -1,5 +1,6 @@
 import { Broker } from "../broker/broker.ts";
 import { InternalTopicLog } from "../broker/partition/coordinator-log.ts";
+import { LeaderLease } from "../broker/partition/leader-lease.ts";
 import { authorizedRoute } from "../broker/authorization/authorized-route.ts";
 import { routes } from "../broker/handlers.ts";
 import type { ListenerKind, Route } from "../broker/handlers/route.ts";
@@ -46,6 +47,7 @@ import { randomUuid } from "../platform/random.ts";
 import type { VoterEndpoint } from "../raft/voter-set.ts";
 import { scramMechanisms } from "../security/sasl/scram-mechanisms.ts";
 import type { FormatOptions } from "../storage/log-directories.ts";
+import type { ConfigLookup } from "../storage/log-folders.ts";
 import { LogManager } from "../storage/log-manager.ts";
 import { storageSettingsOf } from "../storage/storage-settings.ts";
 import type { Logger } from "../telemetry/logger.ts";
@@ -268,6 +270,8 @@ class Node implements RunningNode {
     const broker = this.#makeBroker(roles, security);
     this.#broker = broker;
     if (!roles.isOnlyController) {
+      // The wait for the others may be long, and has elections.
+      this.#logManager.reserveSpace();
       this.#serve(broker, "controller");
       await this.#joinCluster(roles);
     }
@@ -275,13 +279,7 @@ class Node implements RunningNode {
       for (const { acceptor } of this.#acceptors) acceptor.closeUnread(UNREAD_RECORDS_MS_MAX);
     });
     broker.applyBrokerConfigs(quorum.head);
-    await this.#logManager.loadLogs(({ topic, partition, topicId }) => {
-      this.#checkAborted();
-      const known = quorum.head.topicById(topicId);
-      const replicas = known?.partitions[partition]?.replicas ?? [];
-      if (known?.name !== topic || !replicas.includes(this.nodeId)) return undefined;
-      return logConfigOf(config, quorum.head.configsOf(ConfigResourceType.TOPIC, topic));
-    });
+    await this.#loadLogs(quorum);
     this.#checkAborted();
     broker.groups.start(
       partitionCount(quorum.head, GROUP_METADATA_TOPIC, config.get("offsets.topic.num.partitions")),
@@ -307,6 +305,22 @@ class Node implements RunningNode {
     this.#checkAborted();
     this.#serve(broker, "broker");
     if (roles.isOnlyController) this.#serve(broker, "controller");
+  }
+
+  /** Opens the logs of the partitions that the metadata assign to this node. */
+  #loadLogs(quorum: NodeRoles["quorum"]): Promise<void> {
+    const { config } = this.#options;
+    const configOf: ConfigLookup = ({ topic, partition, topicId }) => {
+      this.#checkAborted();
+      const known = quorum.head.topicById(topicId);
+      const replicas = known?.partitions[partition]?.replicas ?? [];
+      if (known?.name !== topic || !replicas.includes(this.nodeId)) return undefined;
+      return logConfigOf(config, quorum.head.configsOf(ConfigResourceType.TOPIC, topic));
+    };
+    return this.#logManager.loadLogs(configOf, ({ topic, partition }) => {
+      const state = quorum.head.partition(topic, partition);
+      return state?.directories[state.replicas.indexOf(this.nodeId)];
+    });
   }
 
   /** Waits for the other nodes, and ends with the signal of the start. */
@@ -506,7 +520,7 @@ class Node implements RunningNode {
     };
   }
 
-  #makeBroker({ quorum, channel }: NodeRoles, security: NodeSecurity): Broker {
+  #makeBroker({ quorum, channel, lifecycle }: NodeRoles, security: NodeSecurity): Broker {
     const { config, platform, logger } = this.#options;
     return new Broker({
       nodeId: this.nodeId,
@@ -530,6 +544,13 @@ class Node implements RunningNode {
           random: platform.random,
           logger: logger.child({ module: "coordinator" }),
           log: new InternalTopicLog(platform.clock, broker.replicas, GROUP_METADATA_TOPIC),
+          lease: new LeaderLease({
+            clock: platform.clock,
+            config,
+            replicas: broker.replicas,
+            topic: GROUP_METADATA_TOPIC,
+            unfencedAtMs: () => lifecycle?.unfencedAtMs ?? -Infinity,
+          }),
           settings: groupCoordinatorSettingsOf(config),
           shareState: broker.shareState,
         }),

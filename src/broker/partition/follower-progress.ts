@@ -60,6 +60,11 @@ export class FollowerProgress {
     return follower !== undefined && follower.startOffset <= offset && offset <= follower.endOffset;
   }
 
+  /** Whether a follower has fetched since `sinceMs`, or the leader epoch has begun since. */
+  hasFetchedSince(brokerId: number, sinceMs: number): boolean {
+    return (this.#followers.get(brokerId)?.atMs ?? -Infinity) >= sinceMs;
+  }
+
   brokerEpochOf(brokerId: number): number {
     return this.#followers.get(brokerId)?.brokerEpoch ?? UNKNOWN_BROKER_EPOCH;
   }

@@ -1,3 +1,8 @@
+import type { Clock } from "../../platform/clock.ts";
+
+/** How long to wait before the next attempt after a full disk refused a flush. */
+const RETRY_MS = 1000;
+
 /**
  * A flush under way. The records from `from` on wait for it, up to the first ones of the next
  * flush.
@@ -7,12 +12,15 @@ interface HeldFlush {
   readonly done: Promise<void>;
 }
 
-/** What happens when a flush ends. */
+/** What happens when a flush ends, and how it is repeated. */
 export interface FlushListener {
   /** {@link HeldFlushes.from} has moved. */
   readonly onFlushed: () => void;
   /** The records below `toOffset` that waited for a flush are not on the disk. */
   readonly onFailed: (toOffset: number) => void;
+  /** False when the log is closed, deleted or offline. */
+  readonly canFlush: () => boolean;
+  readonly flush: () => Promise<void>;
 }
 
 /**
@@ -21,13 +29,16 @@ export interface FlushListener {
  * and an acknowledged record can be read at once.
  */
 export class HeldFlushes {
+  readonly #clock: Clock;
   readonly #listener: FlushListener;
   /** In the order in which they end. */
   #flushes: HeldFlush[] = [];
   /** First record whose flush failed while no other was under way. */
   #failedFrom: number | undefined;
+  #isRetryScheduled = false;
 
-  constructor(listener: FlushListener) {
+  constructor(clock: Clock, listener: FlushListener) {
+    this.#clock = clock;
     this.#listener = listener;
   }
 
@@ -36,7 +47,7 @@ export class HeldFlushes {
     return this.#failedFrom ?? this.#flushes[0]?.from;
   }
 
-  /** Whether records wait whose flush has failed. The next append has to begin another flush. */
+  /** Whether records wait whose flush has failed. The next append begins another flush. */
   get needsFlush(): boolean {
     return this.#failedFrom !== undefined;
   }
@@ -69,6 +80,18 @@ export class HeldFlushes {
     if (next === undefined) this.#failedFrom = flush.from;
     else next.from = flush.from;
     this.#listener.onFailed(toOffset);
+    if (next === undefined) this.#retryLater();
+  }
+
+  /** There may be no next append: a coordinator waits for the records that it has written. */
+  #retryLater(): void {
+    if (this.#isRetryScheduled || !this.#listener.canFlush()) return;
+    this.#isRetryScheduled = true;
+    this.#clock.setTimer(RETRY_MS, () => {
+      this.#isRetryScheduled = false;
+      const from = this.#failedFrom;
+      if (from !== undefined && this.#listener.canFlush()) this.add(from, this.#listener.flush());
+    });
   }
 
   #remove(flush: HeldFlush): void {

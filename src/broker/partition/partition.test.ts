@@ -108,6 +108,19 @@ test("records whose flush was refused can be read when a later one succeeds", as
   assert.equal(partition.highWatermark, 4);
 });
 
+test("a flush that was refused is repeated without another append, until there is space", async (t) => {
+  const setting = new Setting(t, { flushMessages: 1 });
+  const { partition, world, host } = setting;
+  await world.clock.wait(setting.produce());
+  partition.log.assignLeaderEpoch(1);
+  host.disk.faults.plan({ operation: "write", path: "leader-epoch", kind: "full", times: 3 });
+  await assert.rejects(world.clock.wait(setting.produce()), /KAFKA_STORAGE_ERROR/);
+  await world.clock.advance(1500);
+  assert.equal(partition.highWatermark, 1);
+  await world.clock.advance(2000);
+  assert.equal(partition.highWatermark, 2);
+});
+
 test("acks=all waits until every in-sync follower has the record, acks=1 does not", async (t) => {
   const setting = new Setting(t, {}, replicated);
   const { partition } = setting;

@@ -92,6 +92,7 @@ export class Partition implements TopicPartition {
   #followers: FollowerProgress | undefined;
   /** The end of the log when this broker began to lead. */
   #epochStartOffset = 0;
+  #electedAtMs = -Infinity;
   /** The controller has not answered it yet. */
   #inSyncChange: InSyncChange | undefined;
 
@@ -115,9 +116,11 @@ export class Partition implements TopicPartition {
     this.#clock = options.clock;
     this.#rules = options.rules;
     this.#appends = new WaitingAppends(options.clock);
-    this.#flushes = new HeldFlushes({
+    this.#flushes = new HeldFlushes(options.clock, {
       onFlushed: () => this.#advance(),
       onFailed: (toOffset) => this.#appends.fail(toOffset, this.#flushError()),
+      canFlush: () => !this.isOffline,
+      flush: () => this.log.flush(),
     });
   }
 
@@ -145,6 +148,11 @@ export class Partition implements TopicPartition {
 
   get isLeader(): boolean {
     return this.#state.leader === this.#nodeId;
+  }
+
+  /** When this broker last began to lead in a new epoch; monotonic. */
+  get electedAtMs(): number {
+    return this.#electedAtMs;
   }
 
   get isOffline(): boolean {
@@ -200,8 +208,9 @@ export class Partition implements TopicPartition {
   startLeading(): void {
     if (this.isOffline) return;
     const { isr, replicas } = this.#state;
+    this.#electedAtMs = this.#clock.monotonicMs();
     this.#followers =
-      replicas.length === 1 ? undefined : new FollowerProgress(isr, this.#clock.monotonicMs());
+      replicas.length === 1 ? undefined : new FollowerProgress(isr, this.#electedAtMs);
     this.#epochStartOffset = this.log.logEndOffset;
     this.log.assignLeaderEpoch(this.#state.leaderEpoch);
     this.#advance();
@@ -242,6 +251,17 @@ export class Partition implements TopicPartition {
       if (brokerId === this.#nodeId || !followers.hasOffset(brokerId, offset)) continue;
       yield { brokerId, endOffset: followers.endOffsetOf(brokerId) };
     }
+  }
+
+  /**
+   * Whether every replica that could be the next leader has fetched from this one since `sinceMs`. Below
+   * `min.insync.replicas` those out of sync can be elected too (KIP-966).
+   */
+  isFollowedSince(sinceMs: number): boolean {
+    const { isr, replicas } = this.#state;
+    return (this.isUnderMinIsr ? replicas : isr).every(
+      (id) => id === this.#nodeId || this.#followers?.hasFetchedSince(id, sinceMs) === true,
+    );
   }
 
   /** In-sync followers that have not had the whole log since `sinceMs`. */

@@ -164,8 +164,10 @@ export function scheduleSession(
   memberId: string,
   timeoutMs: number,
 ): void {
-  machine.timers.schedule(sessionTimerKey(groupId, memberId), timeoutMs, (at) =>
-    decideSessionExpired(at, groupId, memberId),
+  machine.timers.schedule(
+    sessionTimerKey(groupId, memberId),
+    machine.formerLeaseMs + timeoutMs,
+    (at) => decideSessionExpired(at, groupId, memberId),
   );
 }
 

@@ -93,6 +93,7 @@ import {
 import { checkHeartbeat } from "./consumer/heartbeat-request.ts";
 import { TopicPatterns } from "./consumer/topic-patterns.ts";
 import { failedJoin, failedSync } from "./classic-rebalance.ts";
+import { ENDLESS_LEASE, type CoordinatorLease } from "./coordinator-lease.ts";
 import { decideDeleteGroups, type DeletedGroup } from "./delete-groups.ts";
 import { describeGroup, undescribedGroup, type DescribedGroup } from "./describe-groups.ts";
 import { membersWaitedFor } from "./members-waited-for.ts";
@@ -124,7 +125,7 @@ import type { GroupCoordinatorSettings } from "./group-coordinator-settings.ts";
 import type { GroupRequestContext, GroupRuntime, Respond } from "./group-request.ts";
 import { newUuid } from "../../platform/uuid-v4.ts";
 import type { CoordinatorLog } from "../runtime/coordinator-log.ts";
-import type { EndTransactionOperation } from "../runtime/coordinator-machine.ts";
+import type { EndTransactionOperation, WriteOperation } from "../runtime/coordinator-machine.ts";
 import {
   commitOffsets,
   commitTransactionalOffsets,
@@ -140,6 +141,8 @@ export interface GroupCoordinatorOptions {
   readonly logger: Logger;
   /** The partitions of `__consumer_offsets`. */
   readonly log: CoordinatorLog;
+  /** Default: an endless one. */
+  readonly lease?: CoordinatorLease;
   readonly settings: GroupCoordinatorSettings;
   readonly shareState: ShareStateWriter;
 }
@@ -162,9 +165,11 @@ export class GroupCoordinator {
   readonly #runtime: GroupRuntime;
   readonly #patterns: TopicPatterns;
   readonly #shareState: ShareStateWriter;
+  readonly #lease: CoordinatorLease;
 
   constructor(options: GroupCoordinatorOptions) {
-    const { clock, random, logger, log, settings, shareState } = options;
+    const { clock, random, logger, log, settings, shareState, lease = ENDLESS_LEASE } = options;
+    this.#lease = lease;
     this.#shareState = shareState;
     this.#settings = settings;
     this.#patterns = new TopicPatterns(clock);
@@ -173,6 +178,7 @@ export class GroupCoordinator {
       newUuid: () => newUuid(random),
       settings: settings.groups,
       logger,
+      lease,
       shareState,
     };
     this.#runtime = new CoordinatorRuntime<GroupMachine, GroupRecord>({
@@ -258,11 +264,27 @@ export class GroupCoordinator {
         fail(topics.errorCode, topics.errorMessage);
         return;
       }
-      this.#runtime.write(partition, {
+      this.#writeHeartbeat(partition, {
         decide: (machine) => decideConsumerGroupHeartbeat(machine, context, request, topics),
         succeed: respond,
         fail: (error) => fail(error),
       });
+    });
+  }
+
+  /**
+   * Without a valid lease the response is NOT_COORDINATOR. The heartbeat still extends the session of the member,
+   * because the lease may be renewed.
+   */
+  #writeHeartbeat<T>(
+    partition: number,
+    { decide, succeed, fail }: WriteOperation<GroupMachine, GroupRecord, T>,
+  ): void {
+    const isValid = (): boolean => this.#lease.isValid(partition);
+    this.#runtime.write(partition, {
+      decide,
+      succeed: (reply) => (isValid() ? succeed(reply) : fail(ErrorCode.NOT_COORDINATOR)),
+      fail: (error) => fail(isValid() ? error : ErrorCode.NOT_COORDINATOR),
     });
   }
 
@@ -356,7 +378,7 @@ export class GroupCoordinator {
     } else if (request.groupId === "") {
       respond({ errorCode: ErrorCode.INVALID_GROUP_ID });
     } else {
-      this.#runtime.write(partition, {
+      this.#writeHeartbeat(partition, {
         decide: (machine) => decideHeartbeat(machine, request),
         succeed: (errorCode) => respond({ errorCode }),
         // Sessions start after loading, so the member has nothing to do.
@@ -476,7 +498,7 @@ export class GroupCoordinator {
     else if (refusal !== undefined) fail(refusal.errorCode, refusal.errorMessage);
     else if (partition === undefined) fail(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     else {
-      this.#runtime.write(partition, {
+      this.#writeHeartbeat(partition, {
         decide: (machine) => decideShareGroupHeartbeat(machine, context, request),
         succeed: respond,
         fail: (error) => fail(error),
@@ -532,7 +554,7 @@ export class GroupCoordinator {
     else if (refusal !== undefined) fail(refusal.errorCode, refusal.errorMessage);
     else if (partition === undefined) fail(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     else {
-      this.#runtime.write(partition, {
+      this.#writeHeartbeat(partition, {
         decide: (machine) => decideStreamsGroupHeartbeat(machine, context, request),
         succeed: respond,
         fail: (error) => fail(error),

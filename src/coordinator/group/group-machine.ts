@@ -14,6 +14,7 @@ import type { SharePartitionKey } from "../share/share-state-records.ts";
 import { TimelineMap, type Timeline } from "../runtime/timeline.ts";
 import { groupMetadataValue, loadClassicGroup } from "./classic-group-record.ts";
 import { ClassicGroup, EMPTY_ASSIGNMENT, newClassicGroup } from "./classic-group.ts";
+import type { CoordinatorLease } from "./coordinator-lease.ts";
 import { ConsumerGroup } from "./consumer/consumer-group.ts";
 import type { ConsumerGroupConfig } from "./consumer/consumer-group-settings.ts";
 import {
@@ -40,6 +41,7 @@ export interface GroupInputs {
   readonly newUuid: () => string;
   readonly settings: GroupSettings;
   readonly logger: Logger;
+  readonly lease: CoordinatorLease;
   readonly shareState: ShareStateWriter;
 }
 
@@ -102,6 +104,11 @@ export class GroupMachine implements CoordinatorMachine<GroupRecord> {
 
   get partition(): number {
     return this.#context.partition;
+  }
+
+  /** Added to the timeouts of members: for so long a former coordinator may still confirm their heartbeats. */
+  get formerLeaseMs(): number {
+    return this.inputs.lease.formerLeftMs(this.partition);
   }
 
   group(groupId: string): Group | undefined {

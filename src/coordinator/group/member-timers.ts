@@ -15,7 +15,7 @@ const RETRY_MS = 500;
 export function scheduleSession(machine: GroupMachine, groupId: string, memberId: string): void {
   machine.timers.schedule(
     timerKey("session", groupId, memberId),
-    sessionTimeoutMs(machine, groupId, memberId),
+    machine.formerLeaseMs + sessionTimeoutMs(machine, groupId, memberId),
     (at) => at.decideRemoval(groupId, memberId, "its session timed out"),
     RETRY_MS,
   );
@@ -71,7 +71,7 @@ export function scheduleRevocation(
     machine.timers.cancel(key);
     return;
   }
-  const timeoutMs = group.member(memberId)?.rebalanceTimeoutMs ?? 0;
+  const timeoutMs = machine.formerLeaseMs + (group.member(memberId)?.rebalanceTimeoutMs ?? 0);
   const expire = (at: GroupMachine): Decision<GroupRecord, undefined> => {
     const now = at.group(groupId);
     if (now?.type !== "consumer" && now?.type !== "streams") return NO_DECISION;

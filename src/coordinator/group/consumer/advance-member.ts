@@ -10,7 +10,6 @@ import type { ConsumerMember, CurrentAssignment } from "./consumer-group-records
 import type { ConsumerGroup } from "./consumer-group.ts";
 import type { GroupChange } from "./group-change.ts";
 import { dropUnusedRegex, writeEpoch } from "./group-epoch.ts";
-import { metadataHash } from "./metadata-hash.ts";
 import { reconcile } from "./reconcile.ts";
 
 import { assignIfDue } from "./target-assignment.ts";
@@ -148,10 +147,8 @@ function isSameList(a: readonly string[], b: readonly string[]): boolean {
 
 /** Whether the subscribed topics have other partitions or racks than at the last epoch. */
 function areTopicsChanged(machine: GroupMachine, group: ConsumerGroup): boolean {
-  const { image } = machine;
-  if (group.checkedImage === image) return false;
-  group.checkedImage = image;
-  return metadataHash(image, group.subscribedTopics()) !== group.metadataHash;
+  const topics = (): Iterable<string> => group.subscribedTopics();
+  return group.currentHash.differsFrom(group.metadataHash, machine.image, topics);
 }
 
 function nextAssignment(

@@ -156,14 +156,30 @@ test("a static member that restarts keeps its partitions, and the others theirs"
   assert.equal(world.reloaded().describeConsumers().members.length, 2);
 });
 
-test("new partitions are assigned with the next heartbeat", () => {
-  const world = new World();
-  const a = new Consumer(world, "a").beat();
+/** Adds the partition, and lets the time pass after which the next assignment is due. */
+function addFifthPartition(world: World): void {
   const delta = new MetadataDelta(world.image);
   delta.applyRecord(partitionRecord(ORDERS_ID, 4));
   world.changeMetadata(delta);
   world.clock.advance(1000);
+}
+
+test("new partitions are assigned with the next heartbeat", () => {
+  const world = new World();
+  const a = new Consumer(world, "a").beat();
+  addFifthPartition(world);
   a.beat();
+  assert.deepEqual(a.partitions, [...ALL, "orders-4"]);
+});
+
+test("new partitions are assigned although the first record about them has failed", () => {
+  const world = new World();
+  const a = new Consumer(world, "a").beat();
+  addFifthPartition(world);
+  world.log.failNextAppend = ErrorCode.NOT_ENOUGH_REPLICAS;
+  const heartbeat = { memberId: "a", memberEpoch: a.epoch, topicPartitions: a.owned };
+  assert.equal(errorOf(world, heartbeat), "COORDINATOR_NOT_AVAILABLE");
+  settle(world, a);
   assert.deepEqual(a.partitions, [...ALL, "orders-4"]);
 });
 

@@ -1,6 +1,5 @@
 import type { Uuid } from "../../../core/uuid.ts";
 import { TimelineCell, TimelineMap, type Timeline } from "../../runtime/timeline.ts";
-import type { MetadataImage } from "../../../metadata/image.ts";
 import { EpochGroup, put } from "../epoch-group.ts";
 import type { EpochMember } from "../epoch-member.ts";
 import { MemberState } from "../member-state.ts";
@@ -14,6 +13,7 @@ import type {
 } from "./consumer-group-records.ts";
 import type { TopicPartitions } from "./topic-partitions.ts";
 import { VisibleTopics } from "./visible-topics.ts";
+import { CurrentHash } from "./metadata-hash.ts";
 
 /**
  * States of a consumer group, by their names in the protocol.
@@ -55,8 +55,7 @@ export class ConsumerGroup extends EpochGroup<
   readonly #subscribers: TimelineMap<string, number>;
   /** Lists of topic names that members have in common, by length and ends. */
   readonly #sharedNames = new Map<string, readonly string[]>();
-  /** The image for which the hash of the metadata was computed. */
-  checkedImage: MetadataImage | undefined;
+  readonly currentHash = new CurrentHash();
   readonly visibleTopics = new VisibleTopics();
 
   constructor(groupId: string, timeline: Timeline) {

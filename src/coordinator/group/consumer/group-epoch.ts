@@ -1,19 +1,17 @@
 import type { GroupMachine } from "../group-machine.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import type { GroupChange } from "./group-change.ts";
-import { metadataHash } from "./metadata-hash.ts";
 
 /** Begins the next epoch of the group. */
 export function writeEpoch(machine: GroupMachine, group: ConsumerGroup, change: GroupChange): void {
   const { image } = machine;
   const value = {
     epoch: group.epoch + 1,
-    metadataHash: metadataHash(image, group.subscribedTopics()),
+    metadataHash: group.currentHash.compute(image, group.subscribedTopics()),
   };
   const { groupId } = group;
   change.write({ kind: "consumer-group", part: "metadata", groupId, entry: "", value });
   change.write(...group.oldPartitionsTombstone());
-  group.checkedImage = image;
 }
 
 /** Deletes the topics of a regular expression that no member has any more. */

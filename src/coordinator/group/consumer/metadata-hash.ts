@@ -86,3 +86,21 @@ function writeText(bytes: Buffer, text: string, at: number): number {
   const end = at + bytes.write(text, at, "utf16le");
   return bytes.writeInt32LE(text.length, end);
 }
+
+/** The hash of the topics of a group, computed once for each image and not for every heartbeat. */
+export class CurrentHash {
+  #image: MetadataImage | undefined;
+  #hash = 0n;
+
+  compute(image: MetadataImage, topics: Iterable<string>): bigint {
+    this.#image = image;
+    this.#hash = metadataHash(image, topics);
+    return this.#hash;
+  }
+
+  /** Whether the stored hash is outdated. It stays so when the record with the new one fails. */
+  differsFrom(stored: bigint, image: MetadataImage, topics: () => Iterable<string>): boolean {
+    if (this.#image === image && this.#hash === stored) return false;
+    return this.compute(image, topics()) !== stored;
+  }
+}

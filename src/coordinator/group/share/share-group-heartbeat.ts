@@ -8,7 +8,6 @@ import type {
 import type { Decision } from "../../runtime/coordinator-machine.ts";
 import { GroupChange } from "../consumer/group-change.ts";
 import { refuse, type Refusal } from "../consumer/heartbeat-request.ts";
-import { metadataHash } from "../consumer/metadata-hash.ts";
 import { samePartitions } from "../consumer/topic-partitions.ts";
 import type { GroupMachine } from "../group-machine.ts";
 import { groupTombstone, type GroupRecord } from "../group-records.ts";
@@ -143,12 +142,12 @@ function heartbeat(
 /** Whether topics changed since the last epoch, or partitions got state that the assignment does not have. */
 function isOutdated(machine: GroupMachine, group: ShareGroup): boolean {
   const { image } = machine;
-  if (group.checkedImage !== image) {
-    group.checkedImage = image;
-    if (metadataHash(image, group.subscribedTopics()) !== group.metadataHash) return true;
-  }
-  if (group.epoch > group.assignment.epoch || group.comparedState === group.state) return false;
-  group.comparedState = group.state;
+  const topics = (): Iterable<string> => group.subscribedTopics();
+  if (group.currentHash.differsFrom(group.metadataHash, image, topics)) return true;
+  const { state, compared, assignment } = group;
+  if (group.epoch > assignment.epoch) return false;
+  if (compared?.state === state && compared.assignmentEpoch === assignment.epoch) return false;
+  group.compared = { state, assignmentEpoch: assignment.epoch };
   const assigned = new Set<string>();
   for (const [memberId] of group.members()) {
     for (const { topicId, partitions } of group.target(memberId)) {
@@ -168,11 +167,10 @@ function writeShareEpoch(machine: GroupMachine, group: ShareGroup, change: Group
   const { groupId } = group;
   const value = {
     epoch: group.epoch + 1,
-    metadataHash: metadataHash(machine.image, group.subscribedTopics()),
+    metadataHash: group.currentHash.compute(machine.image, group.subscribedTopics()),
   };
   change.write({ kind: "share-group", part: "metadata", groupId, entry: "", value });
-  group.checkedImage = machine.image;
-  group.comparedState = undefined;
+  group.compared = undefined;
 }
 
 function assignIfDue(machine: GroupMachine, group: ShareGroup, change: GroupChange): void {

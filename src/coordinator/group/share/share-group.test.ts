@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { test } from "node:test";
 import { MetadataDelta } from "../../../metadata/delta.ts";
-import { errorName } from "../../../protocol/error-code.ts";
+import { ErrorCode, errorName } from "../../../protocol/error-code.ts";
 import {
   shareGroupHeartbeatResponse,
   type ShareGroupHeartbeatRequest,
@@ -50,6 +50,22 @@ test("members get partitions when these have state, and share them", async () =>
   assert.deepEqual([group?.groupType, group?.groupState], ["share", "Stable"]);
   world.clock.advance(45_000);
   assert.equal(world.list().groups[0]?.groupState, "Empty");
+});
+
+test("a deleted topic is taken from the members although the first record about it has failed", async () => {
+  const world = shareWorld();
+  beat(world);
+  await setImmediate();
+  world.clock.advance(1000);
+  const { memberEpoch } = beat(world, { memberEpoch: 2 });
+  beat(world, { memberEpoch });
+  const delta = new MetadataDelta(world.image);
+  delta.applyRecord({ kind: "RemoveTopicRecord", version: 0, value: { topicId: ORDERS_ID } });
+  world.changeMetadata(delta);
+  world.clock.advance(1000);
+  world.log.failNextAppend = ErrorCode.NOT_ENOUGH_REPLICAS;
+  assert.equal(errorName(beat(world, { memberEpoch }).errorCode), "COORDINATOR_NOT_AVAILABLE");
+  assert.deepEqual(beat(world, { memberEpoch }).assignment?.topicPartitions, []);
 });
 
 test("requests that do not fit the group are refused", () => {

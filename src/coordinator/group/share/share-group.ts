@@ -1,4 +1,3 @@
-import type { MetadataImage } from "../../../metadata/image.ts";
 import { TimelineCell, type Timeline } from "../../runtime/timeline.ts";
 import type { TopicPartitions } from "../consumer/topic-partitions.ts";
 import { EpochGroup } from "../epoch-group.ts";
@@ -11,6 +10,7 @@ import type {
   ShareTarget,
   StatePartitions,
 } from "./share-group-records.ts";
+import { CurrentHash } from "../consumer/metadata-hash.ts";
 
 const NO_STATE: StatePartitions = {
   initializingTopics: [],
@@ -37,10 +37,9 @@ export class ShareGroup extends EpochGroup<
 > {
   readonly type = "share";
   readonly #state: TimelineCell<StatePartitions | undefined>;
-  /** The image for which the hash of the metadata was computed. */
-  checkedImage: MetadataImage | undefined;
-  /** The partitions with state that the newest assignment was compared with. */
-  comparedState: StatePartitions | undefined;
+  readonly currentHash = new CurrentHash();
+  /** The partitions with state that an assignment was compared with. Either may be taken back by a failed append. */
+  compared: { readonly state: StatePartitions; readonly assignmentEpoch: number } | undefined;
   /** Partitions whose state this coordinator initializes now, as `topic id:partition`. */
   readonly initializing = new Set<string>();
 

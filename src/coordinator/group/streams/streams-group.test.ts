@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MetadataDelta } from "../../../metadata/delta.ts";
-import { errorName } from "../../../protocol/error-code.ts";
+import { ErrorCode, errorName } from "../../../protocol/error-code.ts";
 import {
   streamsGroupHeartbeatResponse,
   type StreamsGroupHeartbeatRequest,
@@ -177,6 +177,24 @@ test("the first member learns of missing topics, and gets its tasks when they ex
   assert.deepEqual([a.statuses, a.keys()], [[5], []]);
   settle(world, a);
   assert.deepEqual(a.keys(), ["0_0", "0_1", "0_2", "0_3", "1_0", "1_1", "1_2", "1_3"]);
+});
+
+test("new partitions give tasks although the first record about them has failed", () => {
+  const world = readyWorld();
+  const a = new Instance(world, "a").beat();
+  settle(world, a);
+  const delta = new MetadataDelta(world.image);
+  delta.applyRecord(partitionRecord(ORDERS_ID, 4));
+  world.changeMetadata(delta);
+  for (const name of [REPARTITION, CHANGELOG]) {
+    const more = new MetadataDelta(world.image);
+    more.applyRecord(partitionRecord(world.image.topic(name)!.id, 4));
+    world.changeMetadata(more);
+  }
+  world.log.failNextAppend = ErrorCode.NOT_ENOUGH_REPLICAS;
+  assert.equal(errorName(a.send().errorCode), "COORDINATOR_NOT_AVAILABLE");
+  settle(world, a);
+  assert.ok(a.keys().includes("0_4"), a.keys().join());
 });
 
 test("members share the tasks, and take over those of a member that is gone", () => {

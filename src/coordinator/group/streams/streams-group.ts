@@ -74,6 +74,8 @@ export class StreamsGroup extends EpochGroup<
   readonly description = new StoredDescription();
   /** The image for which the topology was configured. */
   checkedImage: MetadataImage | undefined;
+  /** The hash of its topics in that image. The record with it may have failed. */
+  checkedHash = 0n;
   configured: ConfiguredTopology | undefined;
   /** Grows when the addresses of members or their partitions change. Members ask for them when theirs is older. */
   endpointEpoch = 0;

@@ -35,15 +35,15 @@ export function refreshTopology(
 ): ConfiguredTopology {
   const { image } = machine;
   const topology = group.topology!;
-  let hash = group.metadataHash;
   if (group.configured === undefined || group.checkedImage !== image) {
-    hash = metadataHash(image, requiredTopics(topology));
-    if (group.configured === undefined || hash !== group.metadataHash) {
+    const current = metadataHash(image, requiredTopics(topology));
+    if (group.configured === undefined || current !== group.checkedHash) {
       group.configured = configureTopology(topology, image);
     }
     group.checkedImage = image;
+    group.checkedHash = current;
   }
-  const { configured } = group;
+  const { configured, checkedHash: hash } = group;
   const validatedTopologyEpoch = configured.problem === undefined ? topology.epoch : NOT_VALIDATED;
   const lastAssignmentConfigs = assignmentConfigs(machine, group.groupId);
   const { metadata } = group;
