@@ -493,6 +493,7 @@ test("a commit that meets the new id of its own static member is not fenced", as
       return reads++ < 2 ? former : consumer.groupMetadata();
     },
     assignment: consumer.assignment,
+    losses: 0,
     refused: () => undefined,
     ready: () => Promise.resolve(),
     moved: () => Promise.resolve(true),

@@ -280,6 +280,13 @@ export class Cluster {
     });
   }
 
+  /** Asks one broker for a topic. Resolves with true, and caches the topic, if that broker knows it. */
+  async findTopicAt(nodeId: number, name: string, options: CallOptions): Promise<boolean> {
+    const deadline = this.deadline(options);
+    const connection = await this.connectionTo(nodeId, deadline);
+    return this.#refresher.askFor(connection, name, this.bounds(deadline));
+  }
+
   /** The cached leader of a partition, unless it may be outdated. */
   knownLeaderOf(topic: string, partition: number): number | undefined {
     return this.#cache.knownLeaderOf(topic, partition);

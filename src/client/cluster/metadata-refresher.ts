@@ -13,13 +13,34 @@ import { brokerError } from "../errors.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";
 import { Coalesced } from "./coalesced.ts";
-import type { BrokerConnection } from "../../wire/connection.ts";
+import type { BrokerConnection, RequestOptions } from "../../wire/connection.ts";
 import type { MetadataCache } from "./metadata-cache.ts";
 
 const metadataCall = apiCall(ApiKey.METADATA, metadataRequest, metadataResponse);
 /** Since this version null asks for all topics, and an empty list for none. */
 const NULL_IS_ALL_VERSION = 1;
 const AUTO_CREATE_VERSION = 4;
+
+/**
+ * Asks one broker for topics by name, or for all with `null`. Brokers before 0.11 decide themselves whether they create
+ * missing ones.
+ */
+export function requestTopics(
+  connection: BrokerConnection,
+  names: readonly string[] | null,
+  bounds: RequestOptions,
+  create = false,
+): Promise<MetadataResponse> {
+  const version = connection.versionOf(metadataCall) ?? 0;
+  const everything = version < NULL_IS_ALL_VERSION ? [] : null;
+  const body = {
+    topics: names === null ? everything : names.map((name) => ({ name })),
+    allowAutoTopicCreation: version < AUTO_CREATE_VERSION || create,
+    includeClusterAuthorizedOperations: false,
+    includeTopicAuthorizedOperations: false,
+  };
+  return connection.request(metadataCall, body, bounds);
+}
 
 export interface MetadataRefresherOptions {
   readonly platform: Pick<Platform, "clock" | "random">;
@@ -65,6 +86,19 @@ export class MetadataRefresher {
   ask(names: readonly string[] | null, create = false): Promise<MetadataResponse> {
     if (names === null) return this.#all.join([]);
     return create ? this.#creating.join(names) : this.#some.join(names);
+  }
+
+  /** Asks one broker for a topic. Only a response that has it is cached. Resolves with whether it does. */
+  async askFor(
+    connection: BrokerConnection,
+    name: string,
+    bounds: RequestOptions,
+  ): Promise<boolean> {
+    const response = await requestTopics(connection, [name], bounds);
+    if (response.topics[0]?.errorCode !== ErrorCode.NONE || this.#isClosed) return false;
+    this.#options.cache.learn(response);
+    this.#options.onLearned(response);
+    return true;
   }
 
   /** Refreshes cached topics in the background, with retries until a broker answers. */
@@ -116,18 +150,10 @@ export class MetadataRefresher {
   async #exchange(names: readonly string[] | null, create: boolean): Promise<MetadataResponse> {
     const { cache, connect, timeoutMs, onRebootstrap } = this.#options;
     const connection = await connect();
-    const version = connection.versionOf(metadataCall) ?? 0;
-    const everything = version < NULL_IS_ALL_VERSION ? [] : null;
     // Cached topics that may be outdated are requested with the others.
     const wanted =
-      names === null ? null : new Set([...names, ...(create ? [] : cache.staleTopicNames())]);
-    const body = {
-      topics: wanted === null ? everything : [...wanted].map((name) => ({ name })),
-      allowAutoTopicCreation: version < AUTO_CREATE_VERSION || create,
-      includeClusterAuthorizedOperations: false,
-      includeTopicAuthorizedOperations: false,
-    };
-    const response = await connection.request(metadataCall, body, { timeoutMs: timeoutMs() });
+      names === null ? null : [...new Set([...names, ...(create ? [] : cache.staleTopicNames())])];
+    const response = await requestTopics(connection, wanted, { timeoutMs: timeoutMs() }, create);
     if (response.errorCode === ErrorCode.REBOOTSTRAP_REQUIRED) onRebootstrap();
     if (response.errorCode !== ErrorCode.NONE) {
       throw brokerError(response.errorCode, {

@@ -496,8 +496,10 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
       remedy: "Close consumers that are not needed any more.",
     });
     for (const [name, partition] of core.partitions) core.away.set(name, partition);
-    await membership.leave(core.cluster.deadline());
     this.#committer.stop();
+    await membership.leave(core.cluster.deadline());
+    // Leaving may have timed out. The next member must not send the commits of this one.
+    await this.#committer.settled();
     if (core.membership === membership) core.membership = undefined;
   }
 

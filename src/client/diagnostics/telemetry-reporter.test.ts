@@ -37,6 +37,8 @@ interface Scene {
     ]: GetTelemetrySubscriptionsResponseInput[K];
   };
   pushError: number;
+  /** Called before the broker answers a push. */
+  onPush?: () => void;
   connect(options?: Partial<ClusterOptions>): Promise<Cluster>;
 }
 
@@ -80,6 +82,7 @@ async function start(): Promise<Scene> {
     const metrics = decompress(codecOfId(body.compressionType), body.metrics);
     const push = { ...body, atMs: world.clock.nowMs(), values: valuesIn(metrics) };
     scene.pushes.push(push);
+    scene.onPush?.();
     return { errorCode: scene.pushError };
   });
   return scene;
@@ -166,6 +169,24 @@ test("a closing client pushes a last time, with metrics of closed producers", as
       values.get("org.apache.kafka.producer.record.send.total"),
     ]),
     [[true, 7]],
+  );
+});
+
+test("the last push does not repeat the counts of a push that is not answered yet", async () => {
+  const scene = await start();
+  const cluster = await scene.connect();
+  const producer = cluster.metrics.addProducer();
+  producer.recordsSent = 7;
+  let closed: Promise<void> | undefined;
+  scene.onPush = () => {
+    producer.recordsSent = 9;
+    closed ??= cluster.shutdown();
+  };
+  await scene.world.clock.advance(16_000);
+  await scene.world.clock.wait(closed!);
+  assert.deepEqual(
+    scene.pushes.map(({ values }) => values.get("org.apache.kafka.producer.record.send.total")),
+    [7, 2],
   );
 });
 

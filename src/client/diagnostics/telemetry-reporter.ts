@@ -74,6 +74,8 @@ export class TelemetryReporter {
   #instanceId: Uuid = ZERO_UUID;
   #subscription: Subscription | undefined;
   #timer: Timer | undefined;
+  /** The push of the current turn, until it is answered. */
+  #pushing: Promise<number> | undefined;
   #state: "idle" | "running" | "closed" = "idle";
   /** By the wall clock: the start of the sums. */
   #startMs = 0;
@@ -102,6 +104,8 @@ export class TelemetryReporter {
   async close(): Promise<void> {
     const isSubscribed = this.#state === "running" && this.#subscription !== undefined;
     this.stop();
+    // The last push would repeat the counts of one that is not answered.
+    if (this.#pushing !== undefined && !(await this.#endsSoon(this.#pushing))) return;
     const subscription = this.#subscription;
     const connection = this.#options.openConnection();
     if (!isSubscribed || subscription === undefined || connection === undefined) return;
@@ -119,6 +123,18 @@ export class TelemetryReporter {
     this.#options.metrics.keepsDeparted = false;
   }
 
+  #endsSoon(push: Promise<number>): Promise<boolean> {
+    const { clock } = this.#options.platform;
+    return new Promise((resolve) => {
+      const timer = clock.setTimer(LAST_PUSH_TIMEOUT_MS, () => resolve(false));
+      const ended = (): void => {
+        timer.cancel();
+        resolve(true);
+      };
+      push.then(ended, ended);
+    });
+  }
+
   #after(delayMs: number): void {
     if (this.#state !== "running") return;
     this.#timer = this.#options.platform.clock.setTimer(delayMs, () => void this.#turn());
@@ -129,16 +145,19 @@ export class TelemetryReporter {
     try {
       const connection = await this.#options.connect();
       const subscription = this.#subscription;
-      const delayMs =
-        subscription === undefined
-          ? await this.#subscribe(connection)
-          : await this.#push(connection, subscription, false);
-      this.#after(delayMs);
+      if (subscription === undefined) {
+        this.#after(await this.#subscribe(connection));
+      } else if (this.#state === "running") {
+        this.#pushing = this.#push(connection, subscription, false);
+        this.#after(await this.#pushing);
+      }
     } catch (thrown) {
       // An error of this program must not be hidden.
       if (!(thrown instanceof MoldauError)) throw thrown;
       this.#note("metrics could not be pushed", thrown);
       this.#after(this.#subscription?.intervalMs ?? INTERVAL_DEFAULT_MS);
+    } finally {
+      this.#pushing = undefined;
     }
   }
 

@@ -7,6 +7,7 @@ import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
 } from "../../protocol/messages/consumer-group-heartbeat.ts";
+import { heartbeatRequest, heartbeatResponse } from "../../protocol/messages/heartbeat.ts";
 import {
   syncGroupRequest,
   syncGroupResponse,
@@ -104,6 +105,37 @@ for (const { api, version } of versions) {
       },
     ));
 }
+
+test("a leader that has joined again while it waited for metadata does not sync the generation before", () =>
+  inWorld(
+    () => undefined,
+    async ({ world, model, cluster, failures, member }) => {
+      const pause = (ms: number) => new Promise<void>((go) => void world.clock.setTimer(ms, go));
+      const membership = await member({
+        assignors: ["cooperative-sticky"],
+        sessionTimeoutMs: 1500,
+        heartbeatIntervalMs: 500,
+      });
+      await membership.join(cluster.deadline());
+      const synced: number[] = [];
+      model.broker.serve(syncGroupRequest, syncGroupResponse, ({ generationId, assignments }) => {
+        synced.push(generationId);
+        return { assignment: assignments[0]?.assignment };
+      });
+      // Heartbeats are not answered either, so the session ends.
+      model.metadataDue = pause(2500);
+      model.broker.serve(heartbeatRequest, heartbeatResponse, () =>
+        model.metadataDue.then(() => ({})),
+      );
+      model.generation = 2;
+      membership.rejoin("a test");
+      await pause(100);
+      model.generation = 3;
+      await pause(5000);
+      assert.deepEqual([synced, failures], [[3], []]);
+      await membership.leave(cluster.deadline());
+    },
+  ));
 
 test("a static member on a broker without KIP-345 is an error that says so", () =>
   inWorld(

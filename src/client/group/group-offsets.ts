@@ -18,8 +18,9 @@ import type { BrokerConnection } from "../../wire/connection.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { brokerError, KafkaError, throwOnError } from "../errors.ts";
 import { groupBy } from "../partitions.ts";
-import { forgetAfter } from "./coordinator.ts";
+import { forgetAfter, forgetCoordinator } from "./coordinator.ts";
 import type { OffsetToCommit } from "./membership.ts";
+import { doesAnyBrokerHave } from "./unknown-partitions.ts";
 
 const offsetCommitCall = apiCall(ApiKey.OFFSET_COMMIT, offsetCommitRequest, offsetCommitResponse);
 const offsetFetchCall = apiCall(ApiKey.OFFSET_FETCH, offsetFetchRequest, offsetFetchResponse);
@@ -32,7 +33,7 @@ const FETCH_STABLE_VERSION = 7;
 /** The offset of a partition without a commit. */
 const NO_OFFSET = -1;
 const NO_EPOCH = -1;
-/** Attempts for topics that the broker does not know: its metadata may be old, or the topics are deleted. */
+/** Attempts for partitions that the coordinator does not know, before the other brokers are asked for them. */
 const UNKNOWN_TOPIC_ATTEMPTS_MAX = 3;
 
 /** The member that commits. An empty id and generation -1 commit to a group without members. */
@@ -71,8 +72,8 @@ export class OffsetCommitError extends KafkaError {
 }
 
 /**
- * Commits offsets. Retries while the coordinator moves or loads. Throws the errors of the group, such as
- * ILLEGAL_GENERATION, and {@link OffsetCommitError} for errors of single partitions.
+ * Commits offsets. Retries while the coordinator moves, loads, or lacks partitions that another broker has. Throws the
+ * errors of the group, such as ILLEGAL_GENERATION, and {@link OffsetCommitError} for errors of single partitions.
  */
 export async function commitOffsets(
   cluster: Cluster,
@@ -107,18 +108,37 @@ export async function commitOffsets(
       },
       cluster.bounds(deadline),
     );
-    attempts++;
-    throwOnFailures(group, response, ids, attempts < UNKNOWN_TOPIC_ATTEMPTS_MAX);
+    const [first, ...others] = failuresOf(group, response, ids);
+    if (first === undefined) return;
+    const failures = [first, ...others] as const;
+    const mayRetry =
+      ++attempts < UNKNOWN_TOPIC_ATTEMPTS_MAX ||
+      (await isCoordinatorBehind(cluster, group, failures, ids, deadline));
+    throw new OffsetCommitError(group, failures, mayRetry);
   };
   await deadline.retry(attempt, (thrown) => forgetAfter(cluster, group, thrown));
 }
 
-function throwOnFailures(
+/** Whether it refuses partitions that exist. It may be cut off and replaced, so the next request looks for it again. */
+async function isCoordinatorBehind(
+  cluster: Cluster,
+  group: string,
+  failures: readonly OffsetFailure[],
+  ids: ReadonlyMap<string, Uuid> | undefined,
+  deadline: Deadline,
+): Promise<boolean> {
+  if (!failures.every(({ error }) => error.retriable)) return false;
+  if (!(await doesAnyBrokerHave(cluster, failures, ids, deadline))) return false;
+  forgetCoordinator(cluster, group);
+  return true;
+}
+
+/** The errors of single partitions. Throws those of the group. */
+function failuresOf(
   group: string,
   { topics }: OffsetCommitResponse,
   ids: ReadonlyMap<string, Uuid> | undefined,
-  mayRetry: boolean,
-): void {
+): OffsetFailure[] {
   const names = namesById(ids);
   const failures: OffsetFailure[] = [];
   for (const { name, topicId, partitions } of topics) {
@@ -130,8 +150,7 @@ function throwOnFailures(
       failures.push({ topic, partition, error });
     }
   }
-  const [first, ...others] = failures;
-  if (first !== undefined) throw new OffsetCommitError(group, [first, ...others], mayRetry);
+  return failures;
 }
 
 /** Error codes of single partitions. All others are about the group or the member. */

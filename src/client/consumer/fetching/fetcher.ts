@@ -177,8 +177,8 @@ export class Fetcher {
       this.#context.lookUpLeaders(topic);
       return;
     }
-    if (leader.leaderEpoch > partition.leaderEpoch) {
-      // A new leader may lack records that were read, unless the last one was written in its own epoch.
+    if (leader.leaderEpoch >= 0 && leader.leaderEpoch !== partition.leaderEpoch) {
+      // Another leader may lack records that were read, unless the last one was written in its own epoch.
       const mayDiffer = partition.fetchEpoch >= 0 && partition.fetchEpoch !== leader.leaderEpoch;
       if (mayDiffer) {
         partition.wanted = { kind: "validate" };

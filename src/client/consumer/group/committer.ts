@@ -44,6 +44,11 @@ export class Committer {
     this.#stopWatching = undefined;
   }
 
+  /** Resolves when the commits so far have ended, well or not. */
+  settled(): Promise<void> {
+    return this.#tail;
+  }
+
   /**
    * Commits processed offsets of these partitions, or of all, unless only the program commits. Errors that a later
    * commit can resolve are logged; others reject.
@@ -61,15 +66,19 @@ export class Committer {
 
   /**
    * Commits offsets for the program, but only of partitions that this member owns: the new owners of others may have
-   * committed more. Rejects with the error of the group.
+   * committed more. That also holds for a partition that it gives up and gets again while the commit waits for its turn.
+   * Rejects with the error of the group.
    */
   commit(offsets: readonly OffsetToCommit[]): Promise<void> {
+    const before = offsets.map(({ topic, partition }) => this.#core.find(topic, partition));
     return this.#enqueue(() => {
       // Throws for a partition that this member never owned, which is a mistake of the program.
       for (const offset of offsets) {
         if (!this.#core.readPartitions.has(nameOf(offset))) this.#core.assigned(offset);
       }
-      const owned = offsets.filter((offset) => this.#isOwned(offset));
+      const owned = offsets.filter(
+        (offset, index) => this.#isOwned(offset) && before[index]?.isGone !== true,
+      );
       if (owned.length < offsets.length) {
         const left = offsets.filter((offset) => !owned.includes(offset)).map(nameOf);
         const { logger } = this.#core.cluster;
@@ -169,6 +178,13 @@ export class Committer {
     try {
       await this.flush();
     } catch (thrown) {
+      // The member has left or failed meanwhile.
+      if (!this.#isStarted) return;
+      if (isAboutUnknownPartitions(thrown)) {
+        const reason = messageOf(thrown);
+        this.#core.cluster.logger.debug("a commit failed and is retried later", { reason });
+        return;
+      }
       // The next loop starts it again.
       this.stop();
       this.#core.fail(thrown);
@@ -179,6 +195,17 @@ export class Committer {
 /** Whether a later commit may succeed, or the partitions are being revoked. */
 function isPassing(thrown: unknown): boolean {
   return isRetriableError(thrown) || (thrown instanceof KafkaError && thrown.needsRejoin);
+}
+
+/** The metadata of the coordinator are behind, or the topic is deleted and the group will revoke its partitions. */
+function isAboutUnknownPartitions(thrown: unknown): boolean {
+  return (
+    thrown instanceof OffsetCommitError &&
+    thrown.failures.every(
+      ({ error }) =>
+        error.code === "UNKNOWN_TOPIC_OR_PARTITION" || error.code === "UNKNOWN_TOPIC_ID",
+    )
+  );
 }
 
 function nameOf({ topic, partition }: TopicPartition): string {

@@ -1,4 +1,5 @@
 import { messageOf } from "../../../core/errors.ts";
+import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { isRetriableError, kafkaError, KafkaError } from "../../errors.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
@@ -8,6 +9,7 @@ import type { OutOfRangePolicy, StartPlace } from "../consumer-options.ts";
 import { leaderEpochOf, leaderOf } from "../../reading/leaders.ts";
 import { askOffsets, OffsetSpec, type PartitionOffset } from "./list-offsets.ts";
 import { askEpochEnds, type EpochEnd } from "./epoch-ends.ts";
+import { withFormerLeaders } from "./former-leaders.ts";
 import { retryPauseMs } from "../../reading/partition-retry.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
 
@@ -19,6 +21,8 @@ interface Lookup {
   readonly partition: AssignedPartition;
   readonly timestamp: number;
 }
+
+type Committed = ReadonlyMap<AssignedPartition, OffsetToCommit | undefined>;
 
 /**
  * Finds the positions of partitions: the committed offset, else that of the options; where to continue if an offset is
@@ -112,13 +116,19 @@ export class Positioner {
   async #start(partitions: readonly AssignedPartition[]): Promise<boolean> {
     if (partitions.length === 0) return false;
     const { options } = this.#context;
-    const ends = options.untilEnd ? await this.#lookUp(partitions.map(endOf)) : undefined;
-    const ready = ends === undefined ? partitions : partitions.filter((one) => ends.has(one));
+    const committed = await this.#committed(partitions);
+    const epochs = new Map(
+      [...committed].map(([one, place]) => [one, place?.leaderEpoch ?? NO_EPOCH]),
+    );
+    const outdated = await this.#withFormerLeaders(epochs);
+    const led = partitions.filter((one) => !outdated.has(one));
+    const ends = options.untilEnd ? await this.#lookUp(led.map(endOf)) : undefined;
+    const ready = ends === undefined ? led : led.filter((one) => ends.has(one));
     for (const [partition, { offset }] of ends ?? []) {
       const until = partition.before?.untilOffset ?? Infinity;
       partition.untilOffset = until === Infinity ? offset : until;
     }
-    const left = await this.#startAtCommitted(ready);
+    const left = await this.#startAtCommitted(ready, committed);
     const byPlace = groupBy(
       left,
       ({ startsAt, startsWithoutCommit }) => startsAt ?? startsWithoutCommit ?? options.from,
@@ -131,20 +141,30 @@ export class Positioner {
     return ready.some(({ wanted }) => wanted === undefined);
   }
 
+  /** The partitions that start at the offsets of the group, each with its offset if it has one. */
+  async #committed(partitions: readonly AssignedPartition[]): Promise<Committed> {
+    const membership = this.#membership();
+    const asked = partitions.filter(({ startsAt }) => startsAt === undefined);
+    if (membership === undefined || asked.length === 0) return new Map();
+    const { cluster, closing } = this.#context;
+    const offsets = await membership.fetchCommitted(asked, cluster.deadline({ signal: closing }));
+    const byName = new Map(
+      offsets.map((one) => [topicPartitionName(one.topic, one.partition), one]),
+    );
+    return new Map(asked.map((one) => [one, byName.get(one.name)]));
+  }
+
   /** Sets positions to committed offsets. Returns the partitions without one. */
   async #startAtCommitted(
     partitions: readonly AssignedPartition[],
+    committed: Committed,
   ): Promise<readonly AssignedPartition[]> {
-    const membership = this.#membership();
-    const asked = partitions.filter(({ startsAt }) => startsAt === undefined);
-    if (membership === undefined || asked.length === 0) return partitions;
-    const { cluster, closing } = this.#context;
-    const committed = await membership.fetchCommitted(asked, cluster.deadline({ signal: closing }));
+    // The program may have chosen another start meanwhile.
+    const asked = partitions.filter((one) => committed.has(one) && one.startsAt === undefined);
     const places = new Map<AssignedPartition, OffsetToCommit>();
-    for (const place of committed) {
-      const { topic, partition } = place;
-      const found = asked.find((one) => one.topic === topic && one.partition === partition);
-      if (found !== undefined) places.set(found, place);
+    for (const partition of asked) {
+      const place = committed.get(partition);
+      if (place !== undefined) places.set(partition, place);
     }
     const logEnds = await this.#endsBehind(places);
     for (const [partition, { offset, leaderEpoch }] of places) {
@@ -279,9 +299,11 @@ export class Positioner {
 
   async #validate(partitions: readonly AssignedPartition[]): Promise<boolean> {
     const { cluster, closing } = this.#context;
+    const epochs = new Map(partitions.map((one) => [one, one.fetchEpoch]));
+    const outdated = await this.#withFormerLeaders(epochs);
     const deadline = cluster.deadline({ signal: closing });
     let isProgress = false;
-    for (const [nodeId, group] of this.#byLeader(partitions)) {
+    for (const [nodeId, group] of this.#byLeader(partitions.filter((one) => !outdated.has(one)))) {
       const queries = group.map(({ topic, partition, fetchEpoch }) => {
         const leaderEpoch = leaderEpochOf(cluster, { topic, partition });
         return { topic, partition, epoch: fetchEpoch, leaderEpoch };
@@ -301,6 +323,13 @@ export class Positioner {
       }
     }
     return isProgress;
+  }
+
+  #withFormerLeaders(
+    epochs: ReadonlyMap<AssignedPartition, number>,
+  ): Promise<ReadonlySet<AssignedPartition>> {
+    const { cluster, closing } = this.#context;
+    return withFormerLeaders(cluster, epochs, cluster.deadline({ signal: closing }));
   }
 
   /**

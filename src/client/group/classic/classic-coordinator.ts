@@ -167,6 +167,14 @@ export class ClassicCoordinator {
     this.#isWaiting = false;
   }
 
+  /** Returns a function that throws `CLOSED` if {@link abandon} has been called since. */
+  wanted(what: string): () => void {
+    const turn = this.#turn;
+    return () => {
+      if (turn !== this.#turn) throw clientError("CLOSED", `${what} is not wanted any more`);
+    };
+  }
+
   /** Closes the connection for JoinGroup and SyncGroup. */
   close(): void {
     this.#connection?.close();
@@ -180,8 +188,9 @@ export class ClassicCoordinator {
   ): Promise<ValueOf<Message<Res>>> {
     const { group } = this.#options;
     const turn = this.#turn;
+    const checkWanted = this.wanted(call.api.name);
     const connection = await this.#cluster.coordinatorOf(group, deadline, this.#channel);
-    if (turn !== this.#turn) throw clientError("CLOSED", `${call.api.name} is not wanted any more`);
+    checkWanted();
     // The connection to a former coordinator is not needed any more.
     if (this.#connection !== connection) this.#connection?.close();
     this.#connection = connection;

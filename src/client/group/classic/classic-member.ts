@@ -248,7 +248,10 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
     const deadline = this.#rebalanceDeadline();
     const member = this.metadata;
     const { protocolName } = this.state.data;
-    const assignments = await this.#lead(deadline);
+    // The member may join again while the leader waits for metadata.
+    const checkWanted = this.#coordinator.wanted("SyncGroup");
+    const assignments = await this.#lead(deadline, checkWanted);
+    checkWanted();
     const sentAtMs = this.nowMs();
     const response = await this.#coordinator.sync(member, { protocolName, assignments }, deadline);
     const { errorCode } = response;
@@ -265,7 +268,7 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
   }
 
   /** The assignments that SyncGroup carries: those of all members from the leader, none from the others. */
-  async #lead(deadline: Deadline): Promise<readonly EncodedAssignment[]> {
+  async #lead(deadline: Deadline, checkWanted: () => void): Promise<readonly EncodedAssignment[]> {
     const joined = this.#joined;
     const { isLeader, protocolName } = this.state.data;
     if (joined === undefined || !isLeader) {
@@ -284,6 +287,7 @@ export class ClassicMember extends GroupMember<ClassicState, ClassicEvent, Class
     const assignor = this.#offered().find(({ name }) => name === protocolName);
     if (assignor === undefined) throw unknownAssignor(this.#config.group, protocolName);
     const assignments = await lead(joined.members, assignor, this.#watch, deadline);
+    checkWanted();
     this.#led = { joined, assignments };
     return assignments;
   }

@@ -45,6 +45,8 @@ export class ModelClassic {
   generation = 1;
   /** Ids of other members, with the same subscription. */
   others: readonly string[] = [];
+  /** Responses to Metadata wait for it. */
+  metadataDue: Promise<void> = Promise.resolve();
 
   private constructor(broker: FakeBroker) {
     this.broker = broker;
@@ -60,22 +62,24 @@ export class ModelClassic {
   #serveCluster(): void {
     const { broker } = this;
     const { host, port } = broker;
-    broker.serve(metadataRequest, metadataResponse, () => ({
-      brokers: [{ nodeId: 1, host, port }],
-      controllerId: 1,
-      topics: [
-        {
-          name: MODEL_TOPIC,
-          topicId: MODEL_TOPIC_ID,
-          partitions: Array.from({ length: this.partitions }, (_, partitionIndex) => ({
-            partitionIndex,
-            leaderId: 1,
-            replicaNodes: [1],
-            isrNodes: [1],
-          })),
-        },
-      ],
-    }));
+    broker.serve(metadataRequest, metadataResponse, () =>
+      this.metadataDue.then(() => ({
+        brokers: [{ nodeId: 1, host, port }],
+        controllerId: 1,
+        topics: [
+          {
+            name: MODEL_TOPIC,
+            topicId: MODEL_TOPIC_ID,
+            partitions: Array.from({ length: this.partitions }, (_, partitionIndex) => ({
+              partitionIndex,
+              leaderId: 1,
+              replicaNodes: [1],
+              isrNodes: [1],
+            })),
+          },
+        ],
+      })),
+    );
     broker.serve(findCoordinatorRequest, findCoordinatorResponse, ({ coordinatorKeys }, head) =>
       head.apiVersion < FIND_COORDINATOR_LIST_VERSION
         ? { nodeId: 1, host, port }

@@ -142,6 +142,20 @@ test("a commit of a removed member fails, and the member joins again", () =>
     assert.deepEqual(calls, ["assigned 4", "revoked 4 lost", "assigned 4"]);
   }));
 
+test("a commit is not retried by a member that has lost its partitions and got them again", () =>
+  inWorld(async ({ world, model, calls, member, sleep }) => {
+    const membership = await member();
+    model.commitRefusals.push(...Array<number>(100).fill(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
+    const offsets = [{ topic: topic.name, partition: 0, offset: 1, leaderEpoch: -1 }];
+    const committing = membership.commit(offsets, new Deadline(world.clock, 10_000));
+    model.group.remove(membership.metadata.memberId);
+    await sleep(3_000);
+    assert.deepEqual(calls, ["assigned 4", "revoked 4 lost", "assigned 4"]);
+    model.commitRefusals.length = 0;
+    await assert.rejects(committing, { code: "ILLEGAL_GENERATION", needsRejoin: true });
+    assert.equal(model.commits.at(-1), "STALE_MEMBER_EPOCH");
+  }));
+
 test("a removed member loses its partitions, and joins again with the same id", () =>
   inWorld(async ({ model, calls, member, sleep }) => {
     const membership = await member();

@@ -57,6 +57,7 @@ export abstract class GroupMember<
   readonly #polls: PollWatch;
   readonly #session: SessionWatch;
   #isReleased = false;
+  #losses = 0;
 
   constructor(
     cluster: Cluster,
@@ -100,6 +101,10 @@ export abstract class GroupMember<
 
   get assignment(): readonly TopicPartition[] {
     return this.state.data.owned;
+  }
+
+  get losses(): number {
+    return this.#losses;
   }
 
   polled(): void {
@@ -147,6 +152,7 @@ export abstract class GroupMember<
   protected performCommon(effect: MemberEffect<TopicPartition>): void {
     switch (effect.kind) {
       case "revoke":
+        if (effect.reason === "lost") this.#losses++;
         void this.#listener
           .revoked(effect.partitions, effect.reason)
           .then(() => this.dispatch({ kind: "listenerDone", ticket: effect.ticket, error: null }));
@@ -157,6 +163,7 @@ export abstract class GroupMember<
           .then((error) => this.dispatch({ kind: "listenerDone", ticket: effect.ticket, error }));
         return;
       case "abortRevocation":
+        this.#losses++;
         return this.#listener.abortRevocation();
       case "stopHeartbeats":
         this.heartbeats.stop();

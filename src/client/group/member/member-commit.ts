@@ -12,6 +12,8 @@ import { partitionsWithout } from "../partition-set.ts";
 export interface CommittingMember {
   readonly metadata: GroupMetadata;
   readonly assignment: readonly TopicPartition[];
+  /** How often the member has lost its partitions. */
+  readonly losses: number;
   /** The coordinator refused a commit of this generation. */
   refused(errorCode: number, by: GroupMetadata): void;
   /** Resolves when commits can succeed: during a rebalance the coordinator refuses all. */
@@ -73,12 +75,15 @@ async function commitThroughRebalances(
   offsets: readonly OffsetToCommit[],
   deadline: Deadline,
 ): Promise<void> {
+  const { losses } = member;
   for (;;) {
     await deadline.within(member.ready());
     const by = member.metadata;
     const { group, generationId } = by;
     // A group without members would accept a commit without a generation from any client.
     if (generationId < 0) throw member.absence();
+    // The partitions may be assigned again, but these offsets are stale: another member may have committed since.
+    if (member.losses !== losses) throw brokerError(ErrorCode.ILLEGAL_GENERATION, { group });
     try {
       await commitOffsets(cluster, group, offsets, by, deadline);
       return;

@@ -9,6 +9,8 @@ import { errorOf } from "../records/producer-error.ts";
 const MISSING_MS_MAX = 5_000;
 /** How long a topic that was just created may be unknown to another broker. */
 const APPEARS_MS_MAX = 1_000;
+/** A broker that does not answer leaves time to ask others. */
+const OTHER_BROKER_MS_MAX = 500;
 /** Before all times: there was no response yet. */
 const NEVER_MS = -Infinity;
 
@@ -84,7 +86,7 @@ export class TopicLookup {
       return;
     }
     const askedMs = clock.monotonicMs();
-    this.#ask(topic.name, refresh).then(
+    this.#ask(topic, refresh).then(
       (metadata) => {
         topic.isLookingUp = false;
         topic.lookUpAfterMs = clock.monotonicMs() + this.#options.retryBackoff.firstMs;
@@ -98,12 +100,28 @@ export class TopicLookup {
     );
   }
 
-  async #ask(name: string, refresh: boolean): Promise<TopicMetadata> {
+  async #ask(topic: ProducerTopic, refresh: boolean): Promise<TopicMetadata> {
+    const { name } = topic;
     const { blockTimeoutMs, createTopics: create } = this.#options;
     const timeoutMs = Math.min(blockTimeoutMs, this.#cluster.requestTimeoutMs);
     const options = { create, timeoutMs, signal: this.#stop.signal };
-    if (refresh) await this.#cluster.metadataOf([name], options);
+    const isFound = topic.missingSinceMs !== undefined && (await this.#askAnotherBroker(topic));
+    if (refresh && !isFound) await this.#cluster.metadataOf([name], options);
     return this.#cluster.topic(name, options);
+  }
+
+  /** The broker that answers for metadata may be cut off from the controller. Each retry asks the next one. */
+  async #askAnotherBroker(topic: ProducerTopic): Promise<boolean> {
+    const nodeIds = [...this.#cluster.brokers.keys()];
+    if (nodeIds.length < 2) return false;
+    const nodeId = nodeIds[(this.#failures.get(topic) ?? 0) % nodeIds.length]!;
+    const options = { timeoutMs: OTHER_BROKER_MS_MAX, signal: this.#stop.signal };
+    try {
+      return await this.#cluster.findTopicAt(nodeId, topic.name, options);
+    } catch (thrown) {
+      if (thrown instanceof KafkaError) return false;
+      throw thrown;
+    }
   }
 
   #failed(topic: ProducerTopic, thrown: unknown): void {
