@@ -105,6 +105,11 @@ export class SimHost {
     return this.#process;
   }
 
+  /** How far the wall clock of this host is ahead of the true time. */
+  get wallShiftMs(): number {
+    return this.#wallShiftMs;
+  }
+
   /** Moves the wall clock of this host, forwards or backwards. */
   shiftWallClock(byMs: number): void {
     this.#wallShiftMs += byMs;

@@ -6,8 +6,7 @@ import { ClientRun } from "./checked-run.fixture.ts";
 function judge(offsets: readonly number[]): string | undefined {
   const run = new ClientRun();
   const partition = run.topic.partition(0);
-  partition.end = 3;
-  run.emit({ kind: "copies read", partition, offsets });
+  run.emit({ kind: "copies read", partition, offsets, end: 3 });
   return run.broken;
 }
 

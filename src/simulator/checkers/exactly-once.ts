@@ -11,8 +11,8 @@ export class ExactlyOnce implements Checker {
 
   on(event: HistoryEvent): void {
     if (event.kind !== "copies read") return;
-    const { partition, offsets } = event;
-    const { name, end } = partition;
+    const { partition, offsets, end } = event;
+    const { name } = partition;
     for (const [at, offset] of offsets.entries()) {
       if (offset === at) continue;
       const what =

@@ -49,7 +49,8 @@ export class SharedRecords implements Checker {
     }
   }
 
-  delivered({ partition, offset, deliveryCount }: SharedDelivery): void {
+  /** `bufferedMs` is how long the member has had the record before its program got it. */
+  delivered({ partition, offset, deliveryCount }: SharedDelivery, bufferedMs = 0): void {
     const where = `offset ${offset} of ${partition.name}`;
     if (deliveryCount < 1 || deliveryCount > DELIVERIES_MAX) {
       this.#fail(`${where} is delivered for the ${deliveryCount}th time`);
@@ -68,8 +69,11 @@ export class SharedRecords implements Checker {
       if (known.state === "released") known.state = "delivered";
       return;
     }
-    if (known.state === "final")
+    if (known.state === "final") {
+      // An acknowledgement does not name its delivery. One that comes late counts for the member's next lock.
+      if (this.#nowMs() - bufferedMs < known.atMs) return;
       this.#fail(`${where} is delivered again after its acknowledgement`);
+    }
     known.deliveryCount = deliveryCount;
     known.state = "delivered";
   }
@@ -81,6 +85,8 @@ export class SharedRecords implements Checker {
   ): void {
     const known = this.#records.get(partition)?.get(offset);
     if (known === undefined || known.state === "final") return;
+    // The response was held up, and the record has been delivered again meanwhile.
+    if (state === "released" && deliveryCount < known.deliveryCount) return;
     known.deliveryCount = deliveryCount;
     known.state = state;
     known.atMs = this.#nowMs();

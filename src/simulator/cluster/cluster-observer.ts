@@ -66,7 +66,8 @@ export class ClusterObserver {
       const id = `${name} (${partition.topicId})`;
       const { highWatermark, log } = partition;
       const { compact, flushMessages } = log.config;
-      const segments = files.get(name) ?? [];
+      // A directory that is offline may have an older replica.
+      const segments = (files.get(name) ?? []).filter((path) => dirname(path) === log.folder);
       const logStart = compact ? this.#cleaned.endOf(name) : log.logStartOffset;
       const comparable = compact ? segments.slice(-1) : segments;
       const batches = readBatches(host.disk, comparable, highWatermark).filter(

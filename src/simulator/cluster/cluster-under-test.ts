@@ -65,10 +65,12 @@ export class ClusterUnderTest {
 
   /** Whether a node that was cut off still takes itself for the leader of the partition. */
   hasFormerLeader(topic: string, partition: number): boolean {
-    const leaders = this.nodes.filter(
-      ({ node }) => node?.broker.replicas.partitionOf(topic, partition)?.isLeader === true,
+    const replicas = this.nodes.flatMap(
+      ({ node }) => node?.broker.replicas.partitionOf(topic, partition) ?? [],
     );
-    return leaders.length > 1;
+    // The leader of the newest epoch may be down.
+    const newestEpoch = Math.max(...replicas.map(({ leaderEpoch }) => leaderEpoch));
+    return replicas.some(({ isLeader, leaderEpoch }) => isLeader && leaderEpoch < newestEpoch);
   }
 
   /** The brokers in the newest metadata. */

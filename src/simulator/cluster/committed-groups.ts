@@ -1,6 +1,7 @@
 import type { ConsumerGroup } from "../../coordinator/group/consumer/consumer-group.ts";
 import type { TopicPartitions } from "../../coordinator/group/consumer/topic-partitions.ts";
 import { describeConsumerGroup } from "../../coordinator/group/consumer/consumer-group-describe.ts";
+import { ENDLESS_LEASE } from "../../coordinator/group/coordinator-lease.ts";
 import { GroupMachine } from "../../coordinator/group/group-machine.ts";
 import { defaultGroupCoordinatorSettings } from "../../coordinator/group/group-coordinator-settings.ts";
 import { describeShareGroup } from "../../coordinator/group/share/share-group-describe.ts";
@@ -157,6 +158,7 @@ function emptyMachine(partition: number): GroupMachine {
       newUuid: () => "",
       settings: defaultGroupCoordinatorSettings.groups,
       logger: silentLogger,
+      lease: ENDLESS_LEASE,
       shareState: { initialize: none, delete: none },
     },
     {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Kafka } from "../../client/kafka.ts";
 import { SimulatedCluster } from "../../server/cluster.fixture.ts";
+import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/space-reserve.ts";
 import { connectTo } from "./cluster-client.fixture.ts";
 
 /** Each node reserves its space with its first checkpoint. */
@@ -60,3 +61,35 @@ test("a cluster with full disks lowers the retention of a topic and deletes it",
       cluster.running.every(({ broker }) => !broker.metadata.image.partition("orders", 0)),
     );
   }));
+
+test("a node whose disk fills while it waits for the others takes part in their election", () =>
+  SimulatedCluster.run({ roles: "broker,controller" }, async (cluster) => {
+    for (const node of cluster.running) cluster.kill(node);
+    const { disk } = cluster.world.host("node-1");
+    disk.remove("/data/.space-reserve");
+    const first = cluster.start(1);
+    await cluster.pause(1000);
+    const { capacityBytes } = disk;
+    disk.capacityBytes = disk.usedBytes;
+    await cluster.start(2);
+    disk.capacityBytes = capacityBytes;
+    await first;
+    assert.ok([1, 2].includes((await cluster.elected()).nodeId));
+    await Promise.all(cluster.running.map((node) => node.close()));
+    const others = cluster.errors.splice(0).filter((line) => !/refuses writes for now/.test(line));
+    assert.deepEqual(others, []);
+  }));
+
+for (const seed of [1, 2, 3, 4, 5]) {
+  test(`the reserve of a node is whole after a power loss right after its start, seed ${seed}`, () =>
+    SimulatedCluster.run({ roles: "broker,controller", seed }, async (cluster) => {
+      for (const node of cluster.running) {
+        const { disk } = cluster.world.host(`node-${node.nodeId}`);
+        cluster.losePower(node);
+        const { usedBytes } = disk;
+        disk.remove(`/data/${SPACE_RESERVE_FILE}`);
+        assert.equal(usedBytes - disk.usedBytes, SPACE_RESERVE_BYTES);
+      }
+      await Promise.all([1, 2, 3].map((id) => cluster.start(id)));
+    }));
+}

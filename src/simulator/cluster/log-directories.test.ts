@@ -99,3 +99,33 @@ test("replicas move between directories while records are written, also over a r
     assert.equal(kept.length, written);
     await client.close();
   }));
+
+test("a broker starts with a replica that it was given again while the directory of the former one was offline", () =>
+  SimulatedCluster.run({ roles: "broker,controller", set }, async (cluster) => {
+    const client = await connectTo(cluster, "client", { brokers: [2] });
+    const place = { topic: "orders", partition: 0 };
+    const first = (): RunningNode => cluster.running.find(({ nodeId }) => nodeId === 1)!;
+    const log = () => first().broker.logManager.logOf(place);
+    const reassign = async (replicas: number[]): Promise<void> => {
+      await client.admin.alterPartitionReassignments([{ ...place, replicas }]);
+      await cluster.until(`${replicas.join()} are in sync`, () => {
+        const state = first().broker.metadata.image.partition("orders", 0)!;
+        return [state.replicas, state.isr].every((ids) => ids.length === replicas.length);
+      });
+    };
+    await client.admin.createTopic({ name: "orders", assignments: [[2, 3, 1]] });
+    await client.producer().send("orders", { value: "before" });
+    await client.admin.alterReplicaLogDirs([{ ...place, brokerId: 1, path: "/data/b" }]);
+    await cluster.pause(1000);
+    assert.equal(log()?.folder, "/data/b/orders-0");
+    log()!.directory.fail(new Error("the disk is broken"));
+    await reassign([2, 3]);
+    await client.producer().send("orders", { value: "after" });
+    await reassign([2, 3, 1]);
+    cluster.kill(first());
+    await cluster.start(1);
+    assert.equal(log()?.folder, "/data/a/orders-0");
+    assert.equal(log()?.logEndOffset, 2);
+    await client.close();
+    cluster.errors.length = 0;
+  }));

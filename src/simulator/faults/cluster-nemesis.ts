@@ -4,6 +4,7 @@ import type { ClusterFaultKind, ClusterPlan } from "../knobs/cluster-plan.ts";
 import { CAPACITY_BYTES } from "../sim-disk.ts";
 import type { SimRandom } from "../sim-random.ts";
 import type { Scene } from "../workloads/scene.ts";
+import { ClockSteps } from "./clock-steps.ts";
 import { between, NetworkCuts, type Direction } from "./network-cuts.ts";
 import { FaultTargets } from "./fault-targets.ts";
 import { resetSome } from "./network-faults.ts";
@@ -17,7 +18,6 @@ const SLOW_MS_MAX = 5000;
 const SLOW_DELAY_MS: readonly [number, number] = [10, 400];
 const SLOW_SYNC_MS: readonly [number, number] = [20, 800];
 const SLOW_READ_MS: readonly [number, number] = [5, 100];
-const CLOCK_STEP_MS_MAX = 20 * 60_000;
 
 /** Brings the faults of a cluster, several at the same time, and heals them. */
 export class ClusterNemesis {
@@ -27,6 +27,7 @@ export class ClusterNemesis {
   readonly #targets: FaultTargets;
   readonly #outages: Outages;
   readonly #cuts: NetworkCuts;
+  readonly #clocks: ClockSteps;
   /** Hosts of the clients. */
   readonly #clients: readonly string[];
 
@@ -38,6 +39,7 @@ export class ClusterNemesis {
     this.#targets = new FaultTargets(scene, this.#random);
     this.#outages = new Outages(scene, plan, this.#random, this.#targets);
     this.#cuts = new NetworkCuts(scene.world.network);
+    this.#clocks = new ClockSteps(scene);
   }
 
   /** Brings faults until the scene is over. Resolves when all of them have ended. */
@@ -55,6 +57,7 @@ export class ClusterNemesis {
   heal(): void {
     const { network } = this.#scene.world;
     network.conditions = { ...network.conditions, resetProbability: 0 };
+    this.#clocks.heal();
     this.#outages.startAll();
     this.#scene.world.trace.milestone("all faults have ended");
   }
@@ -117,12 +120,8 @@ export class ClusterNemesis {
         return this.#slowDisk(random.pick(this.#scene.cluster.nodes));
       case "full disk":
         return this.#fillDisk(this.#targets.pick(this.#scene.cluster.nodes));
-      case "clock step": {
-        const { host } = random.pick(this.#scene.cluster.nodes);
-        const stepMs = random.between(-CLOCK_STEP_MS_MAX, CLOCK_STEP_MS_MAX);
-        this.#scene.world.trace.milestone("fault", kind, host.name, stepMs);
-        host.shiftWallClock(stepMs);
-      }
+      case "clock step":
+        return this.#clocks.step(random.pick(this.#scene.cluster.nodes).host, random);
     }
   }
 

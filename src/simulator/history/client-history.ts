@@ -110,6 +110,8 @@ export type ClientEvent =
       readonly kind: "copies read";
       readonly partition: ClientPartition;
       readonly offsets: readonly number[];
+      /** The originals below this offset must have a copy. */
+      readonly end: number;
     }
   /** A compacted topic was read completely: the last record of each key. */
   | {

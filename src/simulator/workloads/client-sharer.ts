@@ -1,5 +1,6 @@
 import type { ShareRecord } from "../../client/share/share-record.ts";
 import { readRecordId } from "../history/sent-records.ts";
+import { RECORD_LOCK_MS } from "../knobs/share-settings.ts";
 import { ClientActor, type ClientSession } from "./client-actor.ts";
 import type { Scene } from "./scene.ts";
 
@@ -66,7 +67,7 @@ export class ClientSharer extends ClientActor {
     const partition = found.partition(index);
     const delivery = { partition, offset, deliveryCount };
     world.trace.note("client shares", this.name, partition.name, offset, deliveryCount);
-    checkers.sharedRecords.delivered(delivery);
+    checkers.sharedRecords.delivered(delivery, RECORD_LOCK_MS - record.lockRemainingMs);
     history.emit({ kind: "record seen", partition, offset, id: readRecordId({ value }) });
     const isLast = scene.isOver;
     if (!isLast && random.chance(0.2)) await this.sleepIn(session, random.fraction() * 50);

@@ -23,6 +23,8 @@ export function valueOfCopy({ topic, partition, offset }: Original): string {
 /** The topic of the copies, and what must hold for it at the end of a run. */
 export class CopiedRecords {
   readonly #scene: Pick<Scene, "history" | "sleep" | "world">;
+  /** By partition name, the offset up to which all was copied. A record whose send has timed out may be written later. */
+  readonly #dueEnds = new Map<string, number>();
 
   constructor(scene: Pick<Scene, "history" | "sleep" | "world">) {
     this.#scene = scene;
@@ -38,6 +40,7 @@ export class CopiedRecords {
 
   /** Waits until every record is copied. */
   async finished(kafka: Kafka): Promise<void> {
+    for (const { name, end } of this.#originals()) this.#dueEnds.set(name, end);
     await this.#until(async () => {
       const offsets = await kafka.admin.groupOffsets(COPYING_GROUP);
       for (const { name } of this.#scene.history.clients.topics) {
@@ -45,8 +48,10 @@ export class CopiedRecords {
         for (const { partition, latest } of await kafka.admin.topicOffsets(name)) {
           const found = offsets.find((one) => one.topic === name && one.partition === partition);
           const committed = found?.offset ?? 0;
+          const key = `${name}-${partition}`;
+          this.#dueEnds.set(key, Math.max(this.#dueEnds.get(key) ?? 0, latest ?? 0));
           if (latest !== null && committed < latest) {
-            return `${committed} of ${latest} records of ${name}-${partition} are copied`;
+            return `${committed} of ${latest} records of ${key} are copied`;
           }
         }
       }
@@ -72,7 +77,8 @@ export class CopiedRecords {
       const offsets = copies
         .filter((copy) => copy.startsWith(prefix))
         .map((copy) => Number(copy.slice(prefix.length)));
-      history.emit({ kind: "copies read", partition, offsets });
+      const end = this.#dueEnds.get(partition.name) ?? 0;
+      history.emit({ kind: "copies read", partition, offsets, end });
     }
   }
 
