@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import fc from "fast-check";
 import { LineSplitter } from "./lines.ts";
 
@@ -41,16 +42,25 @@ test("long input with only carriage returns is split before its end", () => {
   assert.ok(count > 100_000);
 });
 
-test("a line of many pieces is not copied with each piece", { timeout: 60_000 }, () => {
-  const piece = Buffer.alloc(256, "x");
-  const splitter = new LineSplitter(undefined);
-  for (let i = 0; i < 65_536; i++) assert.deepEqual(splitter.push(piece), []);
-  const lines = [...splitter.push(Buffer.from("\nnext")), ...splitter.end()];
-  assert.deepEqual(
-    lines.map(({ length }) => length),
-    [65_536 * 256, 4],
-  );
-});
+for (const delimiter of [undefined, ";", "<end>"]) {
+  const title = `a long line is not copied or searched again with each piece, delimiter ${delimiter ?? "not set"}`;
+  // Reading the whole line for each piece would be 8 TiB.
+  test(title, { timeout: 60_000 }, async ({ signal }) => {
+    const pieces = 262_144;
+    const piece = Buffer.alloc(256, "x");
+    const splitter = new LineSplitter(delimiter === undefined ? undefined : Buffer.from(delimiter));
+    for (let i = 0; i < pieces; i++) {
+      assert.equal(splitter.push(piece).length, 0);
+      // The timeout can end the test only between turns of the event loop.
+      if (i % 1024 === 0) await setImmediate(undefined, { signal });
+    }
+    const lines = [...splitter.push(Buffer.from(`${delimiter ?? "\n"}next`)), ...splitter.end()];
+    assert.deepEqual(
+      lines.map(({ length }) => length),
+      [pieces * piece.length, 4],
+    );
+  });
+}
 
 test("a record that is too long is refused before it fills the memory", () => {
   const splitter = new LineSplitter(undefined, 1_000);

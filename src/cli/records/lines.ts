@@ -18,6 +18,8 @@ export class LineSplitter {
   #mark: Buffer;
   /** Whether lines may still turn out to end with carriage returns. */
   #maybeReturns: boolean;
+  /** Whether the input so far has a carriage return. Each chunk is searched only once. */
+  #hasReturn = false;
   readonly #rest = new LineRest();
 
   constructor(delimiter: Buffer | undefined, lineBytesMax = LINE_BYTES_MAX) {
@@ -32,8 +34,9 @@ export class LineSplitter {
     const searched = Math.max(0, this.#rest.length - this.#mark.length + 1);
     const bytes = this.#rest.with(chunk);
     if (this.#maybeReturns && chunk.includes(NEWLINE)) this.#maybeReturns = false;
+    if (this.#maybeReturns) this.#hasReturn ||= chunk.includes(CARRIAGE_RETURN);
     const isLong = this.#maybeReturns && bytes.length >= RETURN_SAMPLE_BYTES;
-    const lines = this.#cut(bytes, isLong && this.#endWithReturns(bytes) ? 0 : searched);
+    const lines = this.#cut(bytes, isLong && this.#endWithReturns() ? 0 : searched);
     if (this.#rest.length > this.#lineBytesMax) {
       throw usageProblem(
         `a record is longer than ${this.#lineBytesMax} bytes`,
@@ -46,7 +49,7 @@ export class LineSplitter {
   /** The last line, which needs no delimiter. */
   end(): Buffer[] {
     const bytes = this.#rest.with(Buffer.alloc(0));
-    const lines = this.#maybeReturns && this.#endWithReturns(bytes) ? this.#cut(bytes, 0) : [];
+    const lines = this.#maybeReturns && this.#endWithReturns() ? this.#cut(bytes, 0) : [];
     const last = this.#rest.with(Buffer.alloc(0));
     this.#rest.keep(last, last.length);
     return last.length === 0 ? lines : [...lines, last];
@@ -65,8 +68,8 @@ export class LineSplitter {
     return lines;
   }
 
-  #endWithReturns(bytes: Buffer): boolean {
-    if (!bytes.includes(CARRIAGE_RETURN)) return false;
+  #endWithReturns(): boolean {
+    if (!this.#hasReturn) return false;
     this.#mark = Buffer.of(CARRIAGE_RETURN);
     this.#maybeReturns = false;
     return true;
