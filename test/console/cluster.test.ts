@@ -111,13 +111,15 @@ test("a group's page has the fetches and commits that different brokers have see
     for await (const _ of consumer);
   })();
   await produce(1);
+  // Until the group has committed the end, the page may take an earlier consumer with this client id for its member.
   const { memberRows, partitionRows } = await eventually(
-    "fetches from all partitions",
+    "fetches and commits of all partitions",
     () => ask<GroupDetail>("/api/groups/reading"),
     (group) =>
       group.partitionRows.length === 3 &&
       group.partitionRows.every(
-        ({ lastFetchMs, lastCommitMs }) => lastFetchMs !== undefined && lastCommitMs !== undefined,
+        ({ lastFetchMs, lastCommitMs, lag }) =>
+          lag === 0 && lastFetchMs !== undefined && lastCommitMs !== undefined,
       ),
   );
   assert.match(memberRows[0]?.software ?? "", /^moldau /);

@@ -66,15 +66,19 @@ test(
       const page = await browser.newPage();
       page.setDefaultTimeout(40_000);
       await page.goto(`http://127.0.0.1:${host.port}/${hash}`);
-      await page.getByText("Live", { exact: true }).first().waitFor();
+      await page.locator(".link-state", { hasText: "Live" }).waitFor();
       pages.push(page);
     }
+    const [overview, partitions, tail] = pages as [Page, Page, Page];
+    // A page is connected before it has its data. The live list follows the topic only from then on.
+    await overview.locator("main").getByText("orders").first().waitFor();
+    await partitions.locator("tbody tr").nth(1).waitFor();
+    await tail.getByText("Live: 0 new records").waitFor();
     await node.close();
     for (const page of pages) {
       await page.getByText("The broker does not answer.").waitFor();
       await page.getByText("Waiting for the broker", { exact: true }).waitFor();
     }
-    const [overview, partitions, tail] = pages as [Page, Page, Page];
     assert.match(await overview.locator("main").innerText(), /orders/);
     assert.equal(await partitions.locator("tbody tr").count(), 2);
 

@@ -138,3 +138,12 @@ export async function startKafka(options: KafkaOptions): Promise<Broker> {
     },
   };
 }
+
+/**
+ * Starts Apache Kafka with the quick compiler only. In the minute of a test the optimizing one takes more processor
+ * time than it saves. Benchmarks use {@link startKafka}.
+ */
+export function startKafkaForTest(options: KafkaOptions): Promise<Broker> {
+  const runtimeArgs = ["-XX:TieredStopAtLevel=1", ...(options.runtimeArgs ?? [])];
+  return startKafka({ ...options, runtimeArgs });
+}

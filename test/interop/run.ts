@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { answers, type Broker, type BrokerOptions, type Product } from "./broker.ts";
 import { Missing } from "./cache.ts";
-import { startKafka } from "./kafka.ts";
+import { startKafkaForTest } from "./kafka.ts";
 import { startMoldau } from "./moldau.ts";
 import type { Part, PartContext, PartWithOwnBrokers } from "./part.ts";
 import { parts } from "./parts.ts";
@@ -15,7 +15,7 @@ const settings = { "group.initial.rebalance.delay.ms": "0" };
 
 function startBroker(product: Product, options: BrokerOptions): Promise<Broker> {
   const all = { ...options, settings: { ...settings, ...options.settings } };
-  return product === "kafka" ? startKafka(all) : startMoldau(all);
+  return product === "kafka" ? startKafkaForTest(all) : startMoldau(all);
 }
 
 interface Options {

@@ -13,7 +13,7 @@ import { connect } from "../../src/index.ts";
 import { keyPair, writeKeys } from "../security/target.ts";
 import type { Broker, Product } from "./broker.ts";
 import { which } from "./cache.ts";
-import { startKafka } from "./kafka.ts";
+import { startKafkaForTest } from "./kafka.ts";
 import { startMoldau } from "./moldau.ts";
 import { freePort, run } from "./processes.ts";
 
@@ -78,7 +78,7 @@ export async function startSecuredKafka(
     },
   };
   const broker = await (isKafka
-    ? startKafka({ ...options, formatArgs: scramArgs() })
+    ? startKafkaForTest({ ...options, formatArgs: scramArgs() })
     : startMoldau(options));
   if (!isKafka) await createScramUsers(broker.bootstrap);
   const alice = authority.issue({ commonName: "alice" });

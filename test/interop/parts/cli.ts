@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { startKafka } from "../kafka.ts";
+import { startKafkaForTest } from "../kafka.ts";
 import { runNodeTests } from "../node-tests.ts";
 import { startCluster } from "./client-cluster.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
@@ -27,7 +27,7 @@ export const cliPart: PartWithOwnBrokers = {
   about: "Moldau's commands against Apache Kafka, and kafka-* beside Kafka's own tools",
   ownBrokers: true,
   async run({ report, scratch }) {
-    const broker = await startKafka({
+    const broker = await startKafkaForTest({
       dataDir: join(scratch, "kafka"),
       logPath: join(scratch, "kafka.log"),
       settings: {

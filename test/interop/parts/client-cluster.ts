@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { rackOf, type ClusterNode, type ClusterTarget } from "../../client/cluster-target.ts";
 import type { Broker } from "../broker.ts";
-import { startKafka } from "../kafka.ts";
+import { startKafkaForTest } from "../kafka.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { freePort } from "../processes.ts";
 import { runClientTests } from "./client-tests.ts";
@@ -32,7 +32,7 @@ export async function startCluster(
     const logDirs = Array.from({ length: LOG_DIRS }, (_, i) => join(dataDir, `logs-${i}`));
     for (const path of logDirs) mkdirSync(path, { recursive: true });
     const listeners = `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`;
-    const broker = await startKafka({
+    const broker = await startKafkaForTest({
       dataDir,
       logPath: join(folder, `node-${id}.log`),
       port,

@@ -6,7 +6,7 @@ import type { ShareConsumer } from "../../../src/client/share/share-consumer.ts"
 import { configureShareGroup } from "../../client/share-group.ts";
 import type { Broker } from "../broker.ts";
 import { javaLoadArgs } from "../java.ts";
-import { startKafka } from "../kafka.ts";
+import { startKafkaForTest } from "../kafka.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { freePort, start, type Running } from "../processes.ts";
 import { startCluster } from "./client-cluster.ts";
@@ -176,7 +176,7 @@ async function withRestarts(scratch: string): Promise<void> {
     port: await freePort(),
     controllerPort: await freePort(),
   };
-  let broker = await startKafka(options);
+  let broker = await startKafkaForTest(options);
   const scene = await Scene.open([broker], "restarts", 1);
   try {
     scene.join();
@@ -189,7 +189,7 @@ async function withRestarts(scratch: string): Promise<void> {
       const producing = scene.produce(from, from + quarter);
       await until("some are done", () => Promise.resolve(scene.accepted.size > from));
       await broker[end]();
-      broker = await startKafka(options);
+      broker = await startKafkaForTest(options);
       await producing;
     }
     await scene.produce(3 * quarter, RECORDS);

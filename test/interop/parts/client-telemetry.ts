@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { javaTelemetry } from "../cache.ts";
-import { startKafka } from "../kafka.ts";
+import { startKafkaForTest } from "../kafka.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
 import { runClientTests } from "./client-tests.ts";
 
@@ -13,7 +13,7 @@ export const clientTelemetryPart: PartWithOwnBrokers = {
   ownBrokers: true,
   async run(context) {
     const file = join(context.scratch, "telemetry.txt");
-    const broker = await startKafka({
+    const broker = await startKafkaForTest({
       dataDir: join(context.scratch, "kafka"),
       logPath: join(context.scratch, "kafka.log"),
       classPath: await javaTelemetry(),

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../cache.ts";
-import { startKafka } from "../kafka.ts";
+import { startKafkaForTest } from "../kafka.ts";
 import { runNodeTests } from "../node-tests.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
 
@@ -29,7 +29,7 @@ export const ownClientPart: PartWithOwnBrokers = {
   about:
     "the tests of Moldau's client and registry, which `npm test` runs against Moldau, against Apache Kafka",
   async run({ report, scratch }) {
-    const broker = await startKafka({
+    const broker = await startKafkaForTest({
       dataDir: join(scratch, "kafka"),
       logPath: join(scratch, "kafka.log"),
       settings,

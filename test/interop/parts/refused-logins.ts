@@ -4,7 +4,7 @@ import { cases } from "../../security/cases.ts";
 import { outcomesOf, prepareUsers } from "../../security/outcomes.ts";
 import { expectedOutcomes } from "../../security/expected.ts";
 import { listeners, prepareTarget, type ListenerName } from "../../security/target.ts";
-import { startKafka } from "../kafka.ts";
+import { startKafkaForTest } from "../kafka.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
 import { freePort } from "../processes.ts";
 
@@ -18,7 +18,7 @@ export async function outcomesOfKafka(folder: string): Promise<ReadonlyMap<strin
   const controllerPort = await freePort();
   const own = ports.own ?? 0;
   const prepared = prepareTarget(folder, ports as Record<ListenerName, number>, controllerPort);
-  const broker = await startKafka({
+  const broker = await startKafkaForTest({
     dataDir: join(folder, "data"),
     logPath: join(folder, "kafka.log"),
     port: own,
