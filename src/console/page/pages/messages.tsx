@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { MessageRow, Problem, TailEvents } from "../../shared/api.ts";
 import { readColumns } from "../../shared/message-fields.ts";
 import { ColumnsButton, useColumnsOf } from "../parts/columns.tsx";
@@ -290,7 +290,7 @@ function useTail(topic: string, wanted: Wanted, isPaused: boolean) {
   const [rows, setRows] = useState<readonly MessageRow[]>([]);
   const [waiting, setWaiting] = useState<readonly MessageRow[]>([]);
   const takesRows = useRef(true);
-  useEffect(() => {
+  useLayoutEffect(() => {
     takesRows.current = !isPaused;
     if (isPaused) return;
     setRows((before) => [...waiting, ...before].slice(0, TAIL_MAX));

@@ -16,7 +16,7 @@ import { AsCode } from "../parts/code.tsx";
 import { deleteTopicSnippets, morePartitionsSnippets } from "../parts/change-snippets.ts";
 import { messagesSnippets, topicSnippets } from "../parts/snippets.ts";
 import { showToast, showProblem } from "../parts/toast.tsx";
-import { apiPath, call, useGet } from "../state/api.ts";
+import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { topics } from "../state/live.ts";
 import { wantedOf } from "../state/message-pages.ts";
@@ -44,11 +44,8 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
     }, REFRESH_MS);
     return () => clearInterval(timer);
   }, [isListed]);
-  const isInCluster = topics.value.has(name);
-  useEffect(() => {
-    // Another user has deleted or created the topic.
-    if (value !== undefined || problem !== undefined) reload();
-  }, [isInCluster]);
+  // Another user may delete or create the topic.
+  useReloadOnChange(reload, topics.value.has(name));
   const isGone = problem !== undefined && value === undefined;
   const live = isGone ? undefined : (topics.value.get(name) ?? value);
   const [dialog, setDialog] = useState<"produce" | "replay" | "empty" | "delete" | undefined>(

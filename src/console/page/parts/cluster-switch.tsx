@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { linkTo, route } from "../state/router.ts";
 import { clusters } from "../state/session.ts";
 import { Icon } from "./icons.tsx";
@@ -7,7 +7,7 @@ import { Icon } from "./icons.tsx";
 /** The name of this cluster, and links to the others. Each cluster has an address of its own, so links open in new tabs too. */
 export function ClusterSwitch(): JSX.Element | null {
   const menu = useRef<HTMLDetailsElement>(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const close = (event: Event): void => {
       const { current } = menu;
       if (current === null || !current.open) return;

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { go } from "../state/router.ts";
 import { Dialog } from "./dialog.tsx";
 import { toggleTheme } from "./theme.ts";
@@ -32,7 +32,7 @@ export function isTyping(event: KeyboardEvent): boolean {
 /** Keyboard shortcuts of all pages, and the dialog that lists them. */
 export function Keys(): JSX.Element | null {
   const [isShown, show] = useState(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     let goPressedMs = -Infinity;
     const onKey = (event: KeyboardEvent): void => {
       if (event.ctrlKey || event.metaKey || event.altKey || isTyping(event)) return;

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import type { Wanted } from "../state/message-pages.ts";
 import { setQuery } from "../state/router.ts";
 import { DraftInput } from "./draft-input.tsx";
@@ -18,9 +18,9 @@ export function MessageControls({
   const [key, setKey] = useState(wanted.key);
   const [filter, setFilter] = useState(wanted.filter);
   // The back button, links and "Show all" change the address without this form.
-  useEffect(() => setSearch(wanted.search), [wanted.search]);
-  useEffect(() => setKey(wanted.key), [wanted.key]);
-  useEffect(() => setFilter(wanted.filter), [wanted.filter]);
+  useLayoutEffect(() => setSearch(wanted.search), [wanted.search]);
+  useLayoutEffect(() => setKey(wanted.key), [wanted.key]);
+  useLayoutEffect(() => setFilter(wanted.filter), [wanted.filter]);
   const submit = (event: Event): void => {
     event.preventDefault();
     setQuery({ search, key, filter, everywhere: undefined }, false);

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import type { MessageDetail, MessageRow, Payload } from "../../shared/api.ts";
 import { messageLine } from "../../shared/message-line.ts";
 import { apiPath, useGet } from "../state/api.ts";
@@ -52,7 +52,7 @@ export function MessageDialog({
   const isCut =
     whole === undefined || whole.value.truncated === true || whole.key.truncated === true;
   const [isAgain, setAgain] = useState(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (isAgain) return undefined;
     const onKey = (event: KeyboardEvent): void => {
       // In wide content, arrow keys scroll.

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { MessageRow } from "../../shared/api.ts";
 import { readCursor } from "../../shared/message-cursor.ts";
 import * as format from "../state/format.ts";
@@ -22,7 +22,7 @@ export function MessageRows({
   onOpen: (row: MessageRow) => void;
 }): JSX.Element {
   const [selected, select] = useState(-1);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
       const { target } = event;
       if (isTyping(event) || event.ctrlKey || event.metaKey || event.altKey) return;
@@ -41,7 +41,7 @@ export function MessageRows({
     return () => removeEventListener("keydown", onKey);
   }, [rows, selected]);
   const body = useRef<HTMLTableSectionElement>(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     body.current?.children[selected]?.scrollIntoView({ block: "nearest" });
   }, [selected]);
   const hasHeaders = rows.some(({ headers }) => headers.length > 0);

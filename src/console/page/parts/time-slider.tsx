@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { Timeline } from "../../shared/api.ts";
-import { apiPath, useGet } from "../state/api.ts";
+import { apiPath, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { route, setQuery } from "../state/router.ts";
 
@@ -20,11 +20,7 @@ export function TimeSlider({
   const { state, reload } = useGet<Timeline>(
     apiPath(["topics", topic, "timeline"], { buckets: BUCKETS }),
   );
-  const known = useRef(times);
-  useEffect(() => {
-    if (known.current !== times) reload();
-    known.current = times;
-  }, [times]);
+  useReloadOnChange(reload, times);
   const timeline = state.value.value;
   const from = route.value.query.get("from") ?? "newest";
   const [moving, setMoving] = useState<number | undefined>(undefined);

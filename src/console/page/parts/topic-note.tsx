@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { TopicRow } from "../../shared/api.ts";
 import {
   DESCRIPTION_MAX,
@@ -8,7 +8,7 @@ import {
   readLabels,
   type TopicNoteChange,
 } from "../../shared/topic-note.ts";
-import { apiPath, call, useGet } from "../state/api.ts";
+import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
 import { topicList } from "../state/live.ts";
 import { linkTo } from "../state/router.ts";
 import { topicNoteSnippets } from "./change-snippets.ts";
@@ -23,10 +23,8 @@ export function TopicNote({ topic }: { topic: TopicRow }): JSX.Element {
   const { state, reload } = useGet<TopicNoteChange>(path);
   const [isOpen, open] = useState(false);
   const note = state.value.path === path ? state.value.value : undefined;
-  useEffect(() => {
-    // Another user has changed it.
-    if (note !== undefined && note.noteOffset !== topic.noteOffset) reload();
-  }, [topic.noteOffset]);
+  // Another user may change it.
+  useReloadOnChange(reload, topic.noteOffset);
   const { description = "", labels = [] } = note ?? {};
   return (
     <div class="topic-note">

@@ -1,5 +1,5 @@
 import { signal, type Signal } from "@preact/signals";
-import { useEffect, useMemo } from "preact/hooks";
+import { useEffect, useMemo, useRef } from "preact/hooks";
 import type { Problem } from "../../shared/api.ts";
 import { learnSession } from "./session.ts";
 import { reconnects } from "./connection.ts";
@@ -113,6 +113,15 @@ export function useGet<T>(path: string | undefined): {
       held.load.value++;
     },
   };
+}
+
+/** Calls `reload` when `value` changes. A request that is under way is repeated too: its answer may be older. */
+export function useReloadOnChange(reload: () => void, value: unknown): void {
+  const known = useRef(value);
+  useEffect(() => {
+    if (known.current !== value) reload();
+    known.current = value;
+  }, [value]);
 }
 
 /** Calls `reload` regularly while the page is visible. */

@@ -1,0 +1,60 @@
+/** Changes in the cluster between a page's request and its answer. */
+import assert from "node:assert/strict";
+import { after, afterEach, before, beforeEach, test } from "node:test";
+import type { Browser, Page } from "playwright-core";
+import { buildConsolePage } from "../../scripts/console-page.ts";
+import { launchBrowser, withoutBrowser } from "../browser.ts";
+import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+
+const skip = { skip: withoutBrowser };
+
+let console_: ConsoleUnderTest;
+let browser: Browser;
+let page: Page;
+
+before(async () => {
+  if (withoutBrowser !== false) return;
+  await buildConsolePage();
+  console_ = await startConsole();
+  browser = await launchBrowser();
+});
+
+beforeEach(async () => {
+  if (withoutBrowser !== false) return;
+  page = await browser.newPage();
+  page.setDefaultTimeout(20_000);
+});
+
+afterEach(() => page?.close());
+
+after(async () => {
+  await browser?.close();
+  await console_?.close();
+});
+
+/** Opens a topic from the list. Resolves when the server has answered a request, and the page does not get the answer. */
+async function openWithoutAnswer(topic: string, url: string): Promise<void> {
+  const answered = Promise.withResolvers<unknown>();
+  await page.goto(`${console_.address}/#/topics`);
+  await page.route(url, (route) => answered.resolve(route.fetch()), { times: 1 });
+  await page.getByRole("link", { name: topic }).click();
+  await answered.promise;
+}
+
+test("a topic that is deleted while its page loads is gone from it", skip, async () => {
+  const { admin } = console_.kafka;
+  await admin.createTopic({ name: "short-lived", partitions: 1 });
+  await openWithoutAnswer("short-lived", `${console_.address}/api/topics/short-lived`);
+  await admin.deleteTopic("short-lived");
+  await page.getByText(/short-lived: the topic or partition does not exist/).waitFor();
+  assert.equal(await page.getByRole("button", { name: "Replay", exact: true }).count(), 0);
+});
+
+test("a description that is changed while its page loads is shown", skip, async () => {
+  await console_.kafka.admin.createTopic({ name: "orders", partitions: 1 });
+  const url = `${console_.address}/api/topics/orders/note`;
+  await openWithoutAnswer("orders", url);
+  const note = { description: "The newest text", labels: [], noteOffset: -1 };
+  await page.request.put(url, { data: note });
+  await page.getByRole("region", { name: "Description" }).getByText(note.description).waitFor();
+});
