@@ -110,16 +110,26 @@ test("text copied from an opened message is found", skip, async () => {
   await page.getByText("2 messages found in 3 records", { exact: true }).waitFor();
 });
 
-test("the flow begins with what moves", skip, async () => {
-  await open("#/flow");
-  await page.getByText(/nothing has traffic now/).waitFor();
-  const producer = console_.kafka.producer();
+test("the flow begins with what moves", skip, async (t) => {
+  // What other tests have written counts as traffic for some seconds.
+  const quiet = await startConsole();
+  const view = await newPage();
+  t.after(async () => {
+    await view.close();
+    await quiet.close();
+  });
+  const producer = quiet.kafka.producer();
+  for (const name of ["orders", "archive"]) {
+    await quiet.kafka.admin.createTopic({ name, partitions: 1 });
+    await producer.send(name, { value: "x" });
+  }
+  await view.goto(`${quiet.address}/#/flow`);
+  await view.getByText(/nothing has traffic now/).waitFor();
   await producer.send("orders", { value: "x" });
-  await page.getByRole("button", { name: /^topic archive/ }).waitFor({ state: "detached" });
-  await page.getByRole("button", { name: /^topic orders/ }).waitFor();
-  await producer.close();
-  await page.getByLabel("Hide idle").uncheck();
-  await page.getByRole("button", { name: /^topic archive/ }).waitFor();
+  await view.getByRole("button", { name: /^topic archive/ }).waitFor({ state: "detached" });
+  await view.getByRole("button", { name: /^topic orders/ }).waitFor();
+  await view.getByLabel("Hide idle").uncheck();
+  await view.getByRole("button", { name: /^topic archive/ }).waitFor();
 });
 
 test("an offset beyond the end is named, and the slider is one step back", skip, async () => {
