@@ -21,10 +21,10 @@ const PARENT_CHECK_MS = 250;
 const commands = {
   start: { file: "src/cli/bin.ts", before: ["start"], bundled: true },
   moldau: { file: "src/cli/bin.ts", bundled: true },
-  test: { file: "scripts/test.ts" },
+  test: { file: "scripts/test.ts", startsBundle: true },
   check: { file: "scripts/check.ts" },
   golden: { file: "scripts/golden.ts" },
-  interop: { file: "test/interop/run.ts" },
+  interop: { file: "test/interop/run.ts", startsBundle: true },
   bench: { file: "bench/run.ts" },
   sim: { file: "src/simulator/run.ts" },
   soak: { file: "test/client/soak.ts" },

@@ -1,7 +1,13 @@
 import { existsSync } from "node:fs";
 import { chromium, type Browser } from "playwright-core";
 
-const places = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
+/** The headless shell is Chromium without its windows, and needs less of the processors. */
+const places = [
+  "/usr/bin/chromium-headless-shell",
+  "/usr/bin/chromium",
+  "/usr/bin/chromium-browser",
+  "/usr/bin/google-chrome",
+];
 
 /** The browser of this machine, or `undefined` where there is none: then tests in it are skipped by name. */
 export const browserPath = process.env["CHROMIUM"] ?? places.find((path) => existsSync(path));

@@ -5,7 +5,7 @@ import { delimiter, join } from "node:path";
 import { after, before, test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { markedBlock } from "../scripts/marked-blocks.ts";
-import { scratchFolder, startBroker, type BrokerProcess } from "./cli/moldau.fixture.ts";
+import { bin, scratchFolder, startBroker, type BrokerProcess } from "./cli/moldau.fixture.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const scratch = scratchFolder();
@@ -20,7 +20,7 @@ let broker: BrokerProcess;
 
 before(async () => {
   broker = await startBroker(["dev", "--port", "0"], { folder: scratch.path });
-  const shim = `#!/bin/sh\nexec "${process.execPath}" "${join(root, "src", "cli", "bin.ts")}" "$@"\n`;
+  const shim = `#!/bin/sh\nexec "${process.execPath}" "${bin}" "$@"\n`;
   fs.writeFileSync(join(scratch.path, "moldau"), shim, { mode: 0o755 });
 });
 

@@ -7,7 +7,8 @@ import { fileURLToPath } from "node:url";
 import { main } from "../../src/cli/main.ts";
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
-export const bin = join(root, "src", "cli", "bin.ts");
+/** The command line: `npm test` names its bundle, which starts in a third of the time. */
+export const bin = process.env["MOLDAU_BIN"] ?? join(root, "src", "cli", "bin.ts");
 /** A command that runs longer fails the test. */
 const COMMAND_TIMEOUT_MS = 60_000;
 

@@ -6,7 +6,7 @@ import { startNode, type RunningNode } from "../../src/server/node.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
 import { scratchFolder } from "../cli/moldau.fixture.ts";
 import type { Broker } from "../interop/broker.ts";
-import { SMALL_JVM, startKafka } from "../interop/kafka.ts";
+import { SMALL_HEAP, startKafkaForTest } from "../interop/kafka.ts";
 import { freePort } from "../interop/processes.ts";
 import { onKafka, uniqueName } from "./target.ts";
 
@@ -94,13 +94,13 @@ class RestartingKafka implements RestartingBroker {
   }
 
   async start(): Promise<void> {
-    this.#broker = await startKafka({
+    this.#broker = await startKafkaForTest({
       dataDir: this.#dataDir,
       logPath: `${this.#dataDir}.log`,
       port: this.#port,
       controllerPort: this.#controllerPort,
       settings: QUICK_GROUPS,
-      runtimeArgs: SMALL_JVM,
+      runtimeArgs: SMALL_HEAP,
     });
   }
 

@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Browser, Locator, Page } from "playwright-core";
 import { buildConsolePage } from "../../scripts/console-page.ts";
 import { launchBrowser, withoutBrowser } from "../browser.ts";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
+import { bin, scratchFolder } from "../cli/moldau.fixture.ts";
 import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
 
 const skip = { skip: withoutBrowser };
@@ -37,7 +37,7 @@ before(async () => {
   if (withoutBrowser !== false) return;
   await buildConsolePage();
   fs.mkdirSync(programs, { recursive: true });
-  const shim = `#!/bin/sh\nexec "${process.execPath}" "${join(root, "src", "cli", "bin.ts")}" "$@"\n`;
+  const shim = `#!/bin/sh\nexec "${process.execPath}" "${bin}" "$@"\n`;
   fs.writeFileSync(join(scratch.path, "moldau"), shim, { mode: 0o755 });
   const settings = [
     "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -114,7 +114,9 @@ function run(
   let output = "";
   const take = (bytes: Buffer): void => {
     output += bytes.toString();
-    if (until?.test(output) === true && child.pid !== undefined) process.kill(-child.pid);
+    // Output may arrive after the processes have ended.
+    const isRunning = child.exitCode === null && child.signalCode === null;
+    if (isRunning && until?.test(output) === true) process.kill(-child.pid!);
   };
   child.stdout.on("data", take);
   child.stderr.on("data", take);

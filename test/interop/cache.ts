@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { QUICK_JVM } from "./jvm.ts";
 import { run, type RunOptions } from "./processes.ts";
 
 /** The folder of this suite, and the root of the clone. */
@@ -82,21 +83,44 @@ async function cachedFolder(
 
 const dependencyPlugin = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1";
 
+function pomOf(name: string): string {
+  return join(here, "java", name, "pom.xml");
+}
+
 /** All that a pom of this suite asks for, as a class path. */
 async function jars(
   name: "broker" | "tools" | "streams" | "spring" | "flink" | "schemas" | "connect",
 ): Promise<string> {
   need("java");
-  const pom = join(here, "java", name, "pom.xml");
+  const pom = pomOf(name);
   const folder = await cached(`java-${name}`, [pom], async (into) => {
     need("mvn");
     const copy = join(into, "maven");
     mkdirSync(copy);
     cpSync(pom, join(copy, "pom.xml"));
     const args = [`${dependencyPlugin}:copy-dependencies`, `-DoutputDirectory=${into}/lib`];
-    await must("mvn", ["-q", "-B", ...args, "-DincludeScope=runtime"], { cwd: copy });
+    const env = { MAVEN_OPTS: [...QUICK_JVM, process.env.MAVEN_OPTS ?? ""].join(" ") };
+    await must("mvn", ["-q", "-B", ...args, "-DincludeScope=runtime"], { cwd: copy, env });
   });
   return join(folder, "lib", "*");
+}
+
+/**
+ * Options with which Java maps the classes of these jars from an archive, which halves the work of a start. The class
+ * path must begin with the jars. `sample` runs once: a program that it starts with the given options and that ends by
+ * itself or on SIGTERM writes the archive.
+ */
+export async function classArchive(
+  name: "broker" | "tools",
+  sample: (options: readonly string[], folder: string) => Promise<void>,
+): Promise<readonly string[]> {
+  const file = "classes.jsa";
+  // Java reports a class that it leaves out, or an archive of another Java, on standard output.
+  const silent = "-Xlog:disable";
+  const folder = await cached(`java-${name}-classes`, [pomOf(name)], (into) =>
+    sample([silent, `-XX:ArchiveClassesAtExit=${join(into, file)}`], into),
+  );
+  return [silent, `-XX:SharedArchiveFile=${join(folder, file)}`];
 }
 
 /** The class path of Apache Kafka 4.4.0: broker and clients. */
@@ -163,9 +187,10 @@ async function compiled(
   const source = join(here, "java", file);
   const folder = await cached(name, [source], async (into) => {
     need("javac");
-    await must("javac", ["-cp", classPath, "-d", into, source], {});
+    const quick = QUICK_JVM.map((option) => `-J${option}`);
+    await must("javac", [...quick, "-cp", classPath, "-d", into, source], {});
   });
-  return `${folder}${delimiter}${classPath}`;
+  return `${classPath}${delimiter}${folder}`;
 }
 
 /** The Python that has the clients installed. */
@@ -190,7 +215,8 @@ export async function goClient(): Promise<string> {
     .sort()
     .map((name) => join(source, name));
   const folder = await cached("go", files, (into) =>
-    must("go", ["build", "-o", join(into, "franz-go"), "."], {
+    // Optimizing takes longer than it saves in the tests.
+    must("go", ["build", "-gcflags=all=-N -l", "-o", join(into, "franz-go"), "."], {
       cwd: source,
       env: { GOFLAGS: "-mod=readonly", CGO_ENABLED: "0" },
     }),

@@ -1,16 +1,33 @@
 import { join } from "node:path";
-import { here, javaClient, javaSchemas, javaToolsClassPath } from "./cache.ts";
+import { classArchive, here, javaClient, javaSchemas, javaToolsClassPath } from "./cache.ts";
 import type { ClientProgram } from "./client-program.ts";
+import { QUICK_JVM } from "./jvm.ts";
+import { quickKafkaJvm } from "./kafka.ts";
+import { startMoldau } from "./moldau.ts";
 import { run, type Outcome, type RunOptions } from "./processes.ts";
 
-// Short-lived programs: little heap, the quick compiler only.
-const toolOptions = [
-  "-Xmx256M",
-  "-XX:+UseSerialGC",
-  "-XX:TieredStopAtLevel=1",
-  "-Xshare:auto",
-  `-Dlog4j2.configurationFile=${join(here, "java", "tools", "log4j2.properties")}`,
-];
+const logging = `-Dlog4j2.configurationFile=${join(here, "java", "tools", "log4j2.properties")}`;
+const toolOptions = ["-Xmx256M", logging];
+
+/** The arguments of `java` up to the main class of one of Kafka's command-line tools. */
+export async function javaToolArgs(): Promise<readonly string[]> {
+  const args = [...QUICK_JVM, ...toolOptions, "-cp", await javaToolsClassPath()];
+  const archive = await classArchive("tools", async (options, folder) => {
+    const dataDir = join(folder, "sample");
+    const broker = await startMoldau({ dataDir, logPath: `${dataDir}.log` });
+    const tool = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
+    await run("java", [
+      ...options,
+      ...args,
+      tool,
+      "--bootstrap-server",
+      broker.bootstrap,
+      "--list",
+    ]);
+    await broker.stop();
+  });
+  return [...archive, ...args];
+}
 
 /** Runs one of Kafka's command-line tools by its main class. */
 export async function javaTool(
@@ -18,24 +35,36 @@ export async function javaTool(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<Outcome> {
-  const classPath = await javaToolsClassPath();
-  return run("java", [...toolOptions, "-cp", classPath, mainClass, ...args], options);
+  return run("java", [...(await javaToolArgs()), mainClass, ...args], options);
 }
 
 /** The arguments of `java` up to a main class, with the compilers and the heap that loads need. */
 export async function javaLoadArgs(heapMegabytes = 512): Promise<readonly string[]> {
-  const logging = `-Dlog4j2.configurationFile=${join(here, "java", "tools", "log4j2.properties")}`;
   return [`-Xmx${heapMegabytes}M`, "-XX:+UseG1GC", logging, "-cp", await javaToolsClassPath()];
 }
 
 /** Kafka's own client. */
 export const javaProgram: ClientProgram = {
   name: "java",
-  command: async () => ["java", ...toolOptions, "-cp", await javaClient(), "JavaClient"],
+  command: async () => [
+    "java",
+    ...(await quickKafkaJvm()),
+    ...toolOptions,
+    "-cp",
+    await javaClient(),
+    "JavaClient",
+  ],
 };
 
 /** Confluent's registry client, and Flink's Avro serializers that use it. */
 export const javaSchemasProgram: ClientProgram = {
   name: "java",
-  command: async () => ["java", ...toolOptions, "-cp", await javaSchemas(), "SchemasClient"],
+  command: async () => [
+    "java",
+    ...QUICK_JVM,
+    ...toolOptions,
+    "-cp",
+    await javaSchemas(),
+    "SchemasClient",
+  ],
 };

@@ -1,7 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Broker, type BrokerOptions, waitUntilReady } from "./broker.ts";
-import { here, javaClassPath } from "./cache.ts";
+import { classArchive, here, javaClassPath } from "./cache.ts";
+import { QUICK_JVM } from "./jvm.ts";
 import { freePort, run, start } from "./processes.ts";
 
 /** What Kafka's start script gives the virtual machine: 1 GB of heap and these. */
@@ -20,14 +21,8 @@ const startScriptOptions = [
   "-Dcom.sun.management.jmxremote.ssl=false",
 ];
 
-/** Little heap and the quick compiler: for brokers that share a machine, or start often. */
-export const SMALL_JVM = [
-  "-Xms64M",
-  "-Xmx256M",
-  "-XX:-UseG1GC",
-  "-XX:+UseSerialGC",
-  "-XX:TieredStopAtLevel=1",
-];
+/** For brokers that share a machine, or start often. */
+export const SMALL_HEAP = ["-Xms64M", "-Xmx256M"];
 
 export const KAFKA_CLUSTER_ID = "TW9sZGF1SW50ZXJvcDEyMw";
 
@@ -69,14 +64,12 @@ function writeProperties(options: BrokerOptions, port: number, controllerPort: n
 }
 
 /** Formats an empty folder as `kafka-storage format` does; a formatted one is left alone. */
-export async function formatKafka(
+async function formatKafka(
   properties: string,
-  dataDir: string,
-  more: readonly string[] = [],
+  { dataDir, formatArgs = [], jvm = QUICK_JVM }: KafkaOptions,
 ): Promise<void> {
   if (existsSync(join(dataDir, "meta.properties"))) return;
   const classPath = await javaClassPath();
-  const jvm = ["-Xmx256M", "-XX:TieredStopAtLevel=1", "-cp", classPath];
   const args = [
     "kafka.tools.StorageTool",
     "format",
@@ -84,9 +77,9 @@ export async function formatKafka(
     KAFKA_CLUSTER_ID,
     "-c",
     properties,
-    ...more,
+    ...formatArgs,
   ];
-  const outcome = await run("java", [...jvm, ...args]);
+  const outcome = await run("java", [...jvm, "-cp", classPath, ...args]);
   if (outcome.code !== 0) throw new Error(`formatting failed:\n${outcome.stdout}${outcome.stderr}`);
 }
 
@@ -102,6 +95,8 @@ export interface KafkaOptions extends BrokerOptions {
   readonly formatArgs?: readonly string[];
   /** Default: that of the broker alone. */
   readonly classPath?: string;
+  /** Options of Java before `runtimeArgs`. Default: those of Kafka's start script. */
+  readonly jvm?: readonly string[];
 }
 
 /** Writes the properties, formats an empty folder, and gives the command that starts the broker. */
@@ -110,9 +105,9 @@ export async function prepareKafka(options: KafkaOptions): Promise<KafkaCommand>
   const controllerPort = options.controllerPort ?? (await freePort());
   mkdirSync(options.dataDir, { recursive: true });
   const properties = writeProperties(options, port, controllerPort);
-  await formatKafka(properties, options.dataDir, options.formatArgs);
+  await formatKafka(properties, options);
   const logging = `-Dlog4j2.configurationFile=${join(here, "java", "broker", "log4j2.properties")}`;
-  const runtime = [...startScriptOptions, ...(options.runtimeArgs ?? [])];
+  const runtime = [...(options.jvm ?? startScriptOptions), ...(options.runtimeArgs ?? [])];
   const jvm = [...runtime, logging, "-cp", options.classPath ?? (await javaClassPath())];
   return { program: "java", args: [...jvm, "kafka.Kafka", properties], port };
 }
@@ -139,11 +134,18 @@ export async function startKafka(options: KafkaOptions): Promise<Broker> {
   };
 }
 
-/**
- * Starts Apache Kafka with the quick compiler only. In the minute of a test the optimizing one takes more processor
- * time than it saves. Benchmarks use {@link startKafka}.
- */
-export function startKafkaForTest(options: KafkaOptions): Promise<Broker> {
-  const runtimeArgs = ["-XX:TieredStopAtLevel=1", ...(options.runtimeArgs ?? [])];
-  return startKafka({ ...options, runtimeArgs });
+/** Options of Java for a short program with the jars of the broker, which include those of the client. */
+export async function quickKafkaJvm(): Promise<readonly string[]> {
+  const archive = await classArchive("broker", async (options, folder) => {
+    const dataDir = join(folder, "sample");
+    const logPath = `${dataDir}.log`;
+    const broker = await startKafka({ dataDir, logPath, jvm: QUICK_JVM, runtimeArgs: options });
+    await broker.stop();
+  });
+  return [...QUICK_JVM, ...archive];
+}
+
+/** Starts Apache Kafka with little work for the processors. Benchmarks use {@link startKafka}. */
+export async function startKafkaForTest(options: KafkaOptions): Promise<Broker> {
+  return startKafka({ ...options, jvm: ["-Xmx1G", ...(await quickKafkaJvm())] });
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { formatStorage, type InitialQuorum } from "../../src/controller/format.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { waitUntilReady, type Product } from "./broker.ts";
-import { KAFKA_CLUSTER_ID, prepareKafka, SMALL_JVM } from "./kafka.ts";
+import { KAFKA_CLUSTER_ID, prepareKafka, quickKafkaJvm, SMALL_HEAP } from "./kafka.ts";
 import { prepareMoldau } from "./moldau.ts";
 import { freePort, start, waitFor, type Running } from "./processes.ts";
 
@@ -87,7 +87,7 @@ export class MixedNodes {
     const common = { dataDir: node.dataDir, port: node.port, logPath, settings };
     const command =
       product === "kafka"
-        ? await prepareKafka({ ...common, runtimeArgs: SMALL_JVM })
+        ? await prepareKafka({ ...common, jvm: [...SMALL_HEAP, ...(await quickKafkaJvm())] })
         : await prepareMoldau(common);
     const env = { CLUSTER_ID: KAFKA_CLUSTER_ID };
     const running = start(command.program, command.args, logPath, { env });

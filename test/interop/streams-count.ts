@@ -4,6 +4,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../src/client/index.ts";
 import { javaStreams } from "./cache.ts";
+import { QUICK_JVM } from "./jvm.ts";
 import { start, type Running } from "./processes.ts";
 
 /** `streams`: the broker assigns the tasks (KIP-1071). */
@@ -16,8 +17,6 @@ export interface Counting {
   readonly protocol: GroupProtocol;
 }
 
-/** For short programs: little heap, the quick compiler only. */
-const JVM_OPTIONS = ["-Xmx256M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto"];
 const VALUES = 10;
 const WAIT_MS = 180_000;
 
@@ -38,7 +37,8 @@ export async function startCounting(
 ): Promise<Running> {
   mkdirSync(folder, { recursive: true });
   const args = [
-    ...JVM_OPTIONS,
+    ...QUICK_JVM,
+    "-Xmx256M",
     "-cp",
     await javaStreams(),
     "StreamsCount",

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { javaToolArgs } from "../java.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import { runNodeTests } from "../node-tests.ts";
 import { startCluster } from "./client-cluster.ts";
@@ -27,6 +28,8 @@ export const cliPart: PartWithOwnBrokers = {
   about: "Moldau's commands against Apache Kafka, and kafka-* beside Kafka's own tools",
   ownBrokers: true,
   async run({ report, scratch }) {
+    // Here, because the process of the tests would fetch the tools at the same time as another part.
+    await javaToolArgs();
     const broker = await startKafkaForTest({
       dataDir: join(scratch, "kafka"),
       logPath: join(scratch, "kafka.log"),

@@ -5,7 +5,7 @@ import type { Kafka } from "../../../src/client/kafka.ts";
 import type { ShareConsumer } from "../../../src/client/share/share-consumer.ts";
 import { configureShareGroup } from "../../client/share-group.ts";
 import type { Broker } from "../broker.ts";
-import { javaLoadArgs } from "../java.ts";
+import { javaToolArgs } from "../java.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { freePort, start, type Running } from "../processes.ts";
@@ -114,7 +114,7 @@ async function startJavaMember(
 ): Promise<Running> {
   const tool = "org.apache.kafka.tools.consumer.ConsoleShareConsumer";
   const args = ["--bootstrap-server", bootstrap, "--topic", topic, "--group", group];
-  return start("java", [...(await javaLoadArgs(256)), tool, ...args], logPath);
+  return start("java", [...(await javaToolArgs()), tool, ...args], logPath);
 }
 
 /** Moldau's members and one of Apache Kafka's own share records: each goes to one member, once. */

@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { here, javaConnectClassPath } from "../cache.ts";
+import { QUICK_JVM } from "../jvm.ts";
 import { runNodeTests } from "../node-tests.ts";
 import type { Part } from "../part.ts";
 import { freePort, start, waitFor } from "../processes.ts";
@@ -38,7 +39,7 @@ export const connectPart: Part = {
     writeFileSync(settings, workerSettings(broker.bootstrap, url));
     const logging = `-Dlog4j2.configurationFile=${join(here, "java", "tools", "log4j2.properties")}`;
     const main = "org.apache.kafka.connect.cli.ConnectDistributed";
-    const args = ["-Xmx256M", logging, "-cp", classPath, main, settings];
+    const args = [...QUICK_JVM, "-Xmx256M", logging, "-cp", classPath, main, settings];
     const worker = start("java", args, join(scratch, "connect.log"));
     try {
       await waitFor("the worker", START_MAX_MS, async () => {

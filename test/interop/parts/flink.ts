@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { connect, type Kafka } from "../../../src/client/index.ts";
 import { javaFlink } from "../cache.ts";
+import { QUICK_JVM } from "../jvm.ts";
 import type { Context, Part } from "../part.ts";
 import { run } from "../processes.ts";
 
@@ -34,7 +35,7 @@ async function copyExactlyOnce({ broker, scratch }: Context): Promise<void> {
     );
     // Flink looks into classes of Java itself to copy records.
     const opens = "--add-opens=java.base/java.util=ALL-UNNAMED";
-    const program = ["-Xmx400M", opens, "-cp", await javaFlink(), "FlinkCopy"];
+    const program = [...QUICK_JVM, "-Xmx400M", opens, "-cp", await javaFlink(), "FlinkCopy"];
     const args = [broker.bootstrap, INPUT, OUTPUT, join(scratch, "checkpoints")];
     const { code, stdout, stderr } = await run("java", [...program, ...args], {
       timeoutMs: WAIT_MS,

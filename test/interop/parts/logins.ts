@@ -13,6 +13,7 @@ import {
 } from "../../security/target.ts";
 import { waitUntilReady } from "../broker.ts";
 import { goClient, here, javaLogins, Missing, nodeClients, python } from "../cache.ts";
+import { quickKafkaJvm } from "../kafka.ts";
 import { KAFKA_CLUSTER_ID } from "../kafka.ts";
 import { prepareMoldau } from "../moldau.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
@@ -35,7 +36,7 @@ const programs: Readonly<Record<string, Program>> = {
   java: async () => [
     "java",
     "-Xmx256M",
-    "-XX:TieredStopAtLevel=1",
+    ...(await quickKafkaJvm()),
     "-cp",
     await javaLogins(),
     "LoginClient",

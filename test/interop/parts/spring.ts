@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
 import { javaSpring } from "../cache.ts";
+import { QUICK_JVM } from "../jvm.ts";
 import type { Context, Part } from "../part.ts";
 import { start, waitFor } from "../processes.ts";
 
@@ -18,7 +19,14 @@ async function copyExactlyOnce({ broker, scratch }: Context): Promise<void> {
     input,
     values.map((value) => ({ value })),
   );
-  const args = ["-Xmx256M", "-cp", await javaSpring(), "SpringCopy", broker.bootstrap];
+  const args = [
+    ...QUICK_JVM,
+    "-Xmx256M",
+    "-cp",
+    await javaSpring(),
+    "SpringCopy",
+    broker.bootstrap,
+  ];
   const program = start("java", [...args, input, output], join(scratch, "spring.log"));
   try {
     const copied = async (): Promise<string[]> => {
