@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { once } from "node:events";
+import { after, test } from "node:test";
+import { Worker } from "node:worker_threads";
 import { STEPS } from "./run-options.ts";
-import { runSeed } from "./simulation.ts";
+import type { SeedOrder } from "./seed-worker.ts";
+import type { RunResult } from "./simulation.ts";
 
 /** Number of seeds in `npm test`. For more: `npm run sim -- --seed 1 --seeds 10000`. */
 export const SEEDS = 200;
@@ -9,9 +12,23 @@ export const SEEDS = 200;
 /** Half of the default: many short runs of a cluster reach more than a few long ones. */
 const CLUSTER_STEPS = 150;
 
+let worker: Worker | undefined;
+after(() => worker?.terminate());
+
+/** In the thread of the tests a run takes a third longer, because Node's test runner follows each promise. */
+async function runInWorker(order: SeedOrder): Promise<RunResult> {
+  worker ??= new Worker(new URL("./seed-worker.ts", import.meta.url), { execArgv: [] }).on(
+    "error",
+    () => (worker = undefined),
+  );
+  worker.postMessage(order);
+  const [result] = (await once(worker, "message")) as [RunResult];
+  return result;
+}
+
 async function holds(seed: number, nodes = 1): Promise<void> {
   const steps = nodes > 1 ? CLUSTER_STEPS : STEPS;
-  const { violation, step, recent } = await runSeed(seed, { nodes, steps });
+  const { violation, step, recent } = await runInWorker({ seed, nodes, steps });
   const broken = violation === undefined ? "" : `${violation.checker}: ${violation.message}`;
   const cluster = nodes > 1 ? ` --nodes ${nodes} --steps ${steps}` : "";
   const command = `npm run sim -- --seed ${seed}${cluster}`;
