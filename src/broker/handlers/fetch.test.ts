@@ -10,6 +10,7 @@ import {
 } from "../../protocol/messages/fetch.ts";
 import { buildBatch } from "../../records/build.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { PrefetchedReads } from "../../storage/prefetched-reads.ts";
 
 const UNKNOWN_ID = "HE14e3UeSH6ELAgpE2hYkQ";
 
@@ -184,4 +185,19 @@ test("records of a topic with zstd are refused before version 10", async () => {
     },
     { "compression.type": "zstd" },
   );
+});
+
+test("the next records of a consumer far behind are read before it asks for them", async (t) => {
+  await Setting.run(async (setting) => {
+    const value = Buffer.alloc(100_000, "x");
+    for (let count = 0; count < 40; count++) {
+      await setting.node.produce("orders", buildBatch([{ key: null, value, timestamp: 0 }]));
+    }
+    const prefetches = t.mock.method(PrefetchedReads.prototype, "prefetch");
+    const partitionMaxBytes = 250_000;
+    await setting.fetch({ fetchOffset: 40, partitionMaxBytes });
+    assert.equal(prefetches.mock.callCount(), 0, "near the log end");
+    await setting.fetch({ fetchOffset: 1, partitionMaxBytes });
+    assert.equal(prefetches.mock.callCount(), 1);
+  });
 });
