@@ -12,6 +12,7 @@ import { connect } from "../../src/client/connect.ts";
 import { ConnectClient } from "../../src/console/connect/connect-client.ts";
 import { Masks } from "../../src/console/messages/masks.ts";
 import type { ConnectorDetail, ConnectorList } from "../../src/console/shared/api.ts";
+import { nodeClock } from "../../src/platform/node/clock.ts";
 import { nodeHttp } from "../../src/platform/node/http.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
 import { launchBrowser, withoutBrowser } from "../browser.ts";
@@ -26,6 +27,8 @@ const bootstrapOfWorker = process.env["MOLDAU_TEST_CONNECT_BOOTSTRAP"];
 const worker = { skip: workerUrl === undefined ? "npm run interop -- connect" : false };
 const skip = { skip: withoutBrowser };
 const scratch = scratchFolder();
+// Nothing listens at port 1.
+const connectCluster = new ConnectClient(workerUrl ?? "http://127.0.0.1:1", nodeHttp, nodeClock);
 let target: Target | undefined;
 let bootstrap = "";
 let host: ConsoleHost;
@@ -47,8 +50,7 @@ before(async () => {
     connect: () => connect(bootstrap),
     bootstrap,
     insight: undefined,
-    // Nothing listens at port 1.
-    connectCluster: new ConnectClient(workerUrl ?? "http://127.0.0.1:1", nodeHttp),
+    connectCluster,
   };
   host = await hostConsole(options);
   const hidden = { masks: new Masks(["value.email"]), exceptUsers: new Set<string>() };
@@ -101,9 +103,9 @@ test("without a worker the page says why, and the navigation fits a phone", skip
 });
 
 test("a path that leaves the connectors is not sent to the worker", async () => {
-  const client = new ConnectClient("http://127.0.0.1:1", nodeHttp);
+  const client = new ConnectClient("http://127.0.0.1:1", nodeHttp, nodeClock);
   await assert.rejects(client.call("DELETE", ["connectors", ".."]), /does not have it/);
-  assert.throws(() => new ConnectClient("localhost:8083", nodeHttp), /is not the URL/);
+  assert.throws(() => new ConnectClient("localhost:8083", nodeHttp, nodeClock), /is not the URL/);
 });
 
 /** Creates connectors with the worker's own API: one that copies a file to a topic, and one that fails. */
@@ -128,12 +130,7 @@ async function createConnectors(): Promise<string> {
   // The worker's converter expects a schema.
   await kafka.producer().send("orders-of-connect", { value: '{"email":"ada@example.org"}' });
   for (const [name, config] of Object.entries(configs)) {
-    const response = await fetch(`${workerUrl}/connectors/${name}/config`, {
-      method: "PUT",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify(config),
-    });
-    assert.ok(response.ok, await response.text());
+    await connectCluster.call("PUT", ["connectors", name, "config"], { body: config });
   }
   return file;
 }
@@ -169,8 +166,8 @@ test("connectors are listed, paused, resumed, restarted, changed and deleted", w
   const { config: shown } = await detail("lines");
   assert.equal(shown["database.password"], "***");
   await api("PUT", "/lines/config", { config: { ...shown, topic: "other-lines" } });
-  const kept = await fetch(`${workerUrl}/connectors/lines/config`);
-  const { topic, "database.password": password } = (await kept.json()) as Record<string, string>;
+  const kept = await connectCluster.call("GET", ["connectors", "lines", "config"]);
+  const { topic, "database.password": password } = kept as Record<string, string>;
   assert.deepEqual([topic, password], ["other-lines", "secret"]);
   appendFileSync(file, "two\n");
   await eventually(

@@ -19,6 +19,7 @@ import { addressesOfNode } from "../../src/cli/console/start-console.ts";
 import { connect } from "../../src/client/connect.ts";
 import { ConnectClient } from "../../src/console/connect/connect-client.ts";
 import type { AuditEntry } from "../../src/console/shared/audit-api.ts";
+import { nodeClock } from "../../src/platform/node/clock.ts";
 import { nodeHttp } from "../../src/platform/node/http.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { makeAuthority } from "../../src/platform/node/certificates.fixture.ts";
@@ -232,7 +233,7 @@ test("hidden fields are shown to the users that may see them", async () => {
 
 test("connectors, changes of schemas and the audit log are for users who may alter the cluster", async () => {
   // Nothing listens at port 1.
-  const connectCluster = new ConnectClient("http://127.0.0.1:1", nodeHttp);
+  const connectCluster = new ConnectClient("http://127.0.0.1:1", nodeHttp, nodeClock);
   const registry = new RegistryClient({ url: "http://127.0.0.1:1" }, nodeHttp);
   const auditFile = `${scratch.path}/audit.jsonl`;
   const console = await startConsole({ connectCluster, registry, auditFile });

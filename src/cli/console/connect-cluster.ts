@@ -1,4 +1,5 @@
 import { ConnectClient } from "../../console/connect/connect-client.ts";
+import { nodeClock } from "../../platform/node/clock.ts";
 import { nodeHttp } from "../../platform/node/http.ts";
 import type { Options } from "../parsing/options.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -9,7 +10,7 @@ export function connectClusterOf(
   name: "connect" | "console-connect" = "connect",
 ): ConnectClient | undefined {
   const url = options.list(name).at(-1);
-  return url === undefined ? undefined : new ConnectClient(url, nodeHttp);
+  return url === undefined ? undefined : new ConnectClient(url, nodeHttp, nodeClock);
 }
 
 /** The Connect clusters of `--connect PROFILE=URL`, by profile. */
@@ -26,7 +27,7 @@ export function connectClustersOf(
         `with several clusters, write --connect ${profiles[0]}=http://host:8083`,
       );
     }
-    clusters.set(profile, new ConnectClient(url, nodeHttp));
+    clusters.set(profile, new ConnectClient(url, nodeHttp, nodeClock));
   }
   return clusters;
 }

@@ -1,4 +1,5 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
+import type { Clock } from "../../platform/clock.ts";
 import type { HttpAnswer, HttpCall, HttpCaller } from "../../platform/http.ts";
 
 const TIMEOUT_MS = 10_000;
@@ -6,16 +7,24 @@ const TIMEOUT_MS = 10_000;
 const CHANGE_TIMEOUT_MS = 90_000;
 const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
 const REASON_LENGTH_MAX = 2000;
+/** After each change the workers share out their tasks, and refuse requests meanwhile. */
+const REBALANCE_WAIT_MS = 10_000;
+const REBALANCE_RETRY_MS = 200;
+/** Only the words tell such a refusal from others with status 409 or 500, such as for a name that is taken. */
+const REBALANCE_WORDS =
+  /"message":"(?:Cannot complete request (?:momentarily|because of a conflicting operation)|Request cannot be completed because a rebalance)/;
 
 /** Calls the REST API of a Kafka Connect cluster. */
 export class ConnectClient {
   readonly #http: HttpCaller;
+  readonly #clock: Clock;
   readonly #url: URL;
   readonly #authorization: string | undefined;
 
   /** The URL of a worker: `http://host:8083`, possibly with `user:password@`. Throws a `MoldauError` for others. */
-  constructor(text: string, http: HttpCaller) {
+  constructor(text: string, http: HttpCaller, clock: Clock) {
     this.#http = http;
+    this.#clock = clock;
     const url = URL.canParse(text) ? new URL(text) : undefined;
     if (url === undefined || !["http:", "https:"].includes(url.protocol)) {
       throw new MoldauError(`"${text}" is not the URL of a Kafka Connect worker.`, {
@@ -39,7 +48,8 @@ export class ConnectClient {
   }
 
   /**
-   * Sends a request and resolves with the JSON of the response. The parts of the path are escaped.
+   * Sends a request and resolves with the JSON of the response. The parts of the path are escaped. A request that is
+   * refused because of a rebalance is repeated for ten seconds.
    *
    * @throws MoldauError `CONNECT_UNAVAILABLE`, `CONNECT_REFUSED`, `CONNECTOR_NOT_FOUND`
    */
@@ -51,7 +61,7 @@ export class ConnectClient {
     // Browsers and servers resolve these two, escaped or not.
     if (path.some((part) => part === "." || part === "..")) throw notFound(path.join("/"));
     const url = new URL(path.map(encodeURIComponent).join("/") + query, this.#url);
-    const answer = await this.#answer({
+    const answer = await this.#answerAfterRebalance({
       method,
       url,
       headers: {
@@ -64,6 +74,15 @@ export class ConnectClient {
       answerBytesMax: ANSWER_BYTES_MAX,
     });
     return this.#content(answer);
+  }
+
+  async #answerAfterRebalance(call: HttpCall): Promise<HttpAnswer> {
+    const untilMs = this.#clock.monotonicMs() + REBALANCE_WAIT_MS;
+    for (;;) {
+      const answer = await this.#answer(call);
+      if (!isRebalancing(answer) || this.#clock.monotonicMs() >= untilMs) return answer;
+      await new Promise<void>((resolve) => this.#clock.setTimer(REBALANCE_RETRY_MS, resolve));
+    }
   }
 
   async #answer(call: HttpCall): Promise<HttpAnswer> {
@@ -104,6 +123,10 @@ export class ConnectClient {
       ...(status === 409 ? { remedy: "Try again in a moment." } : {}),
     });
   }
+}
+
+function isRebalancing({ status, body }: HttpAnswer): boolean {
+  return (status === 409 || status === 500) && REBALANCE_WORDS.test(body.toString("utf8"));
 }
 
 function notFound(reason: string): MoldauError {
