@@ -31,6 +31,11 @@ export const skipRestarts =
   onKafka && kafkaFolder === "" ? "the Kafka that all tests share is not restarted" : false;
 
 const QUICK_GROUPS = { "group.initial.rebalance.delay.ms": "0" };
+/** After a kill, Apache Kafka waits until the session of its last process has expired. */
+const QUICK_RESTART = {
+  "broker.session.timeout.ms": "3000",
+  "broker.heartbeat.interval.ms": "500",
+};
 
 /** Starts a broker that is stopped after the test. */
 export async function startRestarting(t: TestContext): Promise<RestartingBroker> {
@@ -99,7 +104,7 @@ class RestartingKafka implements RestartingBroker {
       logPath: `${this.#dataDir}.log`,
       port: this.#port,
       controllerPort: this.#controllerPort,
-      settings: QUICK_GROUPS,
+      settings: { ...QUICK_GROUPS, ...QUICK_RESTART },
       runtimeArgs: SMALL_HEAP,
     });
   }

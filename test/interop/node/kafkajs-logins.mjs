@@ -31,7 +31,9 @@ async function roundTrip(login, topic) {
   const value = `kafkajs ${login.name} ${Date.now()}`;
   const [{ baseOffset }] = await producer.send({ topic, messages: [{ partition: 0, value }] });
   await producer.disconnect();
-  const consumer = kafka.consumer({ groupId: `kafkajs ${login.name} ${Date.now()}` });
+  const groupId = `kafkajs ${login.name} ${Date.now()}`;
+  // To disconnect, it waits for the response to its last fetch.
+  const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 200 });
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });
   const found = await new Promise((resolve, reject) => {
