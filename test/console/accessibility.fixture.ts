@@ -9,12 +9,13 @@ export async function violationsIn(view: Page): Promise<string[]> {
   return view.evaluate(async () => {
     const { axe } = globalThis as unknown as {
       axe: {
-        run(): Promise<{
+        run(options: object): Promise<{
           violations: { id: string; impact: string; nodes: { html: string }[] }[];
         }>;
       };
     };
-    const found = (await axe.run()).violations;
+    // Listing the elements that pass would take a large part of the time.
+    const found = (await axe.run({ resultTypes: ["violations"] })).violations;
     return found
       .filter(({ impact }) => impact === "serious" || impact === "critical")
       .map(({ id, nodes }) => `${id}: ${nodes[0]?.html ?? ""}`);

@@ -88,7 +88,7 @@ async function openPage(path: string, width = 1280): Promise<Page> {
 
 test("without a worker the page says why, and the navigation fits a phone", skip, async () => {
   const page = await openPage("connectors", 360);
-  await page.getByRole("heading", { name: "Connectors" }).waitFor();
+  await page.getByRole("heading", { level: 1, name: "Connectors" }).waitFor();
   if (workerUrl === undefined) {
     await page
       .getByRole("alert")
