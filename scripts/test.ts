@@ -10,6 +10,9 @@ import { filesBelow, printResult, root } from "./lib.ts";
 
 /** A test file that runs longer is ended as hanging. */
 const TEST_TIMEOUT_MS = 10 * 60_000;
+/** These only compute, in simulated time. They run beside the others, whenever those wait, so they may take as long as all. */
+const IN_BACKGROUND = /^src[\\/]simulator[\\/]seeds-/;
+const BACKGROUND_TIMEOUT_MS = 30 * 60_000;
 
 const USAGE = `Run tests with Node's test runner
 
@@ -57,12 +60,14 @@ const files = ["src", "scripts", "test", "bench", "docker"]
 
 type Fail = EventData.TestFail;
 const failures: Fail[] = [];
-let counts = { passed: 0, failed: 0, skipped: 0 };
+const counts = { passed: 0, failed: 0, skipped: 0 };
 
 function summary({ file, counts: of, duration_ms: ms }: EventData.TestSummary): void {
   const failed = of.tests - of.passed - of.skipped - of.todo;
   if (file === undefined) {
-    counts = { passed: of.passed, failed, skipped: of.skipped + of.todo };
+    counts.passed += of.passed;
+    counts.failed += failed;
+    counts.skipped += of.skipped + of.todo;
     return;
   }
   const state = failed === 0 ? "ok    " : "FAILED";
@@ -80,15 +85,18 @@ function describe(failure: Fail): string {
   return `\n✖ ${failure.name}${place}\n${cause.replace(/^/gm, "  ")}`;
 }
 
-if (files.length === 0) {
-  console.error(`no test files in ${positionals.join(", ")}`);
-  process.exitCode = 2;
-} else {
+/** `imports` are files of this folder, which each process loads first. */
+async function runFiles(
+  chosen: readonly string[],
+  timeout: number,
+  imports: readonly string[],
+): Promise<void> {
+  if (chosen.length === 0) return;
   const stream = run({
-    files: files.map((file) => join(root, file)),
+    files: chosen.map((file) => join(root, file)),
     concurrency: Math.max(2, availableParallelism()),
-    timeout: TEST_TIMEOUT_MS,
-    execArgv: ["--import", new URL("./test-ends.ts", import.meta.url).href],
+    timeout,
+    execArgv: imports.flatMap((name) => ["--import", new URL(name, import.meta.url).href]),
     ...(values.test === undefined ? {} : { testNamePatterns: values.test }),
   });
   stream.on("test:summary", summary);
@@ -99,6 +107,18 @@ if (files.length === 0) {
     if (failure.details.type !== "suite" && !isOfSubtests(failure)) failures.push(failure);
   });
   for await (const _event of stream);
+}
+
+if (files.length === 0) {
+  console.error(`no test files in ${positionals.join(", ")}`);
+  process.exitCode = 2;
+} else {
+  const background = files.filter((file) => IN_BACKGROUND.test(file));
+  const others = files.filter((file) => !IN_BACKGROUND.test(file));
+  await Promise.all([
+    runFiles(others, TEST_TIMEOUT_MS, ["test-ends.ts"]),
+    runFiles(background, BACKGROUND_TIMEOUT_MS, ["test-ends.ts", "lowest-priority.ts"]),
+  ]);
   for (const failure of failures) console.log(describe(failure));
   if (failures.length > 0) console.log("");
   printResult(counts.passed, counts.failed, counts.skipped);

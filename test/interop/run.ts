@@ -130,10 +130,9 @@ async function main(): Promise<void> {
     else sharing.push(part);
   }
   try {
-    // They wait for half of their time, so three at once keep two processors busy.
+    // Most of the time they wait, so two parts at a time need little more of the processors than one.
     await Promise.all([
       runner.runWithSharedBroker(sharing).then(() => runner.runWithOwnBrokers(others)),
-      runner.runWithOwnBrokers(others),
       runner.runWithOwnBrokers(others),
     ]);
   } catch (error) {
