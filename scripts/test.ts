@@ -13,6 +13,8 @@ const TEST_TIMEOUT_MS = 10 * 60_000;
 /** These only compute, in simulated time. They run beside the others, whenever those wait, so they may take as long as all. */
 const IN_BACKGROUND = /^src[\\/]simulator[\\/]seeds-/;
 const BACKGROUND_TIMEOUT_MS = 30 * 60_000;
+/** Saves a tenth of their time. */
+const FEWER_COLLECTIONS = "--min-semi-space-size=32";
 
 const USAGE = `Run tests with Node's test runner
 
@@ -85,18 +87,22 @@ function describe(failure: Fail): string {
   return `\n✖ ${failure.name}${place}\n${cause.replace(/^/gm, "  ")}`;
 }
 
-/** `imports` are files of this folder, which each process loads first. */
+/** The option of Node to load a file of this folder first. */
+function importing(name: string): string {
+  return `--import=${new URL(name, import.meta.url).href}`;
+}
+
 async function runFiles(
   chosen: readonly string[],
   timeout: number,
-  imports: readonly string[],
+  nodeOptions: readonly string[] = [],
 ): Promise<void> {
   if (chosen.length === 0) return;
   const stream = run({
     files: chosen.map((file) => join(root, file)),
     concurrency: Math.max(2, availableParallelism()),
     timeout,
-    execArgv: imports.flatMap((name) => ["--import", new URL(name, import.meta.url).href]),
+    execArgv: [importing("test-ends.ts"), ...nodeOptions],
     ...(values.test === undefined ? {} : { testNamePatterns: values.test }),
   });
   stream.on("test:summary", summary);
@@ -116,8 +122,11 @@ if (files.length === 0) {
   const background = files.filter((file) => IN_BACKGROUND.test(file));
   const others = files.filter((file) => !IN_BACKGROUND.test(file));
   await Promise.all([
-    runFiles(others, TEST_TIMEOUT_MS, ["test-ends.ts"]),
-    runFiles(background, BACKGROUND_TIMEOUT_MS, ["test-ends.ts", "lowest-priority.ts"]),
+    runFiles(others, TEST_TIMEOUT_MS),
+    runFiles(background, BACKGROUND_TIMEOUT_MS, [
+      importing("lowest-priority.ts"),
+      FEWER_COLLECTIONS,
+    ]),
   ]);
   for (const failure of failures) console.log(describe(failure));
   if (failures.length > 0) console.log("");
