@@ -1,36 +1,12 @@
 /** Changes in the cluster between a page's request and its answer. */
 import assert from "node:assert/strict";
-import { after, afterEach, before, beforeEach, test } from "node:test";
-import type { Browser, Page } from "playwright-core";
-import { buildConsolePage } from "../../scripts/console-page.ts";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
-import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import { test } from "node:test";
+import { withoutBrowser } from "../browser.ts";
+import { console_, page, usePagePerTest } from "./page-per-test.fixture.ts";
 
 const skip = { skip: withoutBrowser };
 
-let console_: ConsoleUnderTest;
-let browser: Browser;
-let page: Page;
-
-before(async () => {
-  if (withoutBrowser !== false) return;
-  await buildConsolePage();
-  console_ = await startConsole();
-  browser = await launchBrowser();
-});
-
-beforeEach(async () => {
-  if (withoutBrowser !== false) return;
-  page = await browser.newPage();
-  page.setDefaultTimeout(20_000);
-});
-
-afterEach(() => page?.close());
-
-after(async () => {
-  await browser?.close();
-  await console_?.close();
-});
+usePagePerTest();
 
 /** Opens a topic from the list. Resolves when the server has answered a request, and the page does not get the answer. */
 async function openWithoutAnswer(topic: string, url: string): Promise<void> {

@@ -1,10 +1,8 @@
 /** Input that comes right after the page has changed, before the browser has drawn the next frame. */
 import assert from "node:assert/strict";
-import { after, afterEach, before, beforeEach, test } from "node:test";
-import type { Browser, Page } from "playwright-core";
-import { buildConsolePage } from "../../scripts/console-page.ts";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
-import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import { test } from "node:test";
+import { withoutBrowser } from "../browser.ts";
+import { console_, page, usePagePerTest } from "./page-per-test.fixture.ts";
 
 const skip = { skip: withoutBrowser };
 
@@ -27,31 +25,10 @@ const helpers = `
   };
 `;
 
-let console_: ConsoleUnderTest;
-let browser: Browser;
-let page: Page;
-
-before(async () => {
-  if (withoutBrowser !== false) return;
-  await buildConsolePage();
-  console_ = await startConsole();
+usePagePerTest(async () => {
   await console_.kafka.admin.createTopic({ name: "orders", partitions: 1 });
   const values = ["tea", "coffee", "milk", "sugar"].map((value) => ({ value }));
   await console_.kafka.producer().sendAll("orders", values);
-  browser = await launchBrowser();
-});
-
-beforeEach(async () => {
-  if (withoutBrowser !== false) return;
-  page = await browser.newPage();
-  page.setDefaultTimeout(20_000);
-});
-
-afterEach(() => page?.close());
-
-after(async () => {
-  await browser?.close();
-  await console_?.close();
 });
 
 /** Opens a page with a script that runs before the page's own. */
