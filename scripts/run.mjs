@@ -15,7 +15,7 @@ const PARENT_CHECK_MS = 250;
 
 /**
  * The file of each npm script. `bundled`: runs as a bundle; `withPage`: needs the console's page;
- * `startsBundle`: its nodes run the bundle, unless `MOLDAU_BIN` names another Moldau.
+ * `startsBundle`: its nodes and commands run the bundle, unless `MOLDAU_BIN` names another Moldau.
  * @type {Record<string, { file: string, before?: string[], bundled?: boolean, fromSource?: boolean, withPage?: boolean, startsBundle?: boolean }>}
  */
 const commands = {
