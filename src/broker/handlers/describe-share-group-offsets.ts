@@ -17,6 +17,13 @@ type PartitionAnswer = ElementOf<ElementOf<GroupAnswer["topics"]>["partitions"]>
 
 const UNKNOWN = -1;
 
+/** Errors of a share coordinator that is starting or moving. */
+const NOT_READY: ReadonlySet<number | undefined> = new Set([
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.NOT_COORDINATOR,
+]);
+
 /**
  * DescribeShareGroupOffsets, versions 0 and 1 (KIP-932). As in Apache Kafka, a group that does not exist has no offsets, and
  * that is no error.
@@ -41,21 +48,23 @@ async function describe({ groupId, topics }: GroupWanted, broker: Parts): Promis
   const wanted =
     topics ??
     shared.map(({ topicName, partitions }) => ({ topicName, partitions: [...partitions] }));
-  return {
-    groupId,
-    errorCode: ErrorCode.NONE,
-    topics: await Promise.all(
-      wanted.map(async ({ topicName, partitions }) => ({
-        topicName,
-        topicId: broker.metadata.image.topic(topicName)?.id ?? ZERO_UUID,
-        partitions: await Promise.all(
-          partitions.map((partition) =>
-            describePartition(isMissing ? undefined : groupId, topicName, partition, broker),
-          ),
+  const described = await Promise.all(
+    wanted.map(async ({ topicName, partitions }) => ({
+      topicName,
+      topicId: broker.metadata.image.topic(topicName)?.id ?? ZERO_UUID,
+      partitions: await Promise.all(
+        partitions.map((partition) =>
+          describePartition(isMissing ? undefined : groupId, topicName, partition, broker),
         ),
-      })),
-    ),
-  };
+      ),
+    })),
+  );
+  // Clients retry this error of a group. A partition with an error they leave out, and report a lag that is too small.
+  if (described.some(({ partitions }) => partitions.some((one) => NOT_READY.has(one.errorCode)))) {
+    const errorMessage = "The share coordinator of a partition is not available.";
+    return { groupId, topics: [], errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, errorMessage };
+  }
+  return { groupId, errorCode: ErrorCode.NONE, topics: described };
 }
 
 /** `groupId` is undefined for a group that does not exist. */
@@ -73,10 +82,11 @@ async function describePartition(
   if (groupId === undefined) return { ...answer, errorCode: ErrorCode.NONE };
   const state = await shareState.summary({ groupId, topicId: topic.id, partition });
   const { errorCode, startOffset, leaderEpoch, deliveryCompleteCount } = state;
-  if (errorCode !== ErrorCode.NONE || startOffset === UNKNOWN) return { ...answer, errorCode };
+  // Requests may store any number. Each negative one means that it is not known.
+  if (errorCode !== ErrorCode.NONE || startOffset < 0) return { ...answer, errorCode };
   const endOffset = await shareState.logEndOffset(topicName, partition);
   const lag =
-    endOffset === undefined || deliveryCompleteCount === UNKNOWN
+    endOffset === undefined || deliveryCompleteCount < 0
       ? UNKNOWN
       : Math.max(0, endOffset - startOffset - deliveryCompleteCount);
   return { partitionIndex: partition, startOffset, leaderEpoch, lag, errorCode };

@@ -1,5 +1,6 @@
 import { groupValue, type GroupOverrides } from "../../config/group-config.ts";
 import type { ShareCoordinator } from "../../coordinator/share/share-coordinator.ts";
+import { batchesWithin } from "../../coordinator/share/state-batches.ts";
 import { ConfigResourceType, type MetadataImage } from "../../metadata/image.ts";
 import type { Timer } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -147,7 +148,9 @@ export class ShareGroups {
     if (read.errorCode !== ErrorCode.NONE) return loadError(read.errorCode);
     const startOffset =
       read.startOffset >= 0 ? read.startOffset : await this.#firstOffset(groupId, partition);
-    const records = new ShareRecords(startOffset, read.batches, () =>
+    // The state may name offsets that this log does not have, as after an unclean election.
+    const batches = batchesWithin(read.batches, startOffset, partition.log.logEndOffset);
+    const records = new ShareRecords(startOffset, batches, () =>
       groupValue(config, this.#overrides(groupId), "share.delivery.count.limit"),
     );
     const loaded: SharePartition = new SharePartition({

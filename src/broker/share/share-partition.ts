@@ -72,6 +72,8 @@ export interface SharePartitionOptions {
 
 /** A record whose letter is written and whose state could not be stored is tried again after this time. */
 const ARCHIVE_RETRY_MS = 1000;
+/** Offsets that compaction has removed take memory while a record before them is not done. This limits them. */
+const WINDOW_WITH_GAPS_MAX = 20_000;
 
 /**
  * A partition as one share group reads it, at its leader: gives records to members under locks, and stores what they
@@ -129,7 +131,7 @@ export class SharePartition {
   /** Reads records and locks them for a member. */
   acquire(wanted: WantedRecords): AcquiredRecords {
     const { log } = this.partition;
-    const { lockMs, isCommittedOnly } = this.#options.settings();
+    const { lockMs, locksMax, isCommittedOnly } = this.#options.settings();
     const available = this.#available();
     if (available === undefined) return NOTHING;
     const { fromOffset, upToOffset } = available;
@@ -147,10 +149,9 @@ export class SharePartition {
     for (const batch of batchesIn(bytes)) {
       const { baseOffset, lastOffset } = batch;
       if (count >= maxRecords) break;
-      // Offsets that the log does not have, because of compaction.
-      if (baseOffset > this.#records.nextOffset()) {
-        this.#records.archive(this.#records.nextOffset(), baseOffset - 1);
-      }
+      const isAfterGap = baseOffset > this.#records.nextOffset();
+      const windowMax = Math.max(locksMax, WINDOW_WITH_GAPS_MAX);
+      if (isAfterGap && !this.#records.skipGap(baseOffset, windowMax)) break;
       end = batch.at + batch.sizeBytes;
       if (batch.isControl || isAborted(batch.producerId, baseOffset)) {
         this.#records.archive(baseOffset, lastOffset);

@@ -164,6 +164,17 @@ export class ShareRecords {
     this.#moveStart();
   }
 
+  /**
+   * The log has no records from the next one up to `offset`, because of compaction. Behind records that are not done, the
+   * gap may make the window at most `sizeMax` long. Returns whether the window has reached `offset`.
+   */
+  skipGap(offset: number, sizeMax: number): boolean {
+    this.archive(this.nextOffset(), Math.min(offset, this.endOffset) - 1);
+    if (this.#records.length === 0) this.dropBefore(offset);
+    else this.#skipTo(Math.min(offset, this.#startOffset + sizeMax));
+    return this.endOffset >= offset;
+  }
+
   /** The lock with which a member has the record; `undefined` when it has not. */
   lockOf(offset: number, memberId: string): Lock | undefined {
     const record = this.#records[offset - this.#startOffset];

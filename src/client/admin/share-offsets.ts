@@ -23,7 +23,7 @@ import { changeGroupOffsets } from "./requests/change-group-offsets.ts";
 import type { GroupOffsetsQuery } from "./group-offsets.ts";
 import { type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { byCoordinator } from "./requests/routes.ts";
-import { resultOf } from "./requests/settle.ts";
+import { isTransient, resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
 
 const describeOffsetsCall = apiCall(
@@ -59,6 +59,7 @@ export interface ShareOffsetAlteration extends TopicPartition {
 }
 
 type WireGroup = ElementOf<DescribeShareGroupOffsetsResponse["groups"]>;
+type WirePartition = ElementOf<ElementOf<WireGroup["topics"]>["partitions"]>;
 
 /** The offsets of share groups; one outcome for each (KIP-932). */
 export async function listShareGroupOffsets(
@@ -89,7 +90,8 @@ export async function listShareGroupOffsets(
       for (const item of items) {
         const answer = answers.get(nameOf(item));
         if (answer === undefined) continue;
-        settle.answered(item, answer.errorCode, answer.errorMessage, () => offsetsOf(answer));
+        const { errorCode, errorMessage } = partitionToRetry(answer) ?? answer;
+        settle.answered(item, errorCode, errorMessage, () => offsetsOf(answer));
       }
     },
   });
@@ -102,6 +104,11 @@ function topicsOf(partitions: readonly TopicPartition[] | undefined) {
     topicName,
     partitions: of.map(({ partition }) => partition),
   }));
+}
+
+/** A partition whose share coordinator could not answer yet. Without it, the lag of the group would be too small. */
+function partitionToRetry({ topics }: WireGroup): WirePartition | undefined {
+  return topics.flatMap(({ partitions }) => partitions).find((one) => isTransient(one.errorCode));
 }
 
 function offsetsOf({ topics }: WireGroup): ShareGroupOffset[] {

@@ -110,7 +110,7 @@ import {
   decideShareGroupHeartbeat,
   failedShareHeartbeat,
 } from "./share/share-group-heartbeat.ts";
-import { alterShareOffsets, deleteShareOffsets } from "./share/share-offsets.ts";
+import { alterShareOffsets, deleteShareOffsets, deleteShareState } from "./share/share-offsets.ts";
 import type { StatePartitions } from "./share/share-group-records.ts";
 import { checkStreamsHeartbeat } from "./streams/check-heartbeat.ts";
 import { describeStreamsGroup, undescribedStreamsGroup } from "./streams/streams-group-describe.ts";
@@ -667,27 +667,32 @@ export class GroupCoordinator {
     };
     if (waiting === 0) respond({ throttleTimeMs: 0, results: [...results.values()] });
     for (const [partition, groupIds] of byPartition) {
-      const write = (): void =>
+      const write = (states: readonly DeletedGroup[]): void => {
+        const failed = states.filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
+        const kept = new Set(failed.map(({ groupId }) => groupId));
+        const others = groupIds.filter((groupId) => !kept.has(groupId));
         this.#runtime.write(partition, {
-          decide: (machine) => decideDeleteGroups(machine, groupIds),
-          succeed: done,
+          decide: (machine) => decideDeleteGroups(machine, others),
+          succeed: (deleted) => done([...failed, ...deleted]),
           fail: (errorCode) =>
             done(groupIds.map((groupId) => ({ groupId, errorCode, errorMessage: null }))),
         });
-      const deleting = groupIds.flatMap((groupId) => this.#deleteShareState(groupId));
-      if (deleting.length === 0) write();
+      };
+      const deleting = groupIds.flatMap((groupId) => this.#deleteShareState(groupId) ?? []);
+      if (deleting.length === 0) write([]);
       else void Promise.all(deleting).then(write);
     }
   }
 
   /** Deletes the state of an empty share group, which is in another topic. */
-  #deleteShareState(groupId: string): Promise<ErrorCode>[] {
+  #deleteShareState(groupId: string): Promise<DeletedGroup> | undefined {
     const machine = this.#machineOf(groupId);
     const group = machine instanceof GroupMachine ? machine.shareGroup(groupId) : undefined;
-    if (group === undefined || !group.isEmpty) return [];
-    return group.state.initializedTopics.flatMap(({ topicId, partitions }) =>
-      partitions.map((partition) => this.#shareState.delete({ groupId, topicId, partition })),
-    );
+    if (group === undefined || !group.isEmpty) return undefined;
+    const topics = group.state.initializedTopics;
+    if (topics.length === 0) return undefined;
+    const deleting = deleteShareState(this.#runtime, this.#shareState, groupId, topics);
+    return deleting.then((errorCode) => ({ groupId, errorCode, errorMessage: null }));
   }
 
   #describe(groupId: string, apiVersion: number): DescribedGroup {

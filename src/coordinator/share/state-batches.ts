@@ -7,6 +7,21 @@ export interface StateBatch {
   readonly deliveryCount: number;
 }
 
+/** The parts of the batches from `startOffset` to before `endOffset`. */
+export function batchesWithin(
+  batches: readonly StateBatch[],
+  startOffset: number,
+  endOffset: number,
+): StateBatch[] {
+  return batches
+    .map((batch) => ({
+      ...batch,
+      firstOffset: Math.max(batch.firstOffset, startOffset),
+      lastOffset: Math.min(batch.lastOffset, endOffset - 1),
+    }))
+    .filter(({ firstOffset, lastOffset }) => firstOffset <= lastOffset);
+}
+
 /**
  * Puts newer batches over older ones. Drops what is below `startOffset`, and joins neighbours that are equal. Both lists are
  * in order and without overlaps.

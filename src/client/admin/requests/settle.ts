@@ -22,6 +22,11 @@ const transient: ReadonlySet<number> = new Set<number>([
   ErrorCode.THROTTLING_QUOTA_EXCEEDED,
 ]);
 
+/** Whether a retry helps with an error of a broker. */
+export function isTransient(errorCode: number): boolean {
+  return transient.has(errorCode);
+}
+
 /** An attempt calls these with the result of each item. */
 export interface Settle<Item, Value> {
   done(item: Item, value: Value): void;

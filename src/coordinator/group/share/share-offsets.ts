@@ -18,7 +18,7 @@ import { GroupChange } from "../consumer/group-change.ts";
 import type { GroupMachine, ShareStateWriter } from "../group-machine.ts";
 import type { GroupRecord } from "../group-records.ts";
 import type { GroupRuntime } from "../group-request.ts";
-import { addAll, writeState, type TopicState } from "./share-state-partitions.ts";
+import { addAll, removeAll, writeState, type TopicState } from "./share-state-partitions.ts";
 
 /** An error of the whole request; or the epoch of the group, and the topics that have offsets. */
 type EmptyGroup =
@@ -74,6 +74,7 @@ export async function deleteShareOffsets(
 ): Promise<DeleteShareGroupOffsetsResponseInput> {
   const group = await write(runtime, groupId, (machine) => decideEmpty(machine, groupId, false));
   if ("error" in group) return { errorCode: group.error, responses: [] };
+  const deleted: TopicState[] = [];
   const responses = await Promise.all(
     topics.map(async ({ topicName }) => {
       const known = group.topics.find((topic) => topic.topicName === topicName);
@@ -81,22 +82,49 @@ export async function deleteShareOffsets(
         const topicId = runtime.image.topic(topicName)?.id ?? ZERO_UUID;
         return { topicName, topicId, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
       }
-      const { topicId, partitions } = known;
-      const errors = await Promise.all(
-        partitions.map((partition) => shareState.delete({ groupId, topicId, partition })),
-      );
-      const errorCode = errors.find((error) => error !== ErrorCode.NONE) ?? ErrorCode.NONE;
-      return { topicName, topicId, errorCode };
+      const { errorCode, done } = await deleteTopicState(shareState, groupId, known);
+      deleted.push(done);
+      return { topicName, topicId: known.topicId, errorCode };
     }),
   );
-  const deleted = new Set<string>();
-  for (const { topicId, errorCode } of responses) {
-    if (errorCode === ErrorCode.NONE) deleted.add(topicId);
-  }
-  const errorCode = await changeTopics(runtime, groupId, (known) =>
-    known.filter(({ topicId }) => !deleted.has(topicId)),
-  );
+  const errorCode = await changeTopics(runtime, groupId, (known) => removeAll(known, deleted));
   return { errorCode, responses };
+}
+
+/**
+ * Deletes all state of a share group, before the group itself. After an error the group has to stay: the state that is left
+ * would fence a new group of the same name.
+ */
+export async function deleteShareState(
+  runtime: GroupRuntime,
+  shareState: ShareStateWriter,
+  groupId: string,
+  topics: readonly TopicState[],
+): Promise<ErrorCode> {
+  const results = await Promise.all(
+    topics.map((topic) => deleteTopicState(shareState, groupId, topic)),
+  );
+  const failed = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
+  if (failed === undefined) return ErrorCode.NONE;
+  const deleted = results.map(({ done }) => done);
+  await changeTopics(runtime, groupId, (known) => removeAll(known, deleted));
+  return failed.errorCode;
+}
+
+/** Returns the first error, and the partitions whose state is gone. */
+async function deleteTopicState(
+  shareState: ShareStateWriter,
+  groupId: string,
+  topic: TopicState,
+): Promise<{ readonly errorCode: ErrorCode; readonly done: TopicState }> {
+  const { topicId, partitions } = topic;
+  const errors = await Promise.all(
+    partitions.map((partition) => shareState.delete({ groupId, topicId, partition })),
+  );
+  return {
+    errorCode: errors.find((error) => error !== ErrorCode.NONE) ?? ErrorCode.NONE,
+    done: { ...topic, partitions: partitions.filter((_, i) => errors[i] === ErrorCode.NONE) },
+  };
 }
 
 /** Finds a share group without members, or creates it. */

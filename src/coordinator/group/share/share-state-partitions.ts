@@ -107,7 +107,10 @@ export function addAll(known: readonly TopicState[], added: readonly TopicState[
   return [...topics.values()];
 }
 
-function removeAll(known: readonly TopicState[], removed: readonly TopicState[]): TopicState[] {
+export function removeAll(
+  known: readonly TopicState[],
+  removed: readonly TopicState[],
+): TopicState[] {
   const keys = new Set(keysOf(removed));
   return known.flatMap((topic) => {
     const partitions = topic.partitions.filter((one) => !keys.has(`${topic.topicId}:${one}`));

@@ -1,0 +1,126 @@
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { errorName } from "../protocol/error-code.ts";
+import {
+  alterShareGroupOffsetsRequest,
+  alterShareGroupOffsetsResponse,
+} from "../protocol/messages/alter-share-group-offsets.ts";
+import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
+import {
+  describeShareGroupOffsetsRequest,
+  describeShareGroupOffsetsResponse,
+} from "../protocol/messages/describe-share-group-offsets.ts";
+import {
+  findCoordinatorRequest,
+  findCoordinatorResponse,
+} from "../protocol/messages/find-coordinator.ts";
+import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
+import { shareFetchRequest, shareFetchResponse } from "../protocol/messages/share-fetch.ts";
+import {
+  writeShareGroupStateRequest,
+  writeShareGroupStateResponse,
+} from "../protocol/messages/write-share-group-state.ts";
+import { buildBatch } from "../records/build.ts";
+import type { RawClient } from "./raw-client.fixture.ts";
+import { startTestNode, type TestNode } from "./server.fixture.ts";
+
+/** Requests may store any numbers as the state of a share group. Those who read it still get an answer. */
+
+const { MAX_SAFE_INTEGER: MAX, MIN_SAFE_INTEGER: MIN } = Number;
+const RECORDS = 3;
+const ACKNOWLEDGED = 2;
+
+let running: TestNode;
+let client: RawClient;
+let topicId: string;
+
+before(async () => {
+  running = await startTestNode();
+  ({ client } = running);
+  const { topics } = await client.send(createTopicsRequest, createTopicsResponse, 7, {
+    topics: [{ name: "jobs", numPartitions: 1, replicationFactor: 1 }],
+  });
+  topicId = topics[0]!.topicId;
+  const record = { key: null, value: null, timestamp: Date.now() };
+  const records = buildBatch(Array.from({ length: RECORDS }, () => record));
+  await client.send(produceRequest, produceResponse, 9, {
+    acks: -1,
+    timeoutMs: 10_000,
+    topicData: [{ name: "jobs", partitionData: [{ index: 0, records }] }],
+  });
+  await client.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: "any" });
+});
+
+after(() => running.close());
+
+/** Sets the start offset, once both coordinators have loaded their state. */
+async function start(groupId: string, startOffset: number): Promise<void> {
+  const topics = [{ topicName: "jobs", partitions: [{ partitionIndex: 0, startOffset }] }];
+  for (;;) {
+    const { errorCode, responses } = await client.send(
+      alterShareGroupOffsetsRequest,
+      alterShareGroupOffsetsResponse,
+      0,
+      { groupId, topics },
+    );
+    const error = errorName(responses[0]?.partitions[0]?.errorCode ?? errorCode);
+    if (error === "NONE") return;
+    assert.match(error, /COORDINATOR/);
+  }
+}
+
+async function lagOf(groupId: string): Promise<number | undefined> {
+  const { groups } = await client.send(
+    describeShareGroupOffsetsRequest,
+    describeShareGroupOffsetsResponse,
+    1,
+    { groups: [{ groupId, topics: null }] },
+  );
+  return groups[0]?.topics[0]?.partitions[0]?.lag;
+}
+
+async function write(groupId: string, deliveryCompleteCount: number, last: number): Promise<void> {
+  const batch = { firstOffset: 1, lastOffset: last, deliveryState: ACKNOWLEDGED, deliveryCount: 1 };
+  const state = { stateEpoch: 1, startOffset: 0, deliveryCompleteCount, stateBatches: [batch] };
+  const { results } = await client.send(
+    writeShareGroupStateRequest,
+    writeShareGroupStateResponse,
+    1,
+    { groupId, topics: [{ topicId, partitions: [{ partition: 0, ...state }] }] },
+  );
+  assert.equal(errorName(results[0]!.partitions[0]!.errorCode), "NONE");
+}
+
+test("the lag is unknown with a negative start offset, and 0 with one beyond the log", async () => {
+  const lags = [];
+  for (const startOffset of [MIN, -2, -1, 0, MAX]) {
+    await start("offsets", startOffset);
+    lags.push(await lagOf("offsets"));
+  }
+  assert.deepEqual(lags, [-1, -1, -1, RECORDS, 0]);
+});
+
+test("the lag is unknown with a negative count of complete records", async () => {
+  await start("counts", 0);
+  const lags = [];
+  for (const count of [-(2 ** 31), -1, 1, 2 ** 31 - 1]) {
+    await write("counts", count, 1);
+    lags.push(await lagOf("counts"));
+  }
+  assert.deepEqual(lags, [-1, -1, RECORDS - 1, 0]);
+});
+
+test("a leader reads only the state of records that its log has", async () => {
+  await start("batches", 0);
+  await write("batches", 0, MAX);
+  const { responses } = await client.send(shareFetchRequest, shareFetchResponse, 1, {
+    groupId: "batches",
+    memberId: "member",
+    maxRecords: 10,
+    batchSize: 10,
+    topics: [{ topicId, partitions: [{ partitionIndex: 0 }] }],
+  });
+  assert.deepEqual(responses[0]?.partitions[0]?.acquiredRecords, [
+    { firstOffset: 0, lastOffset: 0, deliveryCount: 1 },
+  ]);
+});
