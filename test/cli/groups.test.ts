@@ -123,9 +123,12 @@ test("a share group has members and offsets, which can be reset", async () => {
   let words = "";
   await until(async () => {
     words = await moldau.ok(["group", "describe", group, "-o", "table"]);
-    return seen.length === 3 && new RegExp(`\n${topic} +0 +\\d +0 +[12] +mailer\n`).test(words);
-  }, "the group has begun");
-  assert.ok(words.startsWith(`${group}  Stable, 2 members, no lag  share group, simple,`), words);
+    return (
+      seen.length === 3 &&
+      words.startsWith(`${group}  Stable, 2 members, no lag  share group, simple,`) &&
+      new RegExp(`\n${topic} +0 +\\d +0 +[12] +mailer\n`).test(words)
+    );
+  }, "both members have joined, and all records are accepted");
   assert.match(words, /\nTOPIC +PARTITION +START +LAG +MEMBERS +CLIENTS\n/);
   assert.match(
     await moldau.ok(["group", "describe", group, "--members", "-o", "table"]),

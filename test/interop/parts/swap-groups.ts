@@ -55,12 +55,18 @@ export async function beginGroups(broker: Broker): Promise<string[]> {
     await kafka.admin.createTopic({ name: TOPIC, partitions: PARTITIONS, replicationFactor: 1 });
     await configureShareGroup(kafka, SHARED);
     const producer = kafka.producer();
-    for (let i = 0; i < RECORDS; i++) {
-      await producer.send(TOPIC, { partition: i % PARTITIONS, value: `v${i}` });
-    }
+    const send = async (from: number, to: number): Promise<void> => {
+      for (let i = from; i < to; i++) {
+        await producer.send(TOPIC, { partition: i % PARTITIONS, value: `v${i}` });
+      }
+    };
+    // A fetch need not give records of every partition, and a partition has a lag only once one is acknowledged.
+    await send(0, PARTITIONS);
+    const firstOfEach = await accept(kafka, PARTITIONS);
+    await send(PARTITIONS, RECORDS);
     await producer.close();
     await readAll(kafka, RECORDS);
-    accepted = await accept(kafka, RECORDS / 2);
+    accepted = [...firstOfEach, ...(await accept(kafka, RECORDS / 2 - PARTITIONS))];
   });
   return accepted;
 }
