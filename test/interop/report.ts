@@ -1,8 +1,11 @@
+const REPEATED_LINES_MAX = 12;
+
 /** Counts tests and prints one line for each. */
 export class Report {
   #passed = 0;
   #failed = 0;
   #skipped = 0;
+  /** The name of each failed test, and the beginning of its reason. */
   readonly failures: string[] = [];
 
   pass(part: string, test: string, ms: number): void {
@@ -12,9 +15,12 @@ export class Report {
 
   fail(part: string, test: string, reason: string): void {
     this.#failed += 1;
-    this.failures.push(`${part}: ${test}`);
-    console.log(`not ok ${part}: ${test}`);
-    for (const line of reason.trimEnd().split("\n")) console.log(`    ${line}`);
+    const lines = reason
+      .trimEnd()
+      .split("\n")
+      .map((line) => `    ${line}`);
+    this.failures.push([`${part}: ${test}`, ...lines.slice(0, REPEATED_LINES_MAX)].join("\n"));
+    console.log([`not ok ${part}: ${test}`, ...lines].join("\n"));
   }
 
   skip(part: string, reason: string): void {

@@ -9,6 +9,19 @@ const name = "client";
 const folder = join("test", "client");
 /** They have a part of their own, with an Apache Kafka of its own. */
 const elsewhere: ReadonlySet<string> = new Set(["security.test.ts", "admin-security.test.ts"]);
+/** They use Moldau or no broker whatever the target is, so `npm test` has run them already. */
+const withoutKafka: ReadonlySet<string> = new Set([
+  "client.test.ts",
+  "group-failover.test.ts",
+  "memory-trend.test.ts",
+  "nodes.test.ts",
+  "options.test.ts",
+  "regressions.test.ts",
+  "share-leaders.test.ts",
+  "share-state.test.ts",
+  "transaction-reads.test.ts",
+  "types.test.ts",
+]);
 
 /**
  * What the tests need to be quick: no waiting for more members, sessions that end soon. Their records of long ago are
@@ -36,7 +49,9 @@ export const ownClientPart: PartWithOwnBrokers = {
     });
     try {
       const files = readdirSync(join(root, folder))
-        .filter((file) => file.endsWith(".test.ts") && !elsewhere.has(file))
+        .filter(
+          (file) => file.endsWith(".test.ts") && !elsewhere.has(file) && !withoutKafka.has(file),
+        )
         .map((file) => join(folder, file))
         .concat(join("test", "registry", "registry.test.ts"));
       const env = { MOLDAU_TEST_KAFKA: broker.bootstrap };
