@@ -1,12 +1,11 @@
 /** Starts Moldau with the image's entry scripts, and waits for it and uses it as Testcontainers does. */
 import assert from "node:assert/strict";
 import { type ChildProcess } from "node:child_process";
-import { randomInt } from "node:crypto";
 import * as fs from "node:fs";
 import { once } from "node:events";
-import { createServer } from "node:net";
 import { test } from "node:test";
 
+import { freePorts } from "../src/cli/start/free-ports.ts";
 import { connect } from "../src/client/index.ts";
 import {
   Image,
@@ -14,27 +13,6 @@ import {
   testcontainersVariables,
   type Variables,
 } from "./scratch-image.ts";
-
-/** Below the range that operating systems use for outgoing connections. */
-const PORTS_FROM = 20_000;
-const PORTS_TO = 32_000;
-
-/** The first of three free ports in a row. */
-async function freePort(): Promise<number> {
-  for (;;) {
-    const first = randomInt(PORTS_FROM, PORTS_TO);
-    const free = await Promise.all([isFree(first), isFree(first + 1), isFree(first + 2)]);
-    if (free.every(Boolean)) return first;
-  }
-}
-
-function isFree(port: number): Promise<boolean> {
-  const server = createServer();
-  return new Promise((resolve) => {
-    server.once("error", () => resolve(false));
-    server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
-  });
-}
 
 /** Resolves when a log line matches; rejects if the process ends first. */
 async function waitFor(child: ChildProcess, ready: RegExp): Promise<void> {
@@ -67,7 +45,7 @@ for (const index of testcontainersStarters(0).keys()) {
   const name = testcontainersStarters(0)[index]?.name ?? "";
   const skip = name.includes(" Go,") && withoutStorage;
   test(`${name}: starts and serves`, { skip }, async () => {
-    const port = await freePort();
+    const port = await freePorts(3);
     const starter = testcontainersStarters(port)[index];
     assert.ok(starter);
     const image = new Image(true);
@@ -95,7 +73,7 @@ function composeVariables(node: number, portOf: (node: number, port: number) => 
 }
 
 test("the nodes of compose.yaml form a cluster", async () => {
-  const first = [await freePort(), await freePort(), await freePort()];
+  const first = [await freePorts(3), await freePorts(3), await freePorts(3)];
   const ports = [9092, 9093, 19_092];
   const portOf = (node: number, port: number): number => first[node - 1]! + ports.indexOf(port);
   const nodes = [1, 2, 3].map((node) =>
@@ -109,7 +87,7 @@ test("the nodes of compose.yaml form a cluster", async () => {
 });
 
 test("the image's command becomes one process, which a signal stops cleanly", async () => {
-  const port = await freePort();
+  const port = await freePorts(3);
   const image = new Image(true);
   const advertised = { KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://localhost:${port}` };
   const child = image.start("etc/kafka/docker/run", {

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import * as http from "node:http";
 import { networkInterfaces } from "node:os";
-import * as net from "node:net";
+import type { AddressInfo } from "node:net";
 import { after, test } from "node:test";
+import { freePorts } from "../../src/cli/start/free-ports.ts";
 import {
   jsonLines,
   moldauHere,
@@ -14,21 +15,12 @@ import {
 const scratch = scratchFolder();
 after(() => scratch.remove());
 
-/** A free port. */
-async function freePort(): Promise<number> {
-  const server = net.createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as net.AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 /** A broker with an advertised address, for the duration of a test. */
 async function withAdvertised(
   advertised: string | undefined,
   use: (broker: BrokerProcess, port: number) => Promise<void>,
 ): Promise<void> {
-  const port = await freePort();
+  const port = await freePorts(1);
   const flags = advertised === undefined ? [] : ["--advertised", advertised];
   const args = ["dev", "--port", String(port), ...flags];
   const broker = await startBroker(args, { folder: scratch.path });
@@ -129,7 +121,7 @@ test("an advertised localhost is found by a client on another machine", async (t
 test("wrong ports, unknown hosts, web servers and wrong protocols are found", async () => {
   const web = http.createServer((_request, response) => response.end("hello"));
   await new Promise<void>((resolve) => web.listen(0, "127.0.0.1", resolve));
-  const { port } = web.address() as net.AddressInfo;
+  const { port } = web.address() as AddressInfo;
   try {
     await withAdvertised(undefined, async ({ ready }) => {
       const all = await doctor(

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { freePorts } from "../../src/cli/start/free-ports.ts";
 import { connect } from "../../src/client/index.ts";
 import { makeAuthority } from "../../src/platform/node/certificates.fixture.ts";
 import {
@@ -12,7 +13,6 @@ import {
   type BrokerProcess,
   type Ready,
 } from "./moldau.fixture.ts";
-import { freePorts } from "./three-nodes.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());

@@ -4,6 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { freePorts } from "../../src/cli/start/free-ports.ts";
 import {
   jsonLines,
   moldau,
@@ -12,7 +13,6 @@ import {
   startBroker,
   type BrokerProcess,
 } from "./moldau.fixture.ts";
-import { freePorts } from "./three-nodes.fixture.ts";
 
 const scratch = scratchFolder();
 const running: BrokerProcess[] = [];

@@ -1,31 +1,10 @@
-import { randomInt } from "node:crypto";
 import * as fs from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
+import { freePorts } from "../../src/cli/start/free-ports.ts";
 import { startBroker, type BrokerProcess } from "./moldau.fixture.ts";
 
-/** Below the range that operating systems use for outgoing connections. */
-const PORTS_FROM = 20_000;
-const PORTS_TO = 32_000;
 const CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw";
 const IDS = [1, 2, 3] as const;
-
-/** The first of `count` free ports in a row. */
-export async function freePorts(count: number): Promise<number> {
-  for (;;) {
-    const first = randomInt(PORTS_FROM, PORTS_TO - count);
-    const ports = Array.from({ length: count }, (_, index) => first + index);
-    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return first;
-  }
-}
-
-function isFree(port: number): Promise<boolean> {
-  const server = createServer();
-  return new Promise((resolve) => {
-    server.once("error", () => resolve(false));
-    server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
-  });
-}
 
 /** Three processes with Kafka's settings for one cluster, each of them broker and controller. */
 export class ThreeNodes {

@@ -1,7 +1,7 @@
 /** Several clusters in one console. */
 import assert from "node:assert/strict";
-import { createServer, type AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
+import { freePorts } from "../../src/cli/start/free-ports.ts";
 import type { Browser, Page } from "playwright-core";
 import { buildConsolePage } from "../../scripts/console-page.ts";
 import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
@@ -36,16 +36,8 @@ async function startBroker(name: string, port = 0): Promise<RunningNode> {
   return node;
 }
 
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 before(async () => {
-  awayPort = await freePort();
+  awayPort = await freePorts(1);
   const ports = new Map([["away", awayPort]]);
   for (const name of ["test", "prod"]) {
     const { port } = await startBroker(name);

@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freePorts } from "../../src/cli/start/free-ports.ts";
 
 /** How a program that ran to its end went. */
 export interface Outcome {
@@ -133,19 +133,9 @@ export function start(
   };
 }
 
-/** A port without a listener at the moment. */
+/** A port that the system gives to nobody else, also while its server is starting or restarting. */
 export function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() => {
-        if (address === null || typeof address === "string") reject(new Error("no port"));
-        else resolve(address.port);
-      });
-    });
-  });
+  return freePorts(1);
 }
 
 /** Asks until the answer is not undefined. Rejects with `what` when `timeoutMs` is over. */

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { freePorts } from "../../src/cli/start/free-ports.ts";
 import {
   scratchFolder,
   startBroker,
   type BrokerProcess,
   type CommandOutcome,
 } from "../cli/moldau.fixture.ts";
-import { freePorts } from "../cli/three-nodes.fixture.ts";
 import { cases } from "./cases.ts";
 import type { Setting } from "./cases/refused-login.ts";
 import { differences, expectedOutcomes } from "./expected.ts";
