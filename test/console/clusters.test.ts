@@ -1,10 +1,10 @@
 /** Several clusters in one console. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { freePorts } from "../../src/cli/start/free-ports.ts";
 import type { Browser, Page } from "playwright-core";
 import { buildConsolePage } from "../../scripts/console-page.ts";
 import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
+import { freePorts } from "../../src/cli/start/free-ports.ts";
 import { clustersOfProfiles, profilesOf } from "../../src/cli/console/profile-clusters.ts";
 import { Options } from "../../src/cli/parsing/options.ts";
 import type { AuditList } from "../../src/console/shared/audit-api.ts";

@@ -59,7 +59,7 @@ async function describe({ groupId, topics }: GroupWanted, broker: Parts): Promis
       ),
     })),
   );
-  // Clients retry this error of a group. A partition with an error they leave out, and report a lag that is too small.
+  // Clients retry this error of a group. They would leave out a partition with an error, and report too small a lag.
   if (described.some(({ partitions }) => partitions.some((one) => NOT_READY.has(one.errorCode)))) {
     const errorMessage = "The share coordinator of a partition is not available.";
     return { groupId, topics: [], errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, errorMessage };

@@ -143,6 +143,7 @@ export class SharePartition {
     const isAborted = isCommittedOnly ? this.#abortedIn(fromOffset, read.nextOffset) : NEVER;
     if (isAborted === undefined) return { ...NOTHING, errorCode: ErrorCode.KAFKA_STORAGE_ERROR };
     const lock: Lock = { memberId };
+    const windowMax = Math.max(locksMax, WINDOW_WITH_GAPS_MAX);
     const ranges: AcquiredRange[] = [];
     let count = 0;
     let end = 0;
@@ -150,7 +151,6 @@ export class SharePartition {
       const { baseOffset, lastOffset } = batch;
       if (count >= maxRecords) break;
       const isAfterGap = baseOffset > this.#records.nextOffset();
-      const windowMax = Math.max(locksMax, WINDOW_WITH_GAPS_MAX);
       if (isAfterGap && !this.#records.skipGap(baseOffset, windowMax)) break;
       end = batch.at + batch.sizeBytes;
       if (batch.isControl || isAborted(batch.producerId, baseOffset)) {
