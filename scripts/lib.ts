@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
 /** The folder of the clone. */
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -115,8 +116,36 @@ export async function runSteps(steps: readonly Step[], atOnce: number): Promise<
   return failed;
 }
 
-/** Prints the last line of a command and sets its exit code. */
-export function printResult(passed: number, failed: number, skipped = 0): void {
-  console.log(`${passed} passed, ${failed} failed${skipped === 0 ? "" : `, ${skipped} skipped`}`);
-  process.exitCode = failed === 0 ? 0 : 1;
+/** Prints the last line of a command and sets its exit code. A skipped test fails the command too. */
+export function printResult(passed: number, failed: number, skipped?: number): void {
+  const ofSkipped = skipped === undefined ? "" : `, ${skipped} skipped`;
+  console.log(`${passed} passed, ${failed} failed${ofSkipped}`);
+  process.exitCode = failed + (skipped ?? 0) === 0 ? 0 : 1;
+}
+
+/** Ends the command, because it was called in a wrong way. */
+export function refuseUsage(problem: string, usage: string): never {
+  console.error(`${problem}\n\n${usage}`);
+  process.exit(2);
+}
+
+/** The arguments of this command. It ends with its usage after `--help`, or after a wrong argument. */
+export function readArguments<const Options extends ParseArgsOptionsConfig>(
+  usage: string,
+  options: Options,
+): ReturnType<typeof parseArgs<{ allowPositionals: true; options: Options }>> {
+  if (process.argv.includes("--help") || process.argv.includes("-h")) {
+    console.log(usage);
+    process.exit(0);
+  }
+  try {
+    return parseArgs({ allowPositionals: true, options });
+  } catch (thrown) {
+    return refuseUsage(thrown instanceof Error ? thrown.message : String(thrown), usage);
+  }
+}
+
+export function wholeNumberOf(flag: string, text: string, usage: string): number {
+  if (/^[1-9]\d{0,9}$/.test(text)) return Number(text);
+  return refuseUsage(`${flag} takes a whole number above 0, not "${text}"`, usage);
 }

@@ -1,20 +1,17 @@
 /**
- * `npm test [-- PATH… ] [-t NAME]`: runs every `*.test.ts`, or those below the given paths, with Node's test runner.
- * Prints a line per file, then each failure, then the counts.
+ * `npm test [-- PATH… ] [-t NAME]`: runs test files with Node's test runner, in one process for each core. Prints a line
+ * per file, then the slowest files, each failure, and the counts.
  */
 import { availableParallelism } from "node:os";
-import { join, relative } from "node:path";
-import { run, type EventData } from "node:test";
-import { parseArgs } from "node:util";
-import { filesBelow, printResult, root } from "./lib.ts";
+import { join, relative, resolve } from "node:path";
+import { printResult, readArguments, refuseUsage, root, wholeNumberOf } from "./lib.ts";
+import type { FileResult } from "./test-runner/file-result.ts";
+import { isAtOrBelow, suiteOf, SUITES, testFiles } from "./test-runner/suites.ts";
+import { FIXED_SEED, inParallel, TestProcess } from "./test-runner/test-process.ts";
 
 /** A test file that runs longer is ended as hanging. */
-const TEST_TIMEOUT_MS = 10 * 60_000;
-/** These only compute, in simulated time. They run beside the others, whenever those wait, so they may take as long as all. */
-const IN_BACKGROUND = /^src[\\/]simulator[\\/]seeds-/;
-const BACKGROUND_TIMEOUT_MS = 30 * 60_000;
-/** Saves a tenth of their time. */
-const FEWER_COLLECTIONS = "--min-semi-space-size=32";
+const FILE_MS_MAX = 10 * 60_000;
+const SLOWEST_SHOWN = 10;
 
 const USAGE = `Run tests with Node's test runner
 
@@ -22,118 +19,83 @@ Usage
   npm test [-- [PATH]… [options]]
 
 Arguments
-  [PATH]…  test files or folders (default: all tests)
+  [PATH]…  folders, or test files of any suite (default: all tests of the suite)
 
 Options
-  -t, --test NAME  run only tests whose name contains NAME; name their file too
-  -h, --help       print this text
+  -t, --test NAME   run only tests whose name contains NAME; name their file too
+  -s, --suite NAME  quick (NAME.test.ts, the default), ci (NAME.ci.test.ts) or release (NAME.release.test.ts)
+      --seed N      use another seed for property tests (default: ${FIXED_SEED})
+  -j, --jobs N      run N files at a time (default: one for each core)
+  -h, --help        print this text
 
 Examples
   npm test -- src/storage test/cli/topics.test.ts
-  npm test -- test/console/page.test.ts -t "part of a name"`;
+  npm test -- test/cli/topics.test.ts -t "part of a name"
+  npm test -- --suite ci test/real-time/browser`;
 
-function readArguments() {
-  try {
-    return parseArgs({
-      allowPositionals: true,
-      options: {
-        test: { type: "string", short: "t", multiple: true },
-        help: { type: "boolean", short: "h", default: false },
-      },
-    });
-  } catch (thrown) {
-    console.error(`${thrown instanceof Error ? thrown.message : String(thrown)}\n\n${USAGE}`);
-    process.exit(2);
-  }
-}
+const { positionals, values } = readArguments(USAGE, {
+  test: { type: "string", short: "t", multiple: true },
+  suite: { type: "string", short: "s", multiple: true, default: ["quick"] },
+  seed: { type: "string", default: String(FIXED_SEED) },
+  jobs: { type: "string", short: "j", default: String(Math.max(2, availableParallelism())) },
+});
+const seed = wholeNumberOf("--seed", values.seed, USAGE);
+const jobs = wholeNumberOf("--jobs", values.jobs, USAGE);
 
-const { positionals, values } = readArguments();
-if (values.help) {
-  console.log(USAGE);
-  process.exit(0);
-}
-const wanted = positionals.map((path) => relative(root, join(process.cwd(), path)));
-const files = ["src", "scripts", "test", "bench", "docker"]
-  .flatMap((folder) => filesBelow(folder, ".test.ts"))
-  .filter(
-    (file) =>
-      wanted.length === 0 || wanted.some((path) => file === path || file.startsWith(`${path}/`)),
+function chosenFiles(): string[] {
+  const unknown = values.suite.find((name) => !SUITES.some((suite) => suite === name));
+  if (unknown !== undefined) refuseUsage(`there is no suite ${unknown}`, USAGE);
+  const all = testFiles();
+  const paths = positionals.map((path) => relative(root, resolve(path)));
+  const isChosen = (file: string, path: string): boolean =>
+    file === path || (isAtOrBelow(file, path) && values.suite.includes(suiteOf(file)));
+  const chosen = all.filter((file) =>
+    (paths.length === 0 ? [""] : paths).some((path) => isChosen(file, path)),
   );
+  const empty = paths.filter((path) => !chosen.some((file) => isChosen(file, path)));
+  if (empty.length > 0) console.error(`no test files in ${empty.join(", ")}`);
+  if (chosen.length === 0) process.exit(2);
+  return chosen;
+}
 
-type Fail = EventData.TestFail;
-const failures: Fail[] = [];
-const counts = { passed: 0, failed: 0, skipped: 0 };
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(1).padStart(5)} s`;
 
-function summary({ file, counts: of, duration_ms: ms }: EventData.TestSummary): void {
-  const failed = of.tests - of.passed - of.skipped - of.todo;
-  if (file === undefined) {
-    counts.passed += of.passed;
-    counts.failed += failed;
-    counts.skipped += of.skipped + of.todo;
-    return;
+function printSlowest(results: ReadonlyMap<string, FileResult>): void {
+  const sorted = [...results].sort(([, a], [, b]) => b.wallMs - a.wallMs);
+  const cpuMs = sorted.reduce((sum, [, result]) => sum + result.cpuMs, 0);
+  console.log("\nThe slowest files, with their time and their CPU time:");
+  for (const [file, result] of sorted.slice(0, SLOWEST_SHOWN)) {
+    console.log(`  ${seconds(result.wallMs)} ${seconds(result.cpuMs)}  ${file}`);
   }
-  const state = failed === 0 ? "ok    " : "FAILED";
-  const seconds = (ms / 1000).toFixed(1).padStart(5);
-  const name = relative(root, file);
-  console.log(`${state} ${seconds} s ${String(of.passed).padStart(5)} ${name}`);
+  console.log(`  ${seconds(performance.now())} ${seconds(cpuMs)}  all ${results.size} files\n`);
 }
 
-function describe(failure: Fail): string {
-  const place =
-    failure.file === undefined ? "" : ` (${relative(root, failure.file)}:${failure.line ?? 0})`;
-  const error = failure.details.error;
-  const cause =
-    error.cause instanceof Error ? (error.cause.stack ?? error.cause.message) : error.message;
-  return `\n✖ ${failure.name}${place}\n${cause.replace(/^/gm, "  ")}`;
+function printProblems(file: string, { failures, skipped }: FileResult): void {
+  for (const { name, line, reason } of failures) {
+    const place = line === undefined ? file : `${file}:${line}`;
+    console.log(`✖ ${name} (${place})\n${reason.replace(/^/gm, "  ")}\n`);
+  }
+  for (const name of skipped) console.log(`✖ ${name} (${file})\n  no test may be skipped\n`);
 }
 
-/** The option of Node to load a file of this folder first. */
-function importing(name: string): string {
-  return `--import=${new URL(name, import.meta.url).href}`;
-}
+const results = new Map<string, FileResult>();
+await inParallel(jobs, chosenFiles(), async (files) => {
+  using shared = new TestProcess();
+  for (const file of files) {
+    const order = { file: join(root, file), names: values.test, seed };
+    const result = await shared.run(order, FILE_MS_MAX);
+    results.set(file, result);
+    const state = result.failures.length + result.skipped.length === 0 ? "ok    " : "FAILED";
+    const times = `${seconds(result.wallMs)} ${seconds(result.cpuMs)} CPU`;
+    console.log(`${state} ${times} ${String(result.passed).padStart(5)} ${file}`);
+  }
+});
 
-async function runFiles(
-  chosen: readonly string[],
-  timeout: number,
-  nodeOptions: readonly string[] = [],
-): Promise<void> {
-  if (chosen.length === 0) return;
-  const stream = run({
-    files: chosen.map((file) => join(root, file)),
-    concurrency: Math.max(2, availableParallelism()),
-    timeout,
-    execArgv: [importing("test-ends.ts"), ...nodeOptions],
-    ...(values.test === undefined ? {} : { testNamePatterns: values.test }),
-  });
-  stream.on("test:summary", summary);
-  stream.on("test:stdout", ({ message }) => process.stdout.write(message));
-  stream.on("test:stderr", ({ message }) => process.stderr.write(message));
-  stream.on("test:fail", (failure) => {
-    // A suite or a file fails because of a test in it, which is reported by itself.
-    if (failure.details.type !== "suite" && !isOfSubtests(failure)) failures.push(failure);
-  });
-  for await (const _event of stream);
-}
-
-if (files.length === 0) {
-  console.error(`no test files in ${positionals.join(", ")}`);
-  process.exitCode = 2;
-} else {
-  const background = files.filter((file) => IN_BACKGROUND.test(file));
-  const others = files.filter((file) => !IN_BACKGROUND.test(file));
-  await Promise.all([
-    runFiles(others, TEST_TIMEOUT_MS),
-    runFiles(background, BACKGROUND_TIMEOUT_MS, [
-      importing("lowest-priority.ts"),
-      FEWER_COLLECTIONS,
-    ]),
-  ]);
-  for (const failure of failures) console.log(describe(failure));
-  if (failures.length > 0) console.log("");
-  printResult(counts.passed, counts.failed, counts.skipped);
-}
-
-function isOfSubtests(failure: Fail): boolean {
-  const error: Error & { failureType?: unknown } = failure.details.error;
-  return error.failureType === "subtestsFailed";
-}
+if (results.size > SLOWEST_SHOWN) printSlowest(results);
+for (const [file, result] of results) printProblems(file, result);
+const sumOf = (count: (result: FileResult) => number): number =>
+  [...results.values()].reduce((sum, result) => sum + count(result), 0);
+const skipped = sumOf((result) => result.skipped.length);
+const [passed, failed] = [sumOf((one) => one.passed), sumOf((one) => one.failures.length)];
+printResult(passed, failed, skipped);
+if (passed === 0) process.exitCode = 1;

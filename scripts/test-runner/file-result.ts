@@ -1,0 +1,34 @@
+/** What the runner asks of a test process. */
+export interface FileOrder {
+  /** An absolute path. */
+  readonly file: string;
+  /** Only tests with one of these names run. */
+  readonly names?: readonly string[] | undefined;
+  /** The seed of property tests. */
+  readonly seed: number;
+  /** Whether the first failure ends the file. */
+  readonly endsAtFailure?: boolean | undefined;
+}
+
+export interface Failure {
+  readonly name: string;
+  readonly line?: number | undefined;
+  readonly reason: string;
+}
+
+/** What a test process answers. */
+export interface FileResult {
+  readonly passed: number;
+  readonly skipped: readonly string[];
+  readonly failures: readonly Failure[];
+  /** Without the programs that the tests started. */
+  readonly cpuMs: number;
+  readonly wallMs: number;
+  /** The mutants whose code ran, in `npm run mutate`. */
+  readonly reached?: readonly string[] | undefined;
+}
+
+/** The result of a file that failed as a whole. */
+export function failedFile(name: string, reason: string, wallMs: number): FileResult {
+  return { passed: 0, skipped: [], failures: [{ name, reason }], cpuMs: 0, wallMs };
+}

@@ -1,0 +1,98 @@
+import { after, run, type EventData } from "node:test";
+import { pathToFileURL } from "node:url";
+import { inspect, isDeepStrictEqual } from "node:util";
+import fc from "fast-check";
+import type { Failure, FileOrder, FileResult } from "./file-result.ts";
+
+/** How long the `after` hooks of a file may take to close what it opened. */
+const CLOSING_MS_MAX = 30_000;
+
+/** Runs one test file in this process. It has ended when the event loop is empty, as it would in a process of its own. */
+export function runFile({ file, names, seed, endsAtFailure }: FileOrder): Promise<FileResult> {
+  const [cpuBefore, beganMs, sharedBefore] = [process.cpuUsage(), performance.now(), sharedState()];
+  const { promise, resolve } = Promise.withResolvers<FileResult>();
+  const failures: Failure[] = [];
+  const skipped: string[] = [];
+  let passed = 0;
+  let running = "it";
+  let closing: NodeJS.Timeout | undefined;
+  const end = (failure?: Failure): void => {
+    clearTimeout(closing);
+    process.off("beforeExit", onIdle);
+    if (failure !== undefined) failures.push(failure);
+    const { user, system } = process.cpuUsage(cpuBefore);
+    const wallMs = performance.now() - beganMs;
+    resolve({ passed, skipped, failures, cpuMs: (user + system) / 1000, wallMs });
+  };
+  const fail = (failure: Failure): void =>
+    endsAtFailure === true ? end(failure) : void failures.push(failure);
+  const onIdle = (): void => {
+    if (closing === undefined) end({ name: "the file", reason: `${running} waits for ever` });
+  };
+
+  fc.configureGlobal({ seed });
+  process.once("beforeExit", onIdle);
+  const stream = run({ files: [file], isolation: "none", testNamePatterns: names });
+  after(() => {
+    closing = setTimeout(() => end(leftOpen()), CLOSING_MS_MAX).unref();
+  });
+  stream.on("test:dequeue", ({ name }) => (running = `"${name}"`));
+  stream.on("test:pass", ({ name, skip, todo, details }) => {
+    if (skip !== undefined || todo !== undefined) skipped.push(name);
+    else if (name === file && names === undefined)
+      fail({ name: "the file", reason: "has no test" });
+    else if (name !== file && details.type !== "suite") passed++;
+  });
+  stream.on("test:fail", (failure) => {
+    if (!isOfSubtests(failure)) fail(failureOf(failure));
+  });
+  stream.on("test:diagnostic", ({ message }) => {
+    if (message.startsWith("Error: ")) fail({ name: "an error outside a test", reason: message });
+  });
+  stream.on("end", () => {
+    // Node does not report an error of a file that has declared a test before it; a second import repeats that error.
+    import(pathToFileURL(file).href).then(
+      () => end(changeOf(sharedBefore, sharedState())),
+      (thrown: unknown) =>
+        end(failures.length > 0 ? undefined : { name: "the file", reason: inspect(thrown) }),
+    );
+  });
+  stream.resume();
+  return promise;
+}
+
+/** A suite or a test fails because of a test in it, which is reported by itself. */
+function isOfSubtests({ details }: EventData.TestFail): boolean {
+  const error: Error & { failureType?: unknown } = details.error;
+  return error.failureType === "subtestsFailed";
+}
+
+function failureOf({ name, line, details: { error } }: EventData.TestFail): Failure {
+  const { cause } = error;
+  return { name, line, reason: cause instanceof Error ? inspectError(cause) : error.message };
+}
+
+function inspectError({ stack, message, cause }: Error): string {
+  const own = stack ?? message;
+  return cause instanceof Error ? `${own}\ncaused by ${inspectError(cause)}` : own;
+}
+
+function leftOpen(): Failure {
+  const open = process.getActiveResourcesInfo().join(", ");
+  return { name: "the file", reason: `its tests are done, and it left open: ${open}` };
+}
+
+/** What the next file in this process would inherit. */
+function sharedState(): Readonly<Record<string, string | undefined>> {
+  const { NODE_TEST_WORKER_ID: _ofNode, ...environment } = process.env;
+  return { ...environment, "the working directory": process.cwd() };
+}
+
+function changeOf(
+  before: ReturnType<typeof sharedState>,
+  now: ReturnType<typeof sharedState>,
+): Failure | undefined {
+  if (isDeepStrictEqual(before, now)) return undefined;
+  const changed = Object.keys({ ...before, ...now }).filter((name) => before[name] !== now[name]);
+  return { name: "the file", reason: `it changed ${changed.join(", ")} for the files after it` };
+}

@@ -1,0 +1,23 @@
+import { sep } from "node:path";
+import { filesBelow } from "../lib.ts";
+
+/** The name of a test file says which command runs it: `log.test.ts` is quick, `log.ci.test.ts` is for `.ci/run`. */
+export const SUITES = ["quick", "ci", "release", "interop"] as const;
+export type Suite = (typeof SUITES)[number];
+
+/** Tests in the first folders take longest, so they begin first and no process ends long after the others. */
+const FOLDERS = ["test/real-time", "test", "docker", "scripts", "bench", "src/simulator", "src"];
+
+export function suiteOf(file: string): Suite {
+  return SUITES.find((suite) => file.endsWith(`.${suite}.test.ts`)) ?? "quick";
+}
+
+/** The test files of all suites, relative to the clone, in the order in which they begin. */
+export function testFiles(): string[] {
+  return [...new Set(FOLDERS.flatMap((folder) => filesBelow(folder, ".test.ts")))];
+}
+
+/** Whether a file is this path, or is in this folder. */
+export function isAtOrBelow(file: string, path: string): boolean {
+  return path === "" || file === path || file.startsWith(`${path}${sep}`);
+}

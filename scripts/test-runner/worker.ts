@@ -1,0 +1,27 @@
+/** A process that runs the test files that its parent names, one after the other. */
+import asyncHooks from "node:async_hooks";
+import type { FileOrder, FileResult } from "./file-result.ts";
+
+// Node's runner follows every promise, only to name the test of an error that nothing caught. That makes tests on
+// virtual time take much longer. Without it such an error fails the file instead.
+const { createHook } = asyncHooks;
+asyncHooks.createHook = (callbacks) => createHook({ ...callbacks, trackPromises: false });
+const { runFile } = await import("./run-file.ts");
+asyncHooks.createHook = createHook;
+
+const report = (result: FileResult): void => {
+  process.channel?.ref();
+  process.send?.({ ...result, reached: globalThis.takeReachedMutants?.() });
+};
+
+process.on("message", (order: FileOrder) => {
+  // The end of a file is an empty event loop, so the channel must not keep the loop busy.
+  process.channel?.unref();
+  void runFile(order).then(report);
+});
+process.on("disconnect", () => process.exit(0));
+
+declare global {
+  /** Set by `npm run mutate`. */
+  var takeReachedMutants: (() => string[]) | undefined;
+}
