@@ -23,6 +23,7 @@ const commands = {
   moldau: { file: "src/cli/bin.ts", bundled: true },
   test: { file: "scripts/test.ts", startsBundle: true },
   check: { file: "scripts/check.ts" },
+  mutate: { file: "scripts/mutate.ts", startsBundle: true },
   golden: { file: "scripts/golden.ts" },
   interop: { file: "test/interop/run.ts", startsBundle: true },
   bench: { file: "bench/run.ts" },
