@@ -4,6 +4,7 @@
  */
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { startNode } from "../../src/server/node.ts";
@@ -21,10 +22,11 @@ const bootstrap = `127.0.0.1:${node.port}`;
 let consolePort: number | undefined;
 if (values.console === "on") {
   const [{ hostConsole }, { insightOf }] = await Promise.all([
-    import("../../src/cli/console/console-host.ts"),
-    import("../../src/cli/console/broker-insight.ts"),
+    import("../../src/host/console/console-host.ts"),
+    import("../../src/host/console/insight/broker-insight.ts"),
   ]);
   const host = await hostConsole({
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,
@@ -34,7 +36,7 @@ if (values.console === "on") {
       return connect(bootstrap, { clientId: "moldau-console" });
     },
     bootstrap,
-    insight: insightOf(node),
+    insight: insightOf(node, nodeHostPlatform.processMeter),
   });
   consolePort = host.port;
 }

@@ -1,4 +1,3 @@
-import type { HttpBindings } from "@hono/node-server";
 import { Hono } from "hono";
 import { messageOf } from "../core/errors.ts";
 import type { Disk } from "../platform/disk.ts";
@@ -7,6 +6,7 @@ import type { ConsoleState } from "./state/console-state.ts";
 import { TextStream } from "./http/event-stream.ts";
 import { below } from "./clusters/cluster-address.ts";
 import type { OnDemandConsole } from "./clusters/on-demand-console.ts";
+import { exchangeOf } from "./http/exchange.ts";
 import { hostCheck, problem, refuseChanges, sameSite, withPolicy } from "./http/guard.ts";
 import { metricLines } from "./metrics/metrics.ts";
 import { problemOf } from "./http/problem.ts";
@@ -81,9 +81,7 @@ export function consoleApp(options: ConsoleAppOptions): Hono {
 
 function onDemandRoutes(app: Hono, onDemand: OnDemandConsole): void {
   for (const path of ["/api/*", "/metrics", "/health"]) {
-    app.all(path, (context) =>
-      onDemand.fetch(context.req.raw, (context.env ?? {}) as Partial<HttpBindings>),
-    );
+    app.all(path, (context) => onDemand.fetch(context.req.raw, exchangeOf(context)));
   }
   app.onError((error, context) => {
     const { status, body } = problemOf(error);

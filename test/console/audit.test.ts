@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { connect } from "../../src/client/connect.ts";
 import { describeChange } from "../../src/console/audit/recorded-changes.ts";
 import { stateRoutes } from "../../src/console/console-app.ts";
@@ -21,6 +22,7 @@ let browser: Browser;
 
 const startHost = (): Promise<ConsoleHost> =>
   hostConsole({
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,

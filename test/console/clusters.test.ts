@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { freePorts } from "../../src/cli/start/free-ports.ts";
 import { clustersOfProfiles, profilesOf } from "../../src/cli/console/profile-clusters.ts";
 import { Options } from "../../src/cli/parsing/options.ts";
@@ -58,7 +59,12 @@ before(async () => {
   const names = profilesOf(terminal, options) ?? [];
   const clusters = await clustersOfProfiles(terminal, options, names, "127.0.0.1");
   const listen = { host: "127.0.0.1", port: 0, mayMove: false, logger: silentLogger };
-  host = await hostConsole({ ...listen, clusters, auditFile: `${scratch.path}/audit.jsonl` });
+  host = await hostConsole({
+    platform: nodeHostPlatform,
+    ...listen,
+    clusters,
+    auditFile: `${scratch.path}/audit.jsonl`,
+  });
   if (withoutBrowser !== false) return;
   await buildConsolePage();
   browser = await launchBrowser();

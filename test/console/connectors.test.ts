@@ -6,8 +6,9 @@ import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { connect } from "../../src/client/connect.ts";
 import { ConnectClient } from "../../src/console/connect/connect-client.ts";
 import { Masks } from "../../src/console/messages/masks.ts";
@@ -43,6 +44,7 @@ before(async () => {
     await kafka.admin.createTopic({ name: "orders-of-connect" });
   }
   const options = {
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,

@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
-import { insightOf } from "../../src/cli/console/broker-insight.ts";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
+import { insightOf } from "../../src/host/console/insight/broker-insight.ts";
 import { connect } from "../../src/client/connect.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
@@ -48,6 +49,7 @@ export async function startConsole(
   const errors: string[] = [];
   const registry = withRegistry ? await startTestRegistry(bootstrap) : undefined;
   const host: ConsoleHost = await hostConsole({
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,
@@ -57,7 +59,7 @@ export async function startConsole(
     },
     connect: () => connect(bootstrap, { clientId: "moldau-console" }),
     bootstrap,
-    insight: withInsight ? insightOf(node) : undefined,
+    insight: withInsight ? insightOf(node, nodeHostPlatform.processMeter) : undefined,
     registry: registry && new RegistryClient({ url: registry.url }, nodeHttp),
   });
   const kafka = await connect(bootstrap, { clientId: "shop" });

@@ -6,16 +6,14 @@ import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
-import { consoleAccess, type ConsoleAccess } from "../../src/cli/console/console-access.ts";
+import { consoleAccess, type ConsoleAccess } from "../../src/host/console/console-access.ts";
 import { consoleMasks } from "../../src/cli/console/console-masks.ts";
 import { Options } from "../../src/cli/parsing/options.ts";
-import {
-  hostConsole,
-  type ConsoleHost,
-  type ConsoleHostOptions,
-} from "../../src/cli/console/console-host.ts";
-import { addressesOfNode } from "../../src/cli/console/start-console.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
+import type { ConsoleHostOptions } from "../../src/host/console/console-options.ts";
+import { addressesOfNode } from "../../src/host/console/node-addresses.ts";
 import { connect } from "../../src/client/connect.ts";
 import { ConnectClient } from "../../src/console/connect/connect-client.ts";
 import type { AuditEntry } from "../../src/console/shared/audit-api.ts";
@@ -57,12 +55,13 @@ before(async () => {
     },
   });
   node = await startNode({ platform: nodePlatform, config, logger: silentLogger });
-  const source = { config, addressesOf: addressesOfNode(node, config) };
+  const source = { platform: nodeHostPlatform, config, addressesOf: addressesOfNode(node, config) };
   const decision = consoleAccess(source, "127.0.0.1");
   assert.ok("access" in decision);
   access = decision.access;
   startConsole = (options) =>
     hostConsole({
+      platform: nodeHostPlatform,
       host: "127.0.0.1",
       port: 0,
       mayMove: false,
@@ -179,7 +178,7 @@ test("each cluster of a console has its own logins", async () => {
     insight: undefined,
   }));
   const listen = { host: "127.0.0.1", port: 0, mayMove: false, logger: silentLogger };
-  const several = await hostConsole({ ...listen, clusters });
+  const several = await hostConsole({ platform: nodeHostPlatform, ...listen, clusters });
   try {
     const body = { user: "ada", password: "secret" };
     const path = "/clusters/prod/api/session";

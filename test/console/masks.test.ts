@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { consoleMasks } from "../../src/cli/console/console-masks.ts";
 import { Options } from "../../src/cli/parsing/options.ts";
 import { avro, connect, topic, type Kafka } from "../../src/client/index.ts";
@@ -29,6 +30,7 @@ before(async () => {
   kafka = await connect(target.bootstrap);
   const given = new Map([["mask", ["orders:value.*.email,orders:key", "people:value.email"]]]);
   host = await hostConsole({
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,

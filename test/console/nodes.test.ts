@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { connect } from "../../src/client/connect.ts";
 import type { NodesInfo } from "../../src/console/shared/api.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
@@ -20,6 +21,7 @@ let page: Page;
 before(async () => {
   cluster = await testBroker({ brokers: 3, network: "tcp" });
   host = await hostConsole({
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,

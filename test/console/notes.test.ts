@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser } from "playwright-core";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
-import { insightOf } from "../../src/cli/console/broker-insight.ts";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
+import { insightOf } from "../../src/host/console/insight/broker-insight.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { connect } from "../../src/client/connect.ts";
 import type { TopicNoteChange } from "../../src/console/shared/topic-note.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
@@ -25,13 +26,14 @@ before(async () => {
   await console_.kafka.admin.createTopics(names.map((name) => ({ name, partitions: 1 })));
   const { bootstrap } = console_;
   other = await hostConsole({
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,
     logger: silentLogger,
     connect: () => connect(bootstrap),
     bootstrap,
-    insight: insightOf(console_.node),
+    insight: insightOf(console_.node, nodeHostPlatform.processMeter),
     isReadOnly: true,
   });
   if (withoutBrowser !== false) return;

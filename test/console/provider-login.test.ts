@@ -6,10 +6,11 @@ import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
 import Provider from "oidc-provider";
 import type { Browser, Page } from "playwright-core";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
-import { consoleAccess } from "../../src/cli/console/console-access.ts";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
-import { addressesOfNode } from "../../src/cli/console/start-console.ts";
+import { consoleAccess } from "../../src/host/console/console-access.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
+import { addressesOfNode } from "../../src/host/console/node-addresses.ts";
 import { connect } from "../../src/client/connect.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
@@ -58,10 +59,16 @@ before(async () => {
   });
   node = await startNode({ platform: nodePlatform, config, logger: silentLogger });
   const provider = { issuer, clientId: CLIENT_ID, scope: "openid", parameters: {} };
-  const source = { config, addressesOf: addressesOfNode(node, config), provider };
+  const source = {
+    platform: nodeHostPlatform,
+    config,
+    addressesOf: addressesOfNode(node, config),
+    provider,
+  };
   const decision = consoleAccess(source, "127.0.0.1");
   assert.ok("access" in decision);
   host = await hostConsole({
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,

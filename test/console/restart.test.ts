@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { connect } from "../../src/client/connect.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
@@ -39,6 +40,7 @@ before(async () => {
   await kafka.close();
   // Like in `moldau console`: the console keeps running without the broker.
   host = await hostConsole({
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
-import { hostConsole, type ConsoleHost } from "../../src/cli/console/console-host.ts";
+import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { avro, connect, protobuf, topic } from "../../src/client/index.ts";
 import { nodeHttp } from "../../src/platform/node/http.ts";
 import { RegistryClient } from "../../src/schemas/registry-client.ts";
@@ -26,6 +27,7 @@ before(async () => {
   target = await startTarget();
   registry = await startTestRegistry(target.bootstrap);
   host = await hostConsole({
+    platform: nodeHostPlatform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { consoleAccess } from "../../src/cli/console/console-access.ts";
-import { addressesOfNode } from "../../src/cli/console/start-console.ts";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
+import { consoleAccess } from "../../src/host/console/console-access.ts";
+import { addressesOfNode } from "../../src/host/console/node-addresses.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { isWrongLogin } from "../../src/console/sessions/wrong-login.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
@@ -30,7 +31,7 @@ before(async () => {
     },
   });
   node = await startNode({ platform: nodePlatform, config, logger: silentLogger });
-  const source = { config, addressesOf: addressesOfNode(node, config) };
+  const source = { platform: nodeHostPlatform, config, addressesOf: addressesOfNode(node, config) };
   const decision = consoleAccess(source, "127.0.0.1");
   assert.ok("access" in decision && decision.access.logIn !== undefined);
   const { logIn } = decision.access;

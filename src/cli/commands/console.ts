@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { nodeHostPlatform } from "../../platform/node/host-platform.ts";
 import { Kafka } from "../../client/kafka.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
 import { silentLogger } from "../../telemetry/logger.ts";
@@ -13,9 +14,9 @@ import {
   CONSOLE_HOST,
   CONSOLE_PORT,
   hostConsole,
-  type ClusterAccess,
   type ConsoleHost,
-} from "../console/console-host.ts";
+} from "../../host/console/console-host.ts";
+import type { ClusterAccess } from "../../host/console/console-options.ts";
 import { consoleMasks } from "../console/console-masks.ts";
 import { clustersOfProfiles, profilesOf } from "../console/profile-clusters.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -42,10 +43,16 @@ export async function run(
   const profiles = profilesOf(terminal, options);
   if (profiles !== undefined) {
     const clusters = await clustersOfProfiles(terminal, options, profiles, address.host);
-    return serveUntilSignal(terminal, await hostConsole({ ...listen, clusters }));
+    return serveUntilSignal(
+      terminal,
+      await hostConsole({ platform: nodeHostPlatform, ...listen, clusters }),
+    );
   }
   const { kafka, ...access } = await oneCluster(terminal, options, address.host);
-  const code = await serveUntilSignal(terminal, await hostConsole({ ...listen, ...access }));
+  const code = await serveUntilSignal(
+    terminal,
+    await hostConsole({ platform: nodeHostPlatform, ...listen, ...access }),
+  );
   await kafka?.close();
   return code;
 }

@@ -1,10 +1,12 @@
 import { resolve } from "node:path";
+import { nodeHostPlatform } from "../../platform/node/host-platform.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { BrokerSettingName } from "../../config/broker-settings.ts";
 import { nodePlatform } from "../../platform/node/platform.ts";
-import type { AccessSource } from "../console/console-access.ts";
-import { addressText, startConsole } from "../console/start-console.ts";
-import { ClusterInsight } from "../insight/cluster-insight.ts";
+import type { AccessSource } from "../../host/console/console-access.ts";
+import { addressText } from "../../host/console/node-addresses.ts";
+import { startConsole } from "../console/start-console.ts";
+import { ClusterInsight } from "../../host/console/insight/cluster-insight.ts";
 import type { Logger } from "../../telemetry/logger.ts";
 import type { Options } from "../parsing/options.ts";
 import { announce } from "../start/announcement.ts";
@@ -84,7 +86,11 @@ export async function startCluster(
   }
   const bootstrap = nodes.flatMap((node) => node.bootstrap);
   const clients = bootstrap.map(({ host, port }) => addressText(host, port)).join(",");
-  const source = { config: loaded.config, addressesOf: listeners.addressesOf };
+  const source = {
+    platform: nodeHostPlatform,
+    config: loaded.config,
+    addressesOf: listeners.addressesOf,
+  };
   const registry = await registryFor(cluster, options, logger, source);
   const page = await startConsole({
     options,
@@ -130,7 +136,8 @@ function clusterFacts(nodes: readonly NodeFacts[]): NodeFacts {
 /** The figures of all nodes, for the console. */
 function insightOf(cluster: LocalCluster, { nodes }: ClusterFolder): ClusterInsight {
   return new ClusterInsight({
-    clock: nodePlatform.clock,
+    clock: nodeHostPlatform.clock,
+    startedMs: nodeHostPlatform.processMeter.startedMs,
     nodeIds: nodes.map(({ id }) => id),
     ask: (id, about, question) => cluster.ask(id, about, question),
   });

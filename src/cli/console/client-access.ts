@@ -6,8 +6,8 @@ import type {
 } from "../../console/sessions/identity-provider.ts";
 import type { LoggedIn } from "../../console/sessions/sessions.ts";
 import { usageProblem } from "../terminal/problem.ts";
-import { connectAs, isLocalHost } from "./console-access.ts";
-import type { ClusterAccess } from "./console-host.ts";
+import { connectAs, isLocalHost } from "../../host/console/console-access.ts";
+import type { ClusterAccess } from "../../host/console/console-options.ts";
 
 /**
  * On this machine the console has the rights of the command line's login. From other machines it asks for logins,

@@ -1,13 +1,8 @@
 import { Masks } from "../../console/messages/masks.ts";
+import type { ConsoleMasks } from "../../host/console/console-options.ts";
 import { readText } from "../files/read-file.ts";
 import type { Options } from "../parsing/options.ts";
 import { usageProblem } from "../terminal/problem.ts";
-
-/** The fields that a console hides, and the users who see them all the same. */
-export interface ConsoleMasks {
-  readonly masks: Masks;
-  readonly exceptUsers: ReadonlySet<string>;
-}
 
 /** Reads `--mask`, `--mask-file` and `--unmask-for`; for a broker's console they begin with `--console-`. */
 export function consoleMasks(

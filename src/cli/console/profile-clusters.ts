@@ -10,7 +10,7 @@ import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { clientAccess } from "./client-access.ts";
 import { connectClustersOf } from "./connect-cluster.ts";
-import type { NamedCluster } from "./console-host.ts";
+import type { NamedCluster } from "../../host/console/console-options.ts";
 
 /** A browser waits so long for a cluster that is away. */
 const CONNECT_MAX_MS = 5000;

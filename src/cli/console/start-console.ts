@@ -1,17 +1,24 @@
-import type { BrokerConfig } from "../../config/broker-config.ts";
-import { usesTls } from "../../config/listener-security.ts";
 import { nodeListeners } from "../../config/listeners.ts";
 import type { BrokerInsight } from "../../console/sampling/broker-insight.ts";
-import type { RunningNode } from "../../server/node.ts";
+import type { HttpCaller } from "../../platform/http.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
 import type { Logger } from "../../telemetry/logger.ts";
 import type { Options } from "../parsing/options.ts";
-import { consoleAccess, type AccessDecision, type AccessSource } from "./console-access.ts";
+import {
+  consoleAccess,
+  type AccessDecision,
+  type AccessSource,
+} from "../../host/console/console-access.ts";
 import { readIdentityProvider } from "./identity-provider-file.ts";
 import { connectClusterOf } from "./connect-cluster.ts";
 import { consoleMasks } from "./console-masks.ts";
-import { CONSOLE_HOST, CONSOLE_PORT, hostConsole, type ConsoleHost } from "./console-host.ts";
+import {
+  CONSOLE_HOST,
+  CONSOLE_PORT,
+  hostConsole,
+  type ConsoleHost,
+} from "../../host/console/console-host.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 
 const PORT_MAX = 65_535;
@@ -96,6 +103,7 @@ export async function startConsole({
   }
   try {
     return await hostConsole({
+      platform: source.platform,
       ...address,
       ...decision.access,
       names: nodeListeners(source.config).advertised.map(({ host }) => host),
@@ -107,7 +115,8 @@ export async function startConsole({
       bootstrap,
       insight,
       connectCluster: connectClusterOf(options, "console-connect"),
-      registry: registry === undefined ? undefined : await registryClientOf(registry),
+      registry:
+        registry === undefined ? undefined : await registryClientOf(registry, source.platform.http),
     });
   } catch (error) {
     logger.warn(`starting without a console: cannot listen on ${address.host}:${address.port}`, {
@@ -129,29 +138,7 @@ function accessWith(source: AccessSource, file: string | undefined, host: string
 }
 
 /** Loaded only with a registry: it would slow down the start of the broker. */
-async function registryClientOf(url: string): Promise<RegistryClient> {
-  const [{ RegistryClient: Client }, { nodeHttp }] = await Promise.all([
-    import("../../schemas/registry-client.ts"),
-    import("../../platform/node/http.ts"),
-  ]);
-  return new Client({ url: url.replace("//0.0.0.0:", "//127.0.0.1:") }, nodeHttp);
-}
-
-/** The address of a running node's listener for its own console. */
-export function addressesOfNode(node: RunningNode, config: BrokerConfig): (name: string) => string {
-  return (name) => {
-    const open = node.listeners.find((listener) => listener.name === name);
-    const advertised = nodeListeners(config).advertised.find((listener) => listener.name === name);
-    // The certificate has the advertised name.
-    const isNamed = advertised !== undefined && usesTls(advertised);
-    const host = (isNamed ? advertised.host : open?.host) ?? "";
-    const port = (isNamed && advertised.port !== 0 ? advertised.port : open?.port) ?? 0;
-    const isAnyHost = ["0.0.0.0", "::", ""].includes(host);
-    return addressText(isAnyHost ? (isNamed ? "localhost" : CONSOLE_HOST) : host, port);
-  };
-}
-
-/** `host:port`, with brackets around an IPv6 address. */
-export function addressText(host: string, port: number): string {
-  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
+async function registryClientOf(url: string, http: HttpCaller): Promise<RegistryClient> {
+  const { RegistryClient: Client } = await import("../../schemas/registry-client.ts");
+  return new Client({ url: url.replace("//0.0.0.0:", "//127.0.0.1:") }, http);
 }

@@ -3,7 +3,7 @@ import type { Server as HttpServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../telemetry/logger.ts";
-import { consoleAccess, type AccessSource } from "../console/console-access.ts";
+import { consoleAccess, type AccessSource } from "../../host/console/console-access.ts";
 import type { Options } from "../parsing/options.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 

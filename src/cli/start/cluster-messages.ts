@@ -1,4 +1,8 @@
-import type { FigureAnswers, FigureQuestions, FigureTopic } from "../insight/figures-messages.ts";
+import type {
+  FigureAnswers,
+  FigureQuestions,
+  FigureTopic,
+} from "../../host/console/insight/figures-messages.ts";
 import type { NodeFacts } from "./banner.ts";
 
 /** The file in the folder of `--brokers` that lists the nodes whose data belongs to it. */

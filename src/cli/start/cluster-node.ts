@@ -1,7 +1,8 @@
+import { nodeHostPlatform } from "../../platform/node/host-platform.ts";
 import { nodePlatform } from "../../platform/node/platform.ts";
 import { startNode } from "../../server/node.ts";
 import { parseFor } from "../command-line/parse.ts";
-import { FiguresSource } from "../insight/figures-source.ts";
+import { FiguresSource } from "../../host/console/insight/figures-source.ts";
 import { SecureFolder } from "../secure/secure-folder.ts";
 import { startSpec } from "../specs/start.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -51,7 +52,7 @@ export async function runClusterNode(
     return undefined;
   });
   if (node !== undefined) {
-    answers = new FiguresSource(node, logger);
+    answers = new FiguresSource(node, nodeHostPlatform.processMeter, logger);
     const secured = SecureFolder.with(args[0]);
     if (secured !== undefined) {
       const { storeNewUsers } = await import("../secure/store-new-users.ts");
@@ -73,7 +74,7 @@ export async function runClusterNode(
 }
 
 async function reply(ask: Ask, source: FiguresSource | undefined): Promise<void> {
-  tell({ kind: "answer", id: ask.id, answer: await source?.answer(ask) });
+  tell({ kind: "answer", id: ask.id, answer: await source?.answer(ask.about, ask.question) });
 }
 
 function tell(message: FromNode): void {

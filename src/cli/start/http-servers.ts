@@ -1,9 +1,11 @@
+import { nodeHostPlatform } from "../../platform/node/host-platform.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { logDirsOf } from "../../config/config-checks.ts";
 import type { RunningNode } from "../../server/node.ts";
 import type { Logger } from "../../telemetry/logger.ts";
-import { insightOf } from "../console/broker-insight.ts";
-import { addressesOfNode, startConsole } from "../console/start-console.ts";
+import { insightOf } from "../../host/console/insight/broker-insight.ts";
+import { addressesOfNode } from "../../host/console/node-addresses.ts";
+import { startConsole } from "../console/start-console.ts";
 import type { Options } from "../parsing/options.ts";
 import { startRegistry } from "../registry/start-registry.ts";
 import type { NodeFacts } from "./banner.ts";
@@ -26,7 +28,7 @@ export async function openHttpServers(
 ): Promise<HttpServers> {
   // Both read topics from a broker.
   if (bootstrap === "") return { facts: {}, close: () => Promise.resolve() };
-  const source = { config, addressesOf: addressesOfNode(node, config) };
+  const source = { platform: nodeHostPlatform, config, addressesOf: addressesOfNode(node, config) };
   const registry = await startRegistry(options, logger, source).catch(async (thrown: unknown) => {
     await node.close();
     throw thrown;
@@ -35,7 +37,7 @@ export async function openHttpServers(
     options,
     logger,
     bootstrap,
-    insight: insightOf(node),
+    insight: insightOf(node, nodeHostPlatform.processMeter),
     source,
     folder: logDirsOf(config)[0] ?? ".",
     // The console has no login for the registry.

@@ -1,6 +1,10 @@
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Logger } from "../../telemetry/logger.ts";
-import type { FigureAnswers, FigureQuestions, FigureTopic } from "../insight/figures-messages.ts";
+import type {
+  FigureAnswers,
+  FigureQuestions,
+  FigureTopic,
+} from "../../host/console/insight/figures-messages.ts";
 import type { NodeFacts } from "./banner.ts";
 import { NodeProcess, type NodeProcessOptions } from "./node-process.ts";
 

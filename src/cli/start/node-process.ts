@@ -2,7 +2,11 @@ import { fork, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { NodeFacts } from "./banner.ts";
 import { Problem } from "../terminal/problem.ts";
-import type { FigureAnswers, FigureQuestions, FigureTopic } from "../insight/figures-messages.ts";
+import type {
+  FigureAnswers,
+  FigureQuestions,
+  FigureTopic,
+} from "../../host/console/insight/figures-messages.ts";
 import { CLUSTER_NODE, STOP, type Ask, type FromNode, type ToNode } from "./cluster-messages.ts";
 
 export interface NodeProcessOptions {

@@ -1,5 +1,5 @@
-import type { HttpBindings } from "@hono/node-server";
 import type { MiddlewareHandler } from "hono";
+import { exchangeOf } from "../http/exchange.ts";
 import { bodyRead } from "../http/request.ts";
 import { problemOf } from "../http/problem.ts";
 import type { AuditEntry } from "../shared/audit-api.ts";
@@ -14,14 +14,13 @@ export function auditChanges({ audit, kafka }: ConsoleState): MiddlewareHandler 
     if (audit === undefined || ["GET", "HEAD", "OPTIONS"].includes(method)) return;
     const change = describeChange(method, path, bodyRead(context));
     if (change === undefined) return;
-    const { incoming } = (context.env ?? {}) as Partial<HttpBindings>;
     const { clock } = kafka.cluster.platform;
     await audit.log.append({
       at: new Date(clock.nowMs()).toISOString(),
       cluster: clusterOf(kafka.cluster),
       ...(audit.profile === undefined ? {} : { profile: audit.profile }),
       ...(audit.user === undefined ? {} : { user: audit.user }),
-      address: incoming?.socket.remoteAddress ?? "",
+      address: exchangeOf(context).remoteAddress,
       ...change,
       ...(await resultOf(context.res, context.error)),
     });

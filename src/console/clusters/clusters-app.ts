@@ -1,4 +1,5 @@
 import { Hono } from "hono";
+import type { HttpExchange, HttpHandler } from "../../platform/http-server.ts";
 import { problem, withPolicy } from "../http/guard.ts";
 import { pathOfCluster } from "./cluster-address.ts";
 
@@ -6,15 +7,15 @@ import { pathOfCluster } from "./cluster-address.ts";
 export interface ClusterConsole {
   readonly name: string;
   /** Serves the page, the API and the metrics, with and without {@link pathOfCluster} before the path. */
-  readonly fetch: (request: Request, env: object) => Response | Promise<Response>;
+  readonly handle: HttpHandler;
 }
 
 /**
  * Serves several clusters, each below a path of its own. Paths without a cluster belong to the first one, so that
  * addresses still work when a console gets more clusters. Redirects are relative, for proxies that add a path.
  */
-export function clustersApp(clusters: readonly ClusterConsole[]): Hono<{ Bindings: object }> {
-  const app = new Hono<{ Bindings: object }>();
+export function clustersApp(clusters: readonly ClusterConsole[]): Hono<{ Bindings: HttpExchange }> {
+  const app = new Hono<{ Bindings: HttpExchange }>();
   const byName = new Map(clusters.map((cluster) => [cluster.name, cluster]));
   const [first] = clusters;
   if (first === undefined) throw new Error("a console needs a cluster");
@@ -25,7 +26,7 @@ export function clustersApp(clusters: readonly ClusterConsole[]): Hono<{ Binding
   });
   app.all("/clusters/:name/*", (context, next) => {
     const cluster = byName.get(context.req.param("name"));
-    return cluster === undefined ? next() : cluster.fetch(context.req.raw, context.env);
+    return cluster === undefined ? next() : cluster.handle(context.req.raw, context.env);
   });
   app.all("/clusters/*", withPolicy, (context) =>
     problem(context, 404, {
@@ -34,6 +35,6 @@ export function clustersApp(clusters: readonly ClusterConsole[]): Hono<{ Binding
       remedy: "Open the console without /clusters in its address, and choose a cluster.",
     }),
   );
-  app.all("*", (context) => first.fetch(context.req.raw, context.env));
+  app.all("*", (context) => first.handle(context.req.raw, context.env));
   return app;
 }

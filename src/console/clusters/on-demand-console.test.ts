@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import { Hono } from "hono";
 import { SimClock } from "../../simulator/sim-clock.ts";
@@ -23,8 +22,8 @@ function consoleUnderTest() {
     return Promise.resolve({ state, routes });
   };
   const onDemand = new OnDemandConsole({ clock, open });
-  const request = (env = {}): Response | Promise<Response> =>
-    onDemand.fetch(new Request("http://localhost/"), env);
+  const request = (onEnd = (ended: () => void): void => ended()): Promise<Response> =>
+    onDemand.fetch(new Request("http://localhost/"), { remoteAddress: "127.0.0.1", onEnd });
   return { clock, counts, request, onDemand };
 }
 
@@ -42,12 +41,12 @@ test("a cluster is connected with the first request, and disconnected when it is
 
 test("an open page or download keeps its cluster connected", async () => {
   const { clock, counts, request } = consoleUnderTest();
-  const outgoing = new EventEmitter();
-  await request({ outgoing });
+  let closePage = (): void => undefined;
+  await request((ended) => (closePage = ended));
   await request();
   await clock.run({ untilMs: clock.monotonicMs() + 2 * UNUSED_MAX_MS });
   assert.equal(counts.closed, 0);
-  outgoing.emit("close");
+  closePage();
   await clock.run({ untilMs: clock.monotonicMs() + UNUSED_MAX_MS + 1 });
   assert.equal(counts.closed, 1);
 });

@@ -1,5 +1,5 @@
-import type { HttpBindings } from "@hono/node-server";
 import type { Clock, Timer } from "../../platform/clock.ts";
+import type { HttpExchange } from "../../platform/http-server.ts";
 import type { UserConsole } from "../sessions/sessions.ts";
 
 /** A cluster without requests for so long is disconnected, and its history deleted. */
@@ -26,15 +26,13 @@ export class OnDemandConsole {
   }
 
   /** Answers a request. Rejects with the error of the connection if the cluster is away. */
-  async fetch(request: Request, env: Partial<HttpBindings>): Promise<Response> {
+  async fetch(request: Request, exchange: HttpExchange): Promise<Response> {
     this.#requests++;
     this.#timer?.cancel();
     // Event streams and downloads last longer than this call.
-    const { outgoing } = env;
-    if (outgoing === undefined || outgoing.destroyed) this.#onEnd();
-    else outgoing.once("close", () => this.#onEnd());
+    exchange.onEnd(() => this.#onEnd());
     const { routes } = await this.#connected();
-    return routes.fetch(request, env);
+    return routes.fetch(request, exchange);
   }
 
   async close(): Promise<void> {

@@ -1,3 +1,4 @@
+import type { ProcessUsage } from "../../platform/process-meter.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 
 /**
@@ -54,7 +55,7 @@ export interface ProcessNow {
   /** Open client connections. */
   readonly connections: number;
   /** CPU and event loop delays are measured since the last call with the same reader. */
-  readonly process: ProcessFacts;
+  readonly process: ProcessUsage;
   /** Answers of the authorizer since the start; `undefined` without one. */
   readonly authorizer: AuthorizerFigures | undefined;
   /** The quotas that clients used lately. */
@@ -176,14 +177,4 @@ export interface ApiLatency {
   readonly counts: ArrayLike<number>;
   readonly sumMs: number;
   readonly count: number;
-}
-
-export interface ProcessFacts {
-  readonly residentBytes: number;
-  readonly heapUsedBytes: number;
-  readonly externalBytes: number;
-  /** 100 is one core. */
-  readonly cpuPercent: number;
-  readonly eventLoopP99Ms: number;
-  readonly eventLoopMaxMs: number;
 }

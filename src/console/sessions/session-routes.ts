@@ -1,6 +1,6 @@
-import type { HttpBindings } from "@hono/node-server";
 import type { Context, Hono } from "hono";
 import { deleteCookie, getCookie, setCookie } from "hono/cookie";
+import { exchangeOf } from "../http/exchange.ts";
 import { problem } from "../http/guard.ts";
 import { problemOf } from "../http/problem.ts";
 import { BadRequest, readBody, text } from "../http/request.ts";
@@ -55,7 +55,7 @@ export function sessionRoutes(
     const body = await readBody<{ user: unknown; password: unknown }>(context, "user", "password");
     const user = text(body.user, "The user").slice(0, USER_CHARS_MAX);
     const password = text(body.password, "The password").slice(0, PASSWORD_CHARS_MAX);
-    enter(context, await sessions.logIn({ user, password }, addressOf(context)));
+    enter(context, await sessions.logIn({ user, password }, exchangeOf(context).remoteAddress));
     return context.json({ login: "required", user, isReadOnly } satisfies SessionInfo);
   });
 
@@ -150,7 +150,10 @@ function scrapeRoute(
         session = await sessions.useToken(found);
       } else {
         const [user = "", ...rest] = Buffer.from(found, "base64").toString("utf8").split(":");
-        session = await sessions.logIn({ user, password: rest.join(":") }, addressOf(context));
+        session = await sessions.logIn(
+          { user, password: rest.join(":") },
+          exchangeOf(context).remoteAddress,
+        );
       }
       const [oldest] = scrapers;
       if (oldest !== undefined && scrapers.size >= SCRAPERS_MAX) {
@@ -183,9 +186,4 @@ function isEncrypted(context: Context): boolean {
     new URL(context.req.url).protocol === "https:" ||
     context.req.header("x-forwarded-proto") === "https"
   );
-}
-
-function addressOf(context: Context): string {
-  const { incoming } = (context.env ?? {}) as Partial<HttpBindings>;
-  return incoming?.socket.remoteAddress ?? "";
 }

@@ -4,7 +4,7 @@ import type {
   FigureReader,
   ProcessNow,
   QuotaUsage,
-} from "../../console/sampling/broker-insight.ts";
+} from "../../../console/sampling/broker-insight.ts";
 import {
   Table,
   type ChangedFigures,

@@ -1,24 +1,29 @@
-import type { RunningNode } from "../../server/node.ts";
-import type { Logger } from "../../telemetry/logger.ts";
-import type { Ask } from "../start/cluster-messages.ts";
-import type { FigureAnswers, FigureTopic } from "./figures-messages.ts";
+import type { ProcessMeter } from "../../../platform/process-meter.ts";
+import type { RunningNode } from "../../../server/node.ts";
+import type { Logger } from "../../../telemetry/logger.ts";
+import type { FigureAnswers, FigureQuestions, FigureTopic } from "./figures-messages.ts";
 import type { NodeAnswers } from "./node-answers.ts";
 
 /** The figures for the console in the starting process. Their code is loaded when it is first opened. */
 export class FiguresSource {
   readonly #node: RunningNode;
+  readonly #meter: ProcessMeter;
   readonly #logger: Logger;
   #answers: Promise<NodeAnswers> | undefined;
 
-  constructor(node: RunningNode, logger: Logger) {
+  constructor(node: RunningNode, meter: ProcessMeter, logger: Logger) {
     this.#node = node;
+    this.#meter = meter;
     this.#logger = logger;
   }
 
-  async answer({ about, question }: Ask): Promise<FigureAnswers[FigureTopic] | undefined> {
+  async answer<T extends FigureTopic>(
+    about: T,
+    question: FigureQuestions[T],
+  ): Promise<FigureAnswers[T] | undefined> {
     try {
       this.#answers ??= import("./node-answers.ts").then(
-        ({ NodeAnswers: Answers }) => new Answers(this.#node),
+        ({ NodeAnswers: Answers }) => new Answers(this.#node, this.#meter),
       );
       return (await this.#answers).answer(about, question);
     } catch (error) {

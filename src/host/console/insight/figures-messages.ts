@@ -1,8 +1,5 @@
-import type {
-  AuthorizerFigures,
-  FigureReader,
-  ProcessFacts,
-} from "../../console/sampling/broker-insight.ts";
+import type { AuthorizerFigures, FigureReader } from "../../../console/sampling/broker-insight.ts";
+import type { ProcessUsage } from "../../../platform/process-meter.ts";
 
 /** What the starting process asks a node of `--brokers` for its console, by name. All messages are JSON. */
 export interface FigureQuestions {
@@ -50,7 +47,7 @@ export interface ChangedFigures {
   /** Tells processes of a node apart: after a restart all rows are new. */
   readonly startedMs: number;
   readonly connections: number;
-  readonly process: ProcessFacts;
+  readonly process: ProcessUsage;
   readonly authorizer?: AuthorizerFigures;
   readonly brokerCount: number;
   /** Grows whenever topics or their partitions change. */

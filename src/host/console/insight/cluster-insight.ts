@@ -1,4 +1,4 @@
-import { LATENCY_BUCKETS_MS } from "../../broker/observer/observer.ts";
+import { LATENCY_BUCKETS_MS } from "../../../broker/observer/observer.ts";
 import type {
   BrokerInsight,
   ClientAddress,
@@ -9,8 +9,8 @@ import type {
   FigureReader,
   GroupInsight,
   Observations,
-} from "../../console/sampling/broker-insight.ts";
-import type { Clock } from "../../platform/clock.ts";
+} from "../../../console/sampling/broker-insight.ts";
+import type { Clock } from "../../../platform/clock.ts";
 import type {
   ClientPair,
   FigureAnswers,
@@ -29,6 +29,8 @@ const FETCHES_CHUNK = 1000;
 
 export interface ClusterInsightOptions {
   readonly clock: Clock;
+  /** When the starting process started, in milliseconds since 1970. */
+  readonly startedMs: number;
   readonly nodeIds: readonly number[];
   /** Asks the process of a node. */
   readonly ask: <T extends FigureTopic>(
@@ -41,7 +43,7 @@ export interface ClusterInsightOptions {
 /** The figures of the nodes of `moldau start --brokers`, for the console in the process that has started them. */
 export class ClusterInsight implements BrokerInsight {
   readonly nodeId = undefined;
-  readonly startedMs = Date.now() - performance.now();
+  readonly startedMs: number;
   readonly #clock: Clock;
   readonly #nodes: readonly NodeFigures[];
   readonly #merged: MergedFigures = {
@@ -52,7 +54,8 @@ export class ClusterInsight implements BrokerInsight {
   };
   #isObserving = false;
 
-  constructor({ clock, nodeIds, ask }: ClusterInsightOptions) {
+  constructor({ clock, startedMs, nodeIds, ask }: ClusterInsightOptions) {
+    this.startedMs = startedMs;
     this.#clock = clock;
     this.#nodes = nodeIds.map((id) => {
       const askNode: AskNode = (about, question) => ask(id, about, question);

@@ -1,12 +1,13 @@
-import type { ClientTraffic, Reader } from "../../broker/observer/observer.ts";
+import type { ClientTraffic, Reader } from "../../../broker/observer/observer.ts";
 import type {
   ClientMetric,
   FigureReader,
   GroupCommit,
   QuotaUsage,
-} from "../../console/sampling/broker-insight.ts";
-import type { RunningNode } from "../../server/node.ts";
-import { insightOf } from "../console/broker-insight.ts";
+} from "../../../console/sampling/broker-insight.ts";
+import type { ProcessMeter } from "../../../platform/process-meter.ts";
+import type { RunningNode } from "../../../server/node.ts";
+import { insightOf } from "./broker-insight.ts";
 import { ChangedRows } from "./changed-rows.ts";
 import {
   Table,
@@ -78,9 +79,9 @@ export class NodeAnswers {
   #topics: unknown;
   #topicsVersion = 0;
 
-  constructor(node: RunningNode) {
+  constructor(node: RunningNode, meter: ProcessMeter) {
     this.#node = node;
-    this.#insight = insightOf(node);
+    this.#insight = insightOf(node, meter);
     this.#produced = new ChangedRows({
       table: Table.produced,
       keyOf: (traffic) => traffic,

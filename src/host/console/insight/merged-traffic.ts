@@ -1,4 +1,4 @@
-import type { ClientTraffic } from "../../console/sampling/broker-insight.ts";
+import type { ClientTraffic } from "../../../console/sampling/broker-insight.ts";
 
 /** Pairs of client and topic that are kept each for itself, as in a broker. All others are one row without a topic. */
 const PAIRS_MAX = 20_000;

@@ -1,16 +1,16 @@
 /** Decides how the console of a node reaches its cluster: openly, or as the user who logs in. */
-import { rootCertificates } from "node:tls";
 import type { Kafka } from "../../client/kafka.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { enabledMechanisms, usesSasl, usesTls } from "../../config/listener-security.ts";
 import { LOCAL_HOSTS, nodeListeners, type Listener } from "../../config/listeners.ts";
 import type { IdentityProviderOptions } from "../../console/sessions/identity-provider.ts";
 import type { Credentials, LoggedIn } from "../../console/sessions/sessions.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
+import type { HostPlatform } from "../../platform/host-platform.ts";
+import type { ServerCertificate } from "../../platform/http-server.ts";
 import type { TlsOptions } from "../../platform/network.ts";
 import { certificatesOf } from "../../server/key-stores.ts";
 import { isWrongLogin } from "../../console/sessions/wrong-login.ts";
-import type { ConsoleHostOptions, ServerCertificate } from "./console-host.ts";
+import type { ConsoleHostOptions } from "./console-options.ts";
 
 const CLIENT_ID = "moldau-console";
 /** With several mechanisms a user may have a password for only one. The safest comes first. */
@@ -24,6 +24,7 @@ export type AccessDecision =
   | { readonly refusal: string; readonly remedy: string };
 
 export interface AccessSource {
+  readonly platform: HostPlatform;
   readonly config: BrokerConfig;
   /** The addresses of the brokers for a listener's name, `host:port` with commas between. */
   readonly addressesOf: (listener: string) => string;
@@ -97,7 +98,11 @@ function openAccess(source: AccessSource, listener: Listener): ConsoleAccess {
       // Loaded with the first connection: the client would slow down the start of the broker.
       const { connect } = await import("../../client/connect.ts");
       const tls = await tlsTo(source, listener);
-      return connect(source.addressesOf(listener.name), { clientId: CLIENT_ID, tls });
+      return connect(source.addressesOf(listener.name), {
+        platform: source.platform,
+        clientId: CLIENT_ID,
+        tls,
+      });
     },
   };
 }
@@ -113,6 +118,7 @@ function tokenAccess(
       logIn: async ({ user, token }) => {
         const { connect } = await import("../../client/connect.ts");
         const kafka = await connect(source.addressesOf(listener.name), {
+          platform: source.platform,
           clientId: CLIENT_ID,
           tls: await tlsTo(source, listener),
           sasl: { mechanism: "OAUTHBEARER", token },
@@ -126,13 +132,13 @@ function tokenAccess(
 
 /** Secrets from other machines need encryption. On this one, browsers would only warn of the authority. */
 function tlsOfConsole(
-  { config }: AccessSource,
+  { platform, config }: AccessSource,
   listener: Listener,
   isLocal: boolean,
 ): ConsoleAccess["tls"] {
   if (isLocal || !usesTls(listener)) return undefined;
   return async (): Promise<ServerCertificate> => {
-    const { disk } = nodePlatform;
+    const { disk } = platform;
     const own = await certificatesOf({ config, disk, listener: listener.name });
     return {
       cert: String(own.cert),
@@ -155,7 +161,7 @@ function loginAccess(source: AccessSource, listener: Listener, isLocal: boolean)
         usesTls(listener),
         async (sasl) => {
           const { connect } = await import("../../client/connect.ts");
-          return connect(address, { clientId: CLIENT_ID, tls, sasl });
+          return connect(address, { platform: source.platform, clientId: CLIENT_ID, tls, sasl });
         },
       );
     },
@@ -190,16 +196,19 @@ export async function connectAs(
 
 /** The client's side of a listener's TLS. */
 async function tlsTo(
-  { config }: AccessSource,
+  { platform, config }: AccessSource,
   listener: Listener,
 ): Promise<TlsOptions | undefined> {
   if (!usesTls(listener)) return undefined;
   const { name } = listener;
-  const own = await certificatesOf({ config, disk: nodePlatform.disk, listener: name });
+  const own = await certificatesOf({ config, disk: platform.disk, listener: name });
   const needsIdentity = config.getFor(name, "ssl.client.auth") !== "none";
   return {
     // Without an authority of its own, the certificate is self-signed or of a public one.
-    ca: own.ca ?? [...rootCertificates, ...(own.cert === undefined ? [] : [own.cert].flat())],
+    ca: own.ca ?? [
+      ...(await platform.rootCertificates()),
+      ...(own.cert === undefined ? [] : [own.cert].flat()),
+    ],
     verifyHost: config.getFor(name, "ssl.endpoint.identification.algorithm") !== "",
     ...(needsIdentity ? { cert: own.cert, key: own.key, passphrase: own.passphrase } : {}),
   };

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nodePlatform } from "../../platform/node/platform.ts";
+import { SimClock } from "../../../simulator/sim-clock.ts";
 import { ClusterInsight, type ClusterInsightOptions } from "./cluster-insight.ts";
 import { Table, type ChangedFigures, type Row } from "./figures-messages.ts";
+
+const clock = new SimClock();
 
 const figures = (startedMs: number, rows: readonly Row[]): ChangedFigures => ({
   startedMs,
@@ -29,7 +31,8 @@ function insightWith(
   const ask = (id: number, about: string): Promise<unknown> =>
     Promise.resolve(about === "figures" ? answers[id]?.shift() : null);
   return new ClusterInsight({
-    clock: nodePlatform.clock,
+    clock,
+    startedMs: 0,
     nodeIds: [1, 2],
     ask: ask as ClusterInsightOptions["ask"],
   });
@@ -55,13 +58,13 @@ test("sums over all nodes do not fall when a node ends and starts again", async 
     running: insight.processes().map((one) => one.now("page") !== undefined),
     covered: [1, 2].map((id) => insight.covers(id)),
   });
-  await insight.refresh("page");
+  await clock.wait(insight.refresh("page"));
   const both = [true, true];
   assert.deepEqual(now(), { bytes: [110], requests: [5, 3], running: both, covered: both });
-  await insight.refresh("page");
+  await clock.wait(insight.refresh("page"));
   const first = [true, false];
   assert.deepEqual(now(), { bytes: [110], requests: [5, 3], running: first, covered: first });
-  await insight.refresh("page");
+  await clock.wait(insight.refresh("page"));
   assert.deepEqual(now(), { bytes: [117], requests: [5, 5], running: both, covered: both });
   assert.equal(insight.softwareOf("shop", "127.0.0.1"), "java 4.3");
 });
@@ -72,14 +75,13 @@ test("a node that does not answer delays one sample, not those after it", async 
     1: [figures(1, []), figures(1, []), figures(1, [])],
     2: [late.promise, figures(2, [])],
   });
-  await insight.refresh("page");
+  await clock.wait(insight.refresh("page"));
   assert.deepEqual([insight.covers(1), insight.covers(2)], [true, false]);
   // Would wait for the node if it were asked again.
-  await insight.refresh("page");
+  await clock.wait(insight.refresh("page"));
   assert.deepEqual([insight.covers(1), insight.covers(2)], [true, false]);
   late.resolve(undefined);
-  await late.promise;
-  await new Promise((resolve) => setImmediate(resolve));
-  await insight.refresh("page");
+  await clock.advance(0);
+  await clock.wait(insight.refresh("page"));
   assert.deepEqual([insight.covers(1), insight.covers(2)], [true, true]);
 });

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../../config/node-config.ts";
+import { simHostPlatform } from "../../simulator/sim-host-platform.ts";
+import { SimWorld } from "../../simulator/sim-platform.ts";
 import { consoleAccess } from "./console-access.ts";
+
+const platform = simHostPlatform(new SimWorld({ seed: 1 }).host("console").start().platform);
 
 const PLAIN =
   'listener.name.login.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_ada="secret";';
@@ -19,7 +23,7 @@ function decide(consoleHost: string, listeners: string): string {
       ],
     },
   });
-  const decision = consoleAccess({ config, addressesOf: () => "" }, consoleHost);
+  const decision = consoleAccess({ platform, config, addressesOf: () => "" }, consoleHost);
   if ("refusal" in decision) return decision.refusal;
   return decision.access.logIn === undefined ? "open" : "login";
 }

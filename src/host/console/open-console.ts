@@ -1,0 +1,147 @@
+import { AuditLog } from "../../console/audit/audit-log.ts";
+import { clustersApp } from "../../console/clusters/clusters-app.ts";
+import { OnDemandConsole } from "../../console/clusters/on-demand-console.ts";
+import { consoleApp, stateRoutes } from "../../console/console-app.ts";
+import type { IdentityProvider } from "../../console/sessions/identity-provider.ts";
+import { Sessions, type LoggedIn, type UserConsole } from "../../console/sessions/sessions.ts";
+import type { ClusterNames } from "../../console/shared/api.ts";
+import { ConsoleState } from "../../console/state/console-state.ts";
+import type { HostPlatform } from "../../platform/host-platform.ts";
+import type { HttpHandler } from "../../platform/http-server.ts";
+import type {
+  ClusterAccess,
+  ClustersHostOptions,
+  ConsoleHostOptions,
+  ListenOptions,
+  ProviderAccess,
+} from "./console-options.ts";
+import { consolePageFolder } from "./page-folder.ts";
+
+/** A console that answers the requests of browsers. */
+export interface OpenConsole {
+  readonly handle: HttpHandler;
+  /** Disconnects from the clusters. */
+  close(): Promise<void>;
+}
+
+/** Puts a console together. Without logins, the console of a single cluster connects to it now. */
+export function openConsole(
+  options: ConsoleHostOptions | ClustersHostOptions,
+): Promise<OpenConsole> {
+  return "clusters" in options ? consoleOfClusters(options) : consoleOf(options, options);
+}
+
+async function consoleOfClusters(options: ClustersHostOptions): Promise<OpenConsole> {
+  const names = options.clusters.map(({ name }) => name);
+  const consoles = await Promise.all(
+    options.clusters.map(async (cluster) => {
+      const { name } = cluster;
+      return { name, ...(await consoleOf(options, cluster, { current: name, names })) };
+    }),
+  );
+  return {
+    handle: clustersApp(consoles).fetch,
+    async close() {
+      await Promise.all(consoles.map((console) => console.close()));
+    },
+  };
+}
+
+async function consoleOf(
+  options: ListenOptions,
+  cluster: ClusterAccess,
+  clusters?: ClusterNames,
+): Promise<OpenConsole> {
+  const { logger, host } = options;
+  const { disk } = options.platform;
+  const users = await usersOf(options, cluster, clusters?.current);
+  const app = consoleApp({
+    ...users,
+    clusters,
+    isReadOnly: options.isReadOnly === true,
+    disk,
+    pageFolder: options.pageFolder ?? consolePageFolder(disk),
+    hostNames: [host, ...(options.names ?? [])],
+    logger,
+  });
+  return {
+    handle: app.fetch,
+    close: async () => (users.state ?? users.onDemand ?? users.sessions)?.close(),
+  };
+}
+
+interface Users {
+  readonly state?: ConsoleState;
+  readonly onDemand?: OnDemandConsole;
+  readonly sessions?: Sessions;
+}
+
+/** The state for everybody, or the sessions of users. `name` is that of one of several clusters. */
+async function usersOf(
+  { platform, logger, hidden, lagLimits, auditFile }: ListenOptions,
+  access: ClusterAccess,
+  name: string | undefined,
+): Promise<Users> {
+  const { bootstrap, connect, logIn, provider, insight, registry, connectCluster } = access;
+  const { clock, random, disk } = platform;
+  const log = auditFile === undefined ? undefined : new AuditLog({ disk, clock, path: auditFile });
+  if (logIn === undefined && provider === undefined) {
+    const open = async (): Promise<ConsoleState> => {
+      const kafka = await connect?.();
+      if (kafka === undefined) throw new Error("the console has no way to connect");
+      const masks = hidden?.masks;
+      const audit = log && { log, profile: name, mayRead: true };
+      const shown = { insight, registry, connectCluster, masks, lagLimits, audit };
+      return new ConsoleState({ kafka, logger, bootstrap, ...shown });
+    };
+    if (name === undefined) return { state: await open() };
+    const openOne = async (): Promise<UserConsole> => {
+      const state = await open();
+      return { state, routes: stateRoutes(state, logger, name) };
+    };
+    return { onDemand: new OnDemandConsole({ clock, open: openOne }) };
+  }
+  const open = async ({ kafka, login }: LoggedIn): Promise<UserConsole> => {
+    const { authorizedOperations } = await kafka.admin.describeCluster({
+      includeAuthorizedOperations: true,
+    });
+    // The broker's own counters are about all topics and clients.
+    const mayKnowAll = authorizedOperations?.includes("describe") === true;
+    const known = mayKnowAll ? insight : undefined;
+    const masks = hidden?.exceptUsers.has(login.user) === true ? undefined : hidden?.masks;
+    // Connect and the registry do not know the users of the cluster.
+    const mayAlter = authorizedOperations?.includes("alter") === true;
+    const shown = {
+      insight: known,
+      login,
+      registry,
+      connectCluster: connectCluster && (mayAlter ? connectCluster : "forbidden"),
+      mayChangeSchemas: mayAlter,
+      audit: log && { log, profile: name, user: login.user, mayRead: mayAlter },
+      masks,
+      lagLimits,
+    } as const;
+    const state = new ConsoleState({ kafka, logger, bootstrap, ...shown });
+    return { state, routes: stateRoutes(state, logger, name) };
+  };
+  const sessions = new Sessions({
+    clock,
+    random,
+    open: logIn && (async (credentials) => open(await logIn(credentials))),
+    provider: provider && {
+      identity: await identityProviderOf(platform, provider),
+      open: async (user) => open(await provider.logIn(user)),
+    },
+  });
+  return { sessions };
+}
+
+/** The library for OpenID Connect is loaded only if there is a provider. */
+async function identityProviderOf(
+  { clock, http }: HostPlatform,
+  { options }: ProviderAccess,
+): Promise<IdentityProvider> {
+  const { IdentityProvider: Provider } =
+    await import("../../console/sessions/identity-provider.ts");
+  return new Provider(options, { clock, http });
+}

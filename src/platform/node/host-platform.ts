@@ -1,0 +1,14 @@
+import type { HostPlatform } from "../host-platform.ts";
+import { nodeHttpServer } from "./http-server.ts";
+import { nodeHttp } from "./http.ts";
+import { nodePlatform } from "./platform.ts";
+import { nodeProcessMeter } from "./process-meter.ts";
+
+/** {@link nodePlatform} with HTTP servers. It is apart from it so that the client library does not contain them. */
+export const nodeHostPlatform: HostPlatform = {
+  ...nodePlatform,
+  http: nodeHttp,
+  httpServer: nodeHttpServer,
+  processMeter: nodeProcessMeter,
+  rootCertificates: async () => (await import("node:tls")).rootCertificates,
+};

@@ -1,0 +1,94 @@
+import { once } from "node:events";
+import type { Server } from "node:http";
+import type { Server as HttpsServer } from "node:https";
+import * as net from "node:net";
+import type { Http2Bindings, HttpBindings } from "@hono/node-server";
+import { messageOf } from "../../core/errors.ts";
+import type {
+  HttpExchange,
+  HttpListener,
+  HttpListenOptions,
+  HttpServer,
+  HttpService,
+} from "../http-server.ts";
+import { networkError } from "./network-error.ts";
+
+/** Listens with `node:net`. The modules for HTTP are loaded with the first connection, so that a broker starts fast. */
+export const nodeHttpServer: HttpServer = { listen };
+
+async function listen({ host, port, open, onFailed }: HttpListenOptions): Promise<HttpListener> {
+  const sockets = new Set<net.Socket>();
+  let opening: Promise<Server> | undefined;
+  let secure: HttpsServer | undefined;
+  const openServer = async (): Promise<Server> => {
+    const service = await open();
+    const server = await serverOf(service);
+    if (service.certificate !== undefined) secure = server as HttpsServer;
+    // From this event on, Node ends connections whose requests do not arrive in time.
+    server.emit("listening");
+    return server;
+  };
+  const listener = net.createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
+    sockets.add(socket);
+    socket.on("close", () => sockets.delete(socket));
+    // A client that disconnects must not end the process.
+    socket.on("error", () => socket.destroy());
+    opening ??= openServer().catch((thrown: unknown) => {
+      opening = undefined;
+      throw thrown;
+    });
+    opening.then(
+      (server) => {
+        server.emit("connection", socket);
+        socket.resume();
+      },
+      (error: unknown) => {
+        onFailed(error);
+        socket.destroy();
+      },
+    );
+  });
+  try {
+    await once(listener.listen(port, host), "listening");
+  } catch (thrown) {
+    throw networkError(messageOf(thrown), thrown);
+  }
+  // An error while accepting, such as too many open files, concerns one connection.
+  listener.on("error", () => undefined);
+  return {
+    port: (listener.address() as net.AddressInfo).port,
+    setCertificate: (certificate) => secure?.setSecureContext(certificate),
+    async close() {
+      const closed = new Promise((resolve) => listener.close(resolve));
+      for (const socket of sockets) socket.destroy();
+      await Promise.allSettled([closed, opening?.then((server) => server.close())]);
+    },
+  };
+}
+
+/** A server that does not listen itself: it is handed its connections. */
+async function serverOf({ handle, certificate }: HttpService): Promise<Server> {
+  const [{ createAdaptorServer }, https] = await Promise.all([
+    import("@hono/node-server"),
+    certificate === undefined ? undefined : import("node:https"),
+  ]);
+  // Without `createServer` the adaptor creates a plain HTTP server.
+  return createAdaptorServer({
+    fetch: (request, bindings) => handle(request, exchangeOf(bindings)),
+    ...(https === undefined
+      ? {}
+      : { createServer: https.createServer, serverOptions: { ...certificate } }),
+    // This process may also be a broker or a user's program, so its globals must stay unchanged.
+    overrideGlobalObjects: false,
+  }) as Server;
+}
+
+function exchangeOf({ incoming, outgoing }: HttpBindings | Http2Bindings): HttpExchange {
+  return {
+    remoteAddress: incoming.socket.remoteAddress ?? "",
+    onEnd(listener) {
+      if (outgoing.destroyed) listener();
+      else outgoing.once("close", listener);
+    },
+  };
+}
