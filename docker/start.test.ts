@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import { once } from "node:events";
 import { test } from "node:test";
 
-import { freePorts } from "../src/cli/start/free-ports.ts";
+import { freePorts } from "../test/real-time/free-ports.fixture.ts";
 import { connect } from "../src/client/index.ts";
 import {
   Image,

@@ -11,10 +11,13 @@ if (major < 22 || (major === 22 && minor < 15)) {
 }
 const { enableCompileCache } = await import("node:module");
 enableCompileCache();
-const { main } = await import("./main.ts");
+const [{ main }, { nodeHostPlatform }] = await Promise.all([
+  import("./main.ts"),
+  import("../platform/node/host-platform.ts"),
+]);
 // A closed pipe, as with `| head`, is no failure.
 process.stdout.on("error", (error) => {
   if ("code" in error && error.code === "EPIPE") process.exit(0);
   throw error;
 });
-process.exitCode = await main(process, process.argv.slice(2));
+process.exitCode = await main(process, process.argv.slice(2), nodeHostPlatform);

@@ -1,11 +1,17 @@
+import type { HostPlatform } from "../platform/host-platform.ts";
 import type { Parsed } from "./command-line/parse.ts";
 import { CLUSTER_NODE } from "./start/cluster-messages.ts";
 import { ExitCode } from "./terminal/exit-code.ts";
 import { printProblem, problemOf } from "./terminal/problem.ts";
-import { write, type Terminal } from "./terminal/terminal.ts";
+import { write, type Streams, type Terminal } from "./terminal/terminal.ts";
 
 /** Runs a command line; resolves with the exit code. */
-export async function main(terminal: Terminal, argv: readonly string[]): Promise<ExitCode> {
+export async function main(
+  streams: Streams,
+  argv: readonly string[],
+  platform: HostPlatform,
+): Promise<ExitCode> {
+  const terminal = terminalOf(streams, platform);
   try {
     if (argv[0] === COMPLETE) return await printCompletion(terminal, argv.slice(1));
     if (argv[0] === CLUSTER_NODE) {
@@ -19,6 +25,20 @@ export async function main(terminal: Terminal, argv: readonly string[]): Promise
     printProblem(terminal, problem, wantsJson(terminal, argv));
     return problem.exitCode;
   }
+}
+
+function terminalOf(streams: Streams, platform: HostPlatform): Terminal {
+  const { stdout, stderr, env } = streams;
+  return {
+    // Node opens the standard input of a process when it is first read, and most commands never do.
+    get stdin() {
+      return streams.stdin;
+    },
+    stdout,
+    stderr,
+    env,
+    platform,
+  };
 }
 
 /** The scripts of `moldau completion` call this command, with the words of the command line after a `--`. */

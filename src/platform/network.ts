@@ -138,6 +138,8 @@ export interface Network {
   connect(address: ConnectAddress): Promise<Connection>;
   /** This machine's name in the network. Without this method listeners advertise `localhost`. */
   hostName?(): Promise<string>;
+  /** The addresses of a host. Rejects with the error of the name service. Without this method there is none. */
+  addressesOf?(host: string): Promise<readonly string[]>;
 }
 
 /** Address, timeout and encryption of a connection. */

@@ -1,8 +1,9 @@
 import type { Route } from "../broker/handlers/route.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { MoldauError } from "../core/errors.ts";
+import { hostNode, type HostedNode } from "../host/hosted-node.ts";
 import type { Disk } from "../platform/disk.ts";
-import { startNode, type RunningNode } from "../server/node.ts";
+import type { RunningNode } from "../server/node.ts";
 import { SimProcessClock } from "../simulator/sim-clock.ts";
 import type { SimNetwork, SimProcessNetwork } from "../simulator/sim-network.ts";
 import { SimProcessLife } from "../simulator/sim-process-life.ts";
@@ -32,7 +33,7 @@ export interface BrokerProcessOptions {
 }
 
 interface Running {
-  readonly node: RunningNode;
+  readonly hosted: HostedNode;
   readonly connections: SimProcessNetwork;
 }
 
@@ -48,7 +49,7 @@ export class BrokerProcess {
   }
 
   get node(): RunningNode | undefined {
-    return this.#running?.node;
+    return this.#running?.hosted.node;
   }
 
   /** Resolves when the broker accepts requests. If it rejects, nothing of the broker remains. */
@@ -60,7 +61,7 @@ export class BrokerProcess {
     const life = new SimProcessLife((thrown) => this.#died(life, thrown));
     const connections = network.processOn(host, life);
     this.#connections = connections;
-    const starting = startNode({
+    const starting = hostNode({
       platform: {
         clock: new SimProcessClock(time, life),
         network: connections,
@@ -74,15 +75,15 @@ export class BrokerProcess {
       ...(clusterId === undefined ? {} : { clusterId }),
     });
     // The start of a killed broker never settles.
-    const node = await Promise.race([starting, life.ended]).catch(async (thrown: unknown) => {
+    const hosted = await Promise.race([starting, life.ended]).catch(async (thrown: unknown) => {
       await this.#end(life);
       throw thrown;
     });
-    if (node === "ended") {
+    if (hosted === "ended") {
       starting.catch(() => undefined);
       throw new MoldauError("the broker was killed while it started", { code: "BROKER_KILLED" });
     }
-    this.#running = { node, connections };
+    this.#running = { hosted, connections };
   }
 
   /** Stops the broker cleanly. */
@@ -91,7 +92,7 @@ export class BrokerProcess {
     if (running === undefined) return;
     const { life } = running.connections;
     try {
-      await Promise.race([running.node.close(), life.ended]);
+      await Promise.race([running.hosted.close(), life.ended]);
     } finally {
       await this.#end(life);
     }

@@ -3,7 +3,7 @@ import * as http from "node:http";
 import { networkInterfaces } from "node:os";
 import type { AddressInfo } from "node:net";
 import { after, test } from "node:test";
-import { freePorts } from "../../src/cli/start/free-ports.ts";
+import { freePorts } from "../real-time/free-ports.fixture.ts";
 import {
   jsonLines,
   moldauHere,

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { freePorts } from "../../src/cli/start/free-ports.ts";
+import { freePorts } from "../real-time/free-ports.fixture.ts";
 import { connect } from "../../src/client/index.ts";
 import { makeAuthority } from "../../src/platform/node/certificates.fixture.ts";
 import {

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { Readable, Writable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { main } from "../../src/cli/main.ts";
+import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 /** The command line: `npm test` names its bundle, which starts in a third of the time. */
@@ -58,7 +59,7 @@ export async function moldauHere(
   const stderr = new Collector();
   const stdin = Readable.from(options.input === undefined ? [] : [Buffer.from(options.input)]);
   const env = environment(options.env);
-  const code = await main({ stdin, stdout, stderr, env }, args);
+  const code = await main({ stdin, stdout, stderr, env }, args, nodeHostPlatform);
   return { code, stdout: stdout.text, stderr: stderr.text };
 }
 

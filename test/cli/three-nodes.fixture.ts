@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "../../src/cli/start/free-ports.ts";
+import { freePorts } from "../real-time/free-ports.fixture.ts";
 import { startBroker, type BrokerProcess } from "./moldau.fixture.ts";
 
 const CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw";

@@ -5,7 +5,7 @@ import type { Browser, Page } from "playwright-core";
 import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
 import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
-import { freePorts } from "../../src/cli/start/free-ports.ts";
+import { freePorts } from "../real-time/free-ports.fixture.ts";
 import { clustersOfProfiles, profilesOf } from "../../src/cli/console/profile-clusters.ts";
 import { Options } from "../../src/cli/parsing/options.ts";
 import type { AuditList } from "../../src/console/shared/audit-api.ts";
@@ -21,7 +21,13 @@ import { violationsIn } from "./accessibility.fixture.ts";
 const skip = { skip: withoutBrowser };
 const scratch = scratchFolder();
 const env = { XDG_CONFIG_HOME: `${scratch.path}/config` };
-const terminal = { stdin: process.stdin, stdout: process.stdout, stderr: process.stderr, env };
+const terminal = {
+  stdin: process.stdin,
+  stdout: process.stdout,
+  stderr: process.stderr,
+  env,
+  platform: nodeHostPlatform,
+};
 const nodes: RunningNode[] = [];
 let host: ConsoleHost;
 let browser: Browser;

@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "../../src/cli/start/free-ports.ts";
+import { freePorts } from "../real-time/free-ports.fixture.ts";
 
 /** How a program that ran to its end went. */
 export interface Outcome {

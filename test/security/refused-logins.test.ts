@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { freePorts } from "../../src/cli/start/free-ports.ts";
+import { freePorts } from "../real-time/free-ports.fixture.ts";
 import {
   scratchFolder,
   startBroker,

@@ -6,6 +6,7 @@ import { carryOut, difference, type Change, type Outcome, type Plan } from "./ch
 import { Options } from "../parsing/options.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
+import { offlinePlatform } from "../terminal/terminal.fixture.ts";
 
 class Collected extends Writable {
   text = "";
@@ -48,7 +49,13 @@ async function run(
 ): Promise<Run> {
   const stdout = new Collected();
   const stderr = new Collected();
-  const terminal = { stdin: Readable.from([]), stdout, stderr, env: { NO_COLOR: "1" } };
+  const terminal = {
+    stdin: Readable.from([]),
+    stdout,
+    stderr,
+    env: { NO_COLOR: "1" },
+    platform: offlinePlatform,
+  };
   let applied: string[] | undefined;
   const code = await carryOut(terminal, new Options(new Map(Object.entries(options))), {
     changes,

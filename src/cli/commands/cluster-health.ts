@@ -5,7 +5,6 @@ import { listTopics, type TopicDescription } from "../../client/admin/describe-t
 import { describeLogDirs } from "../../client/admin/log-dirs.ts";
 import { describeMetadataQuorum } from "../../client/admin/quorum.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
 import type { Options } from "../parsing/options.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { durationText } from "../parsing/duration.ts";
@@ -30,7 +29,7 @@ export function run(
   options: Options,
 ): Promise<ExitCode> {
   const waitMs = options.duration("wait") ?? 0;
-  const { clock } = nodePlatform;
+  const { clock } = terminal.platform;
   return withCluster(terminal, options, async (cluster) => {
     const untilMs = clock.monotonicMs() + waitMs;
     let items = await examine(cluster);
@@ -181,7 +180,7 @@ async function directoriesHealth(cluster: Cluster): Promise<HealthItem[]> {
 async function quorumHealth(cluster: Cluster): Promise<HealthItem> {
   const quorum = await optionalResponse(describeMetadataQuorum(cluster));
   if (quorum === undefined) return item("quorum", "unknown", "not reported by the brokers");
-  const nowMs = nodePlatform.clock.nowMs();
+  const nowMs = cluster.platform.clock.nowMs();
   const lost = quorum.voters.filter(({ replicaId, lastCaughtUpTimestamp }) => {
     if (replicaId === quorum.leaderId) return false;
     return lastCaughtUpTimestamp === null || nowMs - lastCaughtUpTimestamp > FETCH_AGE_MAX_MS;

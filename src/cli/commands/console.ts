@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import { nodeHostPlatform } from "../../platform/node/host-platform.ts";
 import { Kafka } from "../../client/kafka.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
 import { silentLogger } from "../../telemetry/logger.ts";
@@ -33,6 +32,7 @@ export async function run(
   const byDefault = { host: CONSOLE_HOST, port: CONSOLE_PORT, mayMove: true };
   const address = parseConsoleAddress(options.text("listen") ?? "on", byDefault) ?? byDefault;
   const listen = {
+    platform: terminal.platform,
     ...address,
     isReadOnly: options.has("read-only"),
     hidden: consoleMasks(options),
@@ -43,16 +43,10 @@ export async function run(
   const profiles = profilesOf(terminal, options);
   if (profiles !== undefined) {
     const clusters = await clustersOfProfiles(terminal, options, profiles, address.host);
-    return serveUntilSignal(
-      terminal,
-      await hostConsole({ platform: nodeHostPlatform, ...listen, clusters }),
-    );
+    return serveUntilSignal(terminal, await hostConsole({ ...listen, clusters }));
   }
   const { kafka, ...access } = await oneCluster(terminal, options, address.host);
-  const code = await serveUntilSignal(
-    terminal,
-    await hostConsole({ platform: nodeHostPlatform, ...listen, ...access }),
-  );
+  const code = await serveUntilSignal(terminal, await hostConsole({ ...listen, ...access }));
   await kafka?.close();
   return code;
 }
@@ -83,7 +77,7 @@ async function oneCluster(
     bootstrap: client.bootstrap.join(","),
     insight: undefined,
     registry: await registryOf(terminal, options),
-    connectCluster: connectClusterOf(options),
+    connectCluster: connectClusterOf(terminal.platform, options),
   };
 }
 

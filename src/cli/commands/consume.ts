@@ -52,7 +52,7 @@ export async function run(
   options: Options,
 ): Promise<ExitCode> {
   const schemas = await schemaDecoderOf(terminal, options);
-  const reading = readingOf(topics, options, "earliest", schemas);
+  const reading = readingOf(terminal, topics, options, "earliest", schemas);
   const printer = printerOf(terminal, topics, options, schemas);
   await consume(terminal, options, reading, printer);
   return ExitCode.ok;
@@ -65,7 +65,7 @@ export async function runTail(
   options: Options,
 ): Promise<ExitCode> {
   const schemas = await schemaDecoderOf(terminal, options);
-  const reading = tailOf(topics, options, schemas);
+  const reading = tailOf(terminal, topics, options, schemas);
   const printer = printerOf(terminal, topics, options, schemas);
   const { from } = reading;
   await consume(terminal, options, reading, printer, from.kind === "last" ? from.count : undefined);
@@ -74,6 +74,7 @@ export async function runTail(
 
 /** Without a position or a filter, `-n` counts from the end, as in the `tail` command for files. */
 function tailOf(
+  terminal: Terminal,
   topics: readonly string[],
   options: Options,
   schemas: SchemaDecoder | undefined,
@@ -81,14 +82,15 @@ function tailOf(
   const count = options.integer("count", { min: 1 });
   const isCountedFromEnd = !["from", "grep", "key-is", "until"].some((name) => options.has(name));
   if (count === undefined || !isCountedFromEnd) {
-    return readingOf(topics, options, "-10", schemas);
+    return readingOf(terminal, topics, options, "-10", schemas);
   }
-  const reading = readingOf(topics, options, `-${count}`, schemas);
+  const reading = readingOf(terminal, topics, options, `-${count}`, schemas);
   return { ...reading, limits: { ...reading.limits, count: Infinity, untilEnd: true } };
 }
 
 /** The reading that the options describe; `from` is the default position. `schemas` decodes records for `--grep`. */
 export function readingOf(
+  terminal: Terminal,
   topics: readonly string[],
   options: Options,
   from: string,
@@ -102,7 +104,7 @@ export function readingOf(
       "the group assigns partitions itself",
     );
   }
-  const nowMs = Date.now();
+  const nowMs = terminal.platform.clock.nowMs();
   const until = options.text("until");
   const reading = {
     topics,
@@ -224,6 +226,7 @@ export async function read(
   { cluster, properties, reading: asked, signal }: ReadingFrom,
   sink: RecordSink,
 ): Promise<void> {
+  const { clock } = cluster.platform;
   const fetching = fetchingOf(properties, asked.group !== undefined);
   const uncommitted = asked.uncommitted || fetching.isolation === "read_uncommitted";
   const reading = { ...asked, uncommitted };
@@ -243,17 +246,18 @@ export async function read(
       reading.prepare,
     );
     await begun(consumer, signal);
-    let committedMs = performance.now();
+    let committedMs = clock.monotonicMs();
     const commit = async (): Promise<void> => {
       if (reading.group === undefined || reader.positions.length === 0) return;
-      committedMs = performance.now();
+      committedMs = clock.monotonicMs();
       await consumer.commit(reader.positions);
     };
     await reader.run(
+      clock,
       (records) => sink.take(records),
       async () => {
         await sink.afterPoll?.(consumer.atEnd);
-        if (performance.now() - committedMs >= COMMIT_INTERVAL_MS) await commit();
+        if (clock.monotonicMs() - committedMs >= COMMIT_INTERVAL_MS) await commit();
       },
     );
     await sink.end?.();

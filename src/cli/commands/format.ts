@@ -9,7 +9,7 @@ import {
 } from "../../controller/format.ts";
 import { parseScramArgument } from "../../controller/scram-argument.ts";
 import { isReservedUuid, uuidBytes } from "../../core/uuid.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
+import type { Platform } from "../../platform/platform.ts";
 import { randomUuid } from "../../platform/random.ts";
 import type { Options } from "../parsing/options.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -28,14 +28,15 @@ export async function run(
   const { loaded, environment } = readNodeConfiguration(terminal, file, options);
   const { config } = loaded;
   const givenId = options.text("cluster-id") ?? environment.clusterId;
-  const problem = givenId === undefined ? missingClusterId(config) : undefined;
+  const problem =
+    givenId === undefined ? missingClusterId(config, terminal.platform.random) : undefined;
   if (problem !== undefined) throw problem;
-  const clusterId = givenId ?? randomUuid(nodePlatform.random);
+  const clusterId = givenId ?? randomUuid(terminal.platform.random);
   if (options.has("dry-run")) {
     await write(terminal.stdout, `would format ${foldersOf(config).join(", ")} as ${clusterId}\n`);
     return ExitCode.ok;
   }
-  const result = formatNode(config, clusterId, options);
+  const result = formatNode(terminal.platform, config, clusterId, options);
   const forPeople = isForPeople(outputFormat(terminal, options));
   await write(terminal.stdout, forPeople ? inWords(result, clusterId) : asLines(result, clusterId));
   return ExitCode.ok;
@@ -58,7 +59,7 @@ export async function runKafkaStorage(
     );
   }
   const { loaded } = readNodeConfiguration({ ...terminal, env: {} }, file, options);
-  const result = formatNode(loaded.config, clusterId, options);
+  const result = formatNode(terminal.platform, loaded.config, clusterId, options);
   const lines = [
     ...(result.alreadyFormatted.length > 0 && result.formatted.size === 0
       ? ["All of the log directories are already formatted."]
@@ -74,7 +75,7 @@ export async function runKafkaStorage(
 
 /** `moldau kafka-storage random-uuid`. */
 export async function runRandomUuid(terminal: Terminal): Promise<ExitCode> {
-  await write(terminal.stdout, `${randomUuid(nodePlatform.random)}\n`);
+  await write(terminal.stdout, `${randomUuid(terminal.platform.random)}\n`);
   return ExitCode.ok;
 }
 
@@ -82,7 +83,12 @@ function foldersOf(config: BrokerConfig): string[] {
   return [...new Set([metadataLogDirOf(config), ...logDirsOf(config)])];
 }
 
-function formatNode(config: BrokerConfig, clusterId: string, options: Options): FormatResult {
+function formatNode(
+  platform: Platform,
+  config: BrokerConfig,
+  clusterId: string,
+  options: Options,
+): FormatResult {
   if (uuidBytes(clusterId) === undefined || isReservedUuid(clusterId)) {
     throw usageProblem(
       `"${clusterId}" is not a cluster id`,
@@ -94,7 +100,7 @@ function formatNode(config: BrokerConfig, clusterId: string, options: Options): 
   for (const [name, level] of options.pairs("feature")) featureLevels.set(name, Number(level));
   const releaseVersion = options.text("release-version");
   return formatStorage({
-    platform: nodePlatform,
+    platform,
     logDirs: logDirsOf(config),
     metadataLogDir: metadataLogDirOf(config),
     nodeId: config.nodeId,
@@ -105,7 +111,7 @@ function formatNode(config: BrokerConfig, clusterId: string, options: Options): 
     featureLevels,
     scramRecords: options
       .list("add-scram")
-      .map((argument) => parseScramArgument(argument, nodePlatform.random)),
+      .map((argument) => parseScramArgument(argument, platform.random)),
     ...(releaseVersion === undefined ? {} : { releaseVersion }),
   });
 }

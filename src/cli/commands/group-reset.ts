@@ -34,7 +34,7 @@ export function runReset(
   options: Options,
   type?: "Streams",
 ): Promise<ExitCode> {
-  const target = targetOf(options);
+  const target = targetOf(options, terminal.platform.clock.nowMs());
   const file = options.text("from-file");
   if ((target === undefined) === (file === undefined)) {
     throw usageProblem("use one of --to, --shift and --from-file");
@@ -68,6 +68,7 @@ export function runSeek(
   [group = "", ...texts]: readonly string[],
   options: Options,
 ): Promise<ExitCode> {
+  const nowMs = terminal.platform.clock.nowMs();
   const seeks = texts.map((text) => {
     const match = /^(.+:[\d,-]+)=(.+)$/.exec(text);
     if (match === null) {
@@ -76,7 +77,7 @@ export function runSeek(
         "write topic:partition=position, such as orders:0=120",
       );
     }
-    return { partitions: match[1] ?? "", target: parseTarget(match[2] ?? "", "to") };
+    return { partitions: match[1] ?? "", target: parseTarget(match[2] ?? "", nowMs) };
   });
   return withCluster(terminal, options, async (cluster) => {
     const wanted: WantedOffset[] = [];
@@ -88,17 +89,17 @@ export function runSeek(
   });
 }
 
-function targetOf(options: Options): OffsetTarget | undefined {
+function targetOf(options: Options, nowMs: number): OffsetTarget | undefined {
   const to = options.text("to");
   const shift = options.integer("shift", { min: -Number.MAX_SAFE_INTEGER });
   if (to !== undefined && shift !== undefined)
     throw usageProblem("use only one of --to and --shift");
   if (shift !== undefined) return { kind: "shift", count: shift };
-  return to === undefined ? undefined : parseTarget(to, "to");
+  return to === undefined ? undefined : parseTarget(to, nowMs);
 }
 
-export function parseTarget(text: string, flag: string): OffsetTarget {
-  return text === "current" ? { kind: "current" } : parsePosition(text, Date.now(), flag);
+function parseTarget(text: string, nowMs: number): OffsetTarget {
+  return text === "current" ? { kind: "current" } : parsePosition(text, nowMs, "to");
 }
 
 /** The committed offsets of a group; empty if it does not exist. */

@@ -2,7 +2,7 @@ import { listGroups, type GroupListing } from "../../client/admin/groups.ts";
 import { groupLagOf, type GroupLag, type GroupPartitionLag } from "../../client/admin/lag.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { groupBy } from "../../client/partitions.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
+import type { Clock } from "../../platform/clock.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { Options } from "../parsing/options.ts";
 import { withCluster } from "../connection/with-cluster.ts";
@@ -43,7 +43,7 @@ export async function run(
       if (screen === undefined) await printItems(terminal, options, listingOf(rows, by));
       else screen.show(frame(terminal, rows, by, everyMs), terminal);
       if (!watches) return ExitCode.ok;
-      await wait(everyMs, stop);
+      await wait(terminal.platform.clock, everyMs, stop);
       if (stop.aborted) return ExitCode.ok;
     }
   };
@@ -56,9 +56,9 @@ export async function run(
   }
 }
 
-function wait(delayMs: number, signal: AbortSignal): Promise<void> {
+function wait(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    const timer = nodePlatform.clock.setTimer(delayMs, resolve);
+    const timer = clock.setTimer(delayMs, resolve);
     const end = (): void => {
       timer.cancel();
       resolve();
@@ -90,7 +90,7 @@ class LagWatch {
     this.groupCount = groups.length;
     const selectors = groups.map(({ group, type }) => ({ group, type }));
     const found = await groupLagOf(this.#cluster, selectors, { withMembers: true });
-    const at = nodePlatform.clock.nowMs();
+    const at = this.#cluster.platform.clock.nowMs();
     const states = new Map(groups.map((group) => [group.group, group]));
     const rows = found.flatMap(({ name, value }) =>
       value === undefined ? [] : rowsOf(value, states.get(name), this.#by, at),
@@ -231,7 +231,7 @@ function frame(terminal: Terminal, rows: readonly LagRow[], by: By, everyMs: num
       ? `, ${rows.length - shown.length} rows with less lag not shown`
       : "";
   const groups = new Set(rows.map(({ group }) => group)).size;
-  const time = new Date(nodePlatform.clock.nowMs()).toTimeString().slice(0, 8);
+  const time = new Date(terminal.platform.clock.nowMs()).toTimeString().slice(0, 8);
   const total = `${countText(groups, "group")}, lag ${bold(String(sum))} (${rate > 0 ? "+" : ""}${rate} per second)`;
   return `${table}\n${total}  ${dim(`${time}, every ${everyMs / 1000} s${hidden}; stop with Ctrl-C`)}\n`;
 }

@@ -1,6 +1,6 @@
 import { basename, resolve } from "node:path";
 import { messageOf, MoldauError } from "../../core/errors.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
+import type { Disk } from "../../platform/disk.ts";
 import type { Options } from "../parsing/options.ts";
 import type { BatchEntry, DumpOptions, Entry, RecordEntry } from "../dump/entry.ts";
 import { entriesOf, kindOfFile } from "../dump/files.ts";
@@ -22,7 +22,7 @@ export async function run(
     fromOffset: options.integer("from", { min: 0 }) ?? 0,
   };
   const count = options.integer("count", { min: 1 }) ?? Infinity;
-  const files = paths.flatMap((path) => filesAt(resolve(path)));
+  const files = paths.flatMap((path) => filesAt(terminal.platform.disk, resolve(path)));
   let failed = 0;
   for (const [index, file] of files.entries()) {
     if (inWords && index > 0) await write(terminal.stdout, "\n");
@@ -39,8 +39,7 @@ export async function run(
 }
 
 /** The file at a path, or the files of a folder without its subfolders. */
-function filesAt(path: string): string[] {
-  const { disk } = nodePlatform;
+function filesAt(disk: Disk, path: string): string[] {
   const status = disk.status(path);
   if (status === undefined) {
     throw new Problem("MLD4002", `${path} does not exist`, { exitCode: ExitCode.notFound });
@@ -67,7 +66,7 @@ async function dumpFile(
   count: number,
   inWords: boolean,
 ): Promise<void> {
-  const { disk } = nodePlatform;
+  const { disk } = terminal.platform;
   const kind = kindOfFile(basename(file)) ?? "state";
   const paint = paintFor(terminal, terminal.stdout);
   if (inWords) {

@@ -7,7 +7,6 @@ import {
 import { clearThrottle } from "../../client/admin/placement/replication-throttle.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
 import { bytesText } from "../output/listing.ts";
 import { parseBytes } from "../../core/byte-units.ts";
 import type { Options } from "../parsing/options.ts";
@@ -73,7 +72,7 @@ async function moved(
     const left = await movesUnderWay(cluster, partitions);
     if (isShown) terminal.stderr.write(`\r\u001b[K${progressText(partitions.length, left)}`);
     if (left.length === 0) break;
-    await new Promise<void>((resolve) => void nodePlatform.clock.setTimer(CHECK_MS, resolve));
+    await new Promise<void>((resolve) => void terminal.platform.clock.setTimer(CHECK_MS, resolve));
   }
   if (isShown) terminal.stderr.write("\r\u001b[K");
 }

@@ -96,7 +96,8 @@ export async function produce(
   options: Options,
   input: Input,
 ): Promise<ExitCode> {
-  const startedMs = performance.now();
+  const { clock } = terminal.platform;
+  const startedMs = clock.monotonicMs();
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
       // Before any input is read, so that a missing topic is reported before the user has typed lines.
@@ -112,7 +113,7 @@ export async function produce(
       const tally = await (options.has("transactional-id")
         ? sendInOneTransaction(sending)
         : send(sending));
-      return conclude(terminal, topic, tally, performance.now() - startedMs);
+      return conclude(terminal, topic, tally, clock.monotonicMs() - startedMs);
     }),
   );
 }

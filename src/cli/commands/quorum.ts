@@ -3,7 +3,6 @@ import {
   type QuorumDescription,
   type QuorumReplica,
 } from "../../client/admin/quorum.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
 import type { Options } from "../parsing/options.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { durationText } from "../parsing/duration.ts";
@@ -88,7 +87,7 @@ export function runDescribe(
       ].join(", ");
       const rows = [...item.voters, ...item.observers];
       const head = `${bold(`leader ${item.leaderId}`)}  ${facts}  ${dim(item.clusterId ?? "")}`;
-      return `${head}\n\n${renderTable(terminal, { items: rows, columns: replicaColumns() }, wide)}`;
+      return `${head}\n\n${renderTable(terminal, { items: rows, columns: replicaColumns(terminal.platform.clock.nowMs()) }, wide)}`;
     });
     return ExitCode.ok;
   });
@@ -106,14 +105,13 @@ export function runReplication(
       items,
       id: ({ id }) => String(id),
       empty: "",
-      columns: replicaColumns(),
+      columns: replicaColumns(terminal.platform.clock.nowMs()),
     });
     return ExitCode.ok;
   });
 }
 
-function replicaColumns(): readonly Column<QuorumReplicaRow>[] {
-  const nowMs = nodePlatform.clock.nowMs();
+function replicaColumns(nowMs: number): readonly Column<QuorumReplicaRow>[] {
   const ago = (time: number | null): string | null =>
     time === null ? null : `${durationText(Math.max(0, nowMs - time))} ago`;
   return [

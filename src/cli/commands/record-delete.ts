@@ -32,7 +32,10 @@ export function run(
   if ((file === undefined) === (before === undefined)) {
     throw usageProblem("use one of --before and --offset-json-file");
   }
-  const at = before === undefined ? undefined : parsePosition(before, Date.now(), "before");
+  const at =
+    before === undefined
+      ? undefined
+      : parsePosition(before, terminal.platform.clock.nowMs(), "before");
   return withCluster(terminal, options, async (cluster) => {
     const queries: readonly PositionQuery[] =
       at === undefined

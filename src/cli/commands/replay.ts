@@ -41,7 +41,7 @@ export function run(
   return withStop((signal) =>
     withCluster(terminal, options, async (cluster, properties) => {
       const schemas = options.has("grep") ? await schemaDecoderOf(terminal, options) : undefined;
-      const reading = boundedReading(source, options, schemas);
+      const reading = boundedReading(terminal, source, options, schemas);
       const perSecond = options.integer("rate", { min: 1 });
       const replay = { terminal, options, properties, cluster, source, reading, perSecond, signal };
       return target === undefined ? toFile(replay, file ?? "") : toTopic(replay, target);
@@ -62,11 +62,12 @@ interface Replay {
 
 /** Reads up to the current end, unless there is `--follow`: a topic can be copied into itself. */
 function boundedReading(
+  terminal: Terminal,
   source: string,
   options: Options,
   schemas: SchemaDecoder | undefined,
 ): Reading {
-  const reading = readingOf([source], options, "earliest", schemas);
+  const reading = readingOf(terminal, [source], options, "earliest", schemas);
   if (options.has("follow") || reading.until !== undefined) return reading;
   return { ...reading, until: { kind: "latest" } };
 }

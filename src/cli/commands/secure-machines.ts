@@ -1,4 +1,3 @@
-import { nodePlatform } from "../../platform/node/platform.ts";
 import { NODE_DAYS, renewAuthority } from "../secure/authority.ts";
 import { ADMIN, newPassword, writeClientFiles } from "../secure/client-files.ts";
 import { machinesIn, makeMachines, renewMachines } from "../secure/machine-folders.ts";
@@ -39,7 +38,7 @@ export async function secureMachines(
       `create more in it: ${command} user set ${user} ${admin}`,
     );
   }
-  const nowMs = nodePlatform.clock.nowMs();
+  const nowMs = terminal.platform.clock.nowMs();
   const authority = await renewAuthority(folder, nowMs);
   const issued = { authority, nowMs, days: NODE_DAYS };
   const copy = hosts.map((host) => `  ${shown}/${host}  ${dim(`to ${host}`)}`);
@@ -56,9 +55,13 @@ export async function secureMachines(
   const all = [...new Set([ADMIN, ...users])];
   const bootstrap = hosts.map((host) => `${host}:${port}`).join();
   for (const one of all) {
-    writeClientFiles(folder, { user: one, password: newPassword(), bootstrap });
+    writeClientFiles(folder, {
+      user: one,
+      password: newPassword(terminal.platform.random),
+      bootstrap,
+    });
   }
-  await makeMachines(folder, machines, all, issued);
+  await makeMachines(terminal.platform, folder, machines, all, issued);
   const lines = [
     `${bold(shown)} has an authority, clients, and a folder for each machine.`,
     ...all.map((one) => `  ${one}.properties  ${dim(`client of ${one}, with its password`)}`),

@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
-import { nodePlatform } from "../../platform/node/platform.ts";
 import { issueCertificate } from "../../security/certificates.ts";
 import type { Options } from "../parsing/options.ts";
 import { NODE_DAYS, renewAuthority } from "../secure/authority.ts";
@@ -41,7 +40,7 @@ export async function run(
     const { secureMachines } = await import("./secure-machines.ts");
     return secureMachines(terminal, folder, { hosts: wanted, port }, users);
   }
-  const nowMs = nodePlatform.clock.nowMs();
+  const nowMs = terminal.platform.clock.nowMs();
   const authority = await renewAuthority(folder, nowMs);
   const names = [...new Set([...hosts, ...folder.namesOfNode(), ...LOCAL_NAMES, hostname()])];
   folder.writeNode(
@@ -54,7 +53,7 @@ export async function run(
     (user) => !existsSync(folder.clientOf(user)),
   );
   for (const user of added) {
-    writeClientFiles(folder, { user, password: newPassword(), bootstrap });
+    writeClientFiles(folder, { user, password: newPassword(terminal.platform.random), bootstrap });
   }
   folder.newUsers = [...new Set([...folder.newUsers, ...added])];
   const data = options.text("data");

@@ -1,27 +1,26 @@
 import { resolve } from "node:path";
-import { nodeHostPlatform } from "../../platform/node/host-platform.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { BrokerSettingName } from "../../config/broker-settings.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
-import type { AccessSource } from "../../host/console/console-access.ts";
 import { addressText } from "../../host/console/node-addresses.ts";
-import { startConsole } from "../console/start-console.ts";
 import { ClusterInsight } from "../../host/console/insight/cluster-insight.ts";
 import type { Logger } from "../../telemetry/logger.ts";
 import type { Options } from "../parsing/options.ts";
 import { announce } from "../start/announcement.ts";
 import { banner, type NodeFacts } from "../start/banner.ts";
-import { openClusterFolder, type ClusterFolder } from "../start/cluster-folder.ts";
-import { listenersOfNodes, type NodesListeners } from "../start/cluster-listeners.ts";
+import { openClusterFolder, type ClusterFolder } from "../../host/cluster/cluster-folder.ts";
+import { listenersOfNodes, type NodesListeners } from "../../host/cluster/cluster-listeners.ts";
 import { Ending } from "../start/ending.ts";
-import { LocalCluster, type NodePlan } from "../start/local-cluster.ts";
+import { LocalCluster, type NodePlan } from "../../host/cluster/local-cluster.ts";
 import { readNodeConfiguration } from "../start/node-configuration.ts";
 import { logFormat, makeLogger } from "../start/node-logger.ts";
 import { ClusterReadyFile } from "../start/ready-file.ts";
-import { startRegistry, type RegistryHost } from "../registry/start-registry.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { paintFor, type Terminal } from "../terminal/terminal.ts";
+import { FreePorts } from "../../host/cluster/free-ports.ts";
+import { processAgeMs } from "../start/node-facts.ts";
+import { NodeProcess, type NodeProcessOptions } from "../start/node-process.ts";
+import { openHttpServers } from "../start/http-servers.ts";
 
 const RACKS = 3;
 
@@ -51,6 +50,7 @@ export async function startCluster(
   options: Options,
   start: ClusterStart,
 ): Promise<ExitCode> {
+  const { platform } = terminal;
   const { brokers, isTemporary, file } = start;
   if (/:\/\/|:\d+$/.test(options.text("advertised") ?? "")) {
     throw usageProblem("--advertised takes only a host name with --brokers; --port sets the ports");
@@ -61,21 +61,12 @@ export async function startCluster(
   const isJson = logFormat(options, forPeople) === "json";
   const logger = makeLogger(terminal, options, forPeople, environment.logLevels);
   for (const notice of loaded.notices) logger.warn(notice.message, { settings: notice.settings });
-  const folder = openClusterFolder(start.folder, brokers, environment.clusterId);
-  const listeners = await listenersOfNodes(loaded.config, folder.nodes);
+  const folder = openClusterFolder(platform, start.folder, brokers, environment.clusterId);
+  const listeners = await listenersOfNodes(loaded.config, folder.nodes, new FreePorts(platform));
   const readyFile = new ClusterReadyFile(options.text("ready-file"));
-  const cluster = new LocalCluster({
-    nodes: plansOf(terminal, options, start, folder, { config: loaded.config, listeners }),
-    clock: nodePlatform.clock,
-    logger,
-    onLine: linePrinter(terminal, isJson),
-    onBack(node) {
-      readyFile.update(node);
-      insight.restarted(node.nodeId);
-    },
-  });
-  const insight = insightOf(cluster, folder);
-  const ending = new Ending();
+  const plans = plansOf(terminal, options, start, folder, { config: loaded.config, listeners });
+  const { cluster, insight } = processesOf(terminal, plans, { logger, isJson, readyFile });
+  const ending = new Ending(platform.clock);
   // A second signal ends this process at once, and the nodes with it.
   process.on("exit", () => cluster.kill());
   const nodes = await Promise.race([cluster.start(), ending.signal.then(() => undefined)]);
@@ -86,34 +77,23 @@ export async function startCluster(
   }
   const bootstrap = nodes.flatMap((node) => node.bootstrap);
   const clients = bootstrap.map(({ host, port }) => addressText(host, port)).join(",");
-  const source = {
-    platform: nodeHostPlatform,
-    config: loaded.config,
-    addressesOf: listeners.addressesOf,
-  };
-  const registry = await registryFor(cluster, options, logger, source);
-  const page = await startConsole({
-    options,
-    logger,
-    bootstrap: clients,
-    insight,
-    registry: registry?.needsLogin === true ? undefined : registry?.url,
-    source,
-    folder: start.folder,
+  const source = { platform, config: loaded.config, addressesOf: listeners.addressesOf };
+  const served = { source, logger, bootstrap: clients, insight, folder: start.folder };
+  const servers = await openHttpServers(options, served).catch(async (thrown: unknown) => {
+    await cluster.stop();
+    throw thrown;
   });
   const facts: NodeFacts = {
     ...clusterFacts(nodes),
     isTemporary,
     clientConfig: start.clientConfig,
-    console: page?.url,
-    schemaRegistry: registry?.url,
+    ...servers.facts,
   };
   if (forPeople && !isJson) terminal.stdout.write(banner(terminal, facts));
   else announce(facts, logger, isJson);
   readyFile.write(facts);
   logger.info("stopping", { signal: await ending.signal });
-  await page?.close();
-  await registry?.close();
+  await servers.close();
   await cluster.stop();
   logger.info("stopped");
   readyFile.remove();
@@ -129,33 +109,54 @@ function clusterFacts(nodes: readonly NodeFacts[]): NodeFacts {
     bootstrap: nodes.flatMap(({ bootstrap }) => bootstrap),
     nodes: nodes.map(({ nodeId, pid }) => ({ id: nodeId, pid })),
     dataDirectories: nodes.flatMap(({ dataDirectories }) => dataDirectories),
-    readyMs: Math.round(performance.now()),
+    readyMs: processAgeMs(),
   };
 }
 
-/** The figures of all nodes, for the console. */
-function insightOf(cluster: LocalCluster, { nodes }: ClusterFolder): ClusterInsight {
-  return new ClusterInsight({
-    clock: nodeHostPlatform.clock,
-    startedMs: nodeHostPlatform.processMeter.startedMs,
-    nodeIds: nodes.map(({ id }) => id),
-    ask: (id, about, question) => cluster.ask(id, about, question),
-  });
+type ProcessPlan = NodePlan & Pick<NodeProcessOptions, "args" | "env">;
+type Processes = LocalCluster<ProcessPlan, NodeFacts>;
+
+interface Reporting {
+  readonly logger: Logger;
+  readonly isJson: boolean;
+  readonly readyFile: ClusterReadyFile;
 }
 
-/** Starts the schema registry if the options ask for it. If that fails, stops the cluster and throws. */
-async function registryFor(
-  cluster: LocalCluster,
-  options: Options,
-  logger: Logger,
-  source: AccessSource,
-): Promise<RegistryHost | undefined> {
-  try {
-    return await startRegistry(options, logger, source);
-  } catch (thrown) {
-    await cluster.stop();
-    throw thrown;
-  }
+/** The nodes as child processes, and their figures for the console. */
+function processesOf(
+  terminal: Terminal,
+  nodes: readonly ProcessPlan[],
+  { logger, isJson, readyFile }: Reporting,
+): { readonly cluster: Processes; readonly insight: ClusterInsight } {
+  const { clock, processMeter } = terminal.platform;
+  const print = linePrinter(terminal, isJson);
+  const processes = new Map<number, NodeProcess>();
+  const insight = new ClusterInsight({
+    clock,
+    startedMs: processMeter.startedMs,
+    nodeIds: nodes.map(({ id }) => id),
+    ask: (id, about, question) =>
+      processes.get(id)?.ask(about, question) ?? Promise.resolve(undefined),
+  });
+  const cluster: Processes = new LocalCluster({
+    nodes,
+    clock,
+    logger,
+    launch(node, onEnd) {
+      const started = new NodeProcess({
+        ...node,
+        onLine: (line, stream) => print(node.id, line, stream),
+        onEnd,
+      });
+      processes.set(node.id, started);
+      return started;
+    },
+    onBack(node) {
+      readyFile.update(node);
+      insight.restarted(node.nodeId);
+    },
+  });
+  return { cluster, insight };
 }
 
 function refuseOwnSettings(config: BrokerConfig): void {
@@ -173,10 +174,10 @@ function plansOf(
   { folder, file }: ClusterStart,
   { clusterId, nodes }: ClusterFolder,
   { config, listeners }: { readonly config: BrokerConfig; readonly listeners: NodesListeners },
-): NodePlan[] {
+): ProcessPlan[] {
   const env = { ...terminal.env, CLUSTER_ID: clusterId };
   const forPeople = terminal.stdout.isTTY === true;
-  return nodes.map((node, index): NodePlan => {
+  return nodes.map((node, index): ProcessPlan => {
     const set = [
       ...defaultsOf(config, nodes.length, index),
       ...options.list("set"),

@@ -3,21 +3,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { logDirsOf } from "../../config/config-checks.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
-import { startNode, type RunningNode } from "../../server/node.ts";
+import { brokersIn } from "../../host/cluster/cluster-folder.ts";
+import { insightOf } from "../../host/console/insight/broker-insight.ts";
+import { addressesOfNode } from "../../host/console/node-addresses.ts";
+import type { HostedNode } from "../../host/hosted-node.ts";
+import type { Disk } from "../../platform/disk.ts";
 import type { Logger } from "../../telemetry/logger.ts";
 import type { Options } from "../parsing/options.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { DATA_FOLDER, readNodeConfiguration } from "../start/node-configuration.ts";
 import { checkConsoleOptions } from "../console/start-console.ts";
 import { SecureFolder } from "../secure/secure-folder.ts";
-import { startProblem } from "../start/start-problem.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { announce, writeReadyFile } from "../start/announcement.ts";
 import { banner, type NodeFacts } from "../start/banner.ts";
-import { CLUSTER_FILE } from "../start/cluster-messages.ts";
 import { Ending, endSoon } from "../start/ending.ts";
+import { startOwnNode } from "../start/own-node.ts";
 import { factsOf } from "../start/node-facts.ts";
 import { logFormat, makeLogger } from "../start/node-logger.ts";
 import { openHttpServers, type HttpServers } from "../start/http-servers.ts";
@@ -59,53 +61,55 @@ async function startAndServe(
   options: Options,
   temporary: string | undefined,
 ): Promise<ExitCode> {
-  checkConsoleOptions(options);
+  checkConsoleOptions(terminal.platform, options);
   const forPeople = terminal.stdout.isTTY === true;
   const dataFolder = temporary ?? options.text("data");
   const secured =
     given === undefined && temporary === undefined ? securedBy(terminal, dataFolder) : undefined;
   const file = given ?? secured?.settings;
-  const { loaded, environment } = readNodeConfiguration(terminal, file, options, dataFolder);
+  const configuration = readNodeConfiguration(terminal, file, options, dataFolder);
+  const { loaded, environment } = configuration;
   const clientConfig = secured === undefined ? {} : { clientConfig: adminConfig(secured) };
-  const cluster = await clusterToStart(loaded.config, options);
+  const cluster = clusterToStart(terminal.platform.disk, loaded.config, options);
   if (cluster !== undefined) {
     const { startCluster } = await import("./start-cluster.ts");
     const isTemporary = temporary !== undefined;
     return startCluster(terminal, options, { ...cluster, ...clientConfig, file, isTemporary });
   }
-  const { clusterId } = environment;
   const logger = makeLogger(terminal, options, forPeople, environment.logLevels);
   for (const notice of loaded.notices) logger.warn(notice.message, { settings: notice.settings });
-  const ending = new Ending();
-  const node = await startNode({
-    platform: nodePlatform,
-    config: loaded.config,
-    logger,
-    onFatal: (error) => ending.fail(error),
-    signal: ending.abort,
-    ...(clusterId === undefined ? {} : { clusterId }),
-  }).catch((thrown: unknown) => {
-    if (ending.abort.aborted) return undefined;
-    throw startProblem(thrown, loaded.config);
-  });
-  if (node === undefined) {
+  const ending = new Ending(terminal.platform.clock);
+  const signal = ending.abort;
+  const hosted = await startOwnNode(terminal, { configuration, logger, signal, secured });
+  if (hosted === undefined) {
     logger.info("stopped before it was ready");
     return ExitCode.ok;
   }
-  if (secured !== undefined) {
-    const { storeNewUsers } = await import("../secure/store-new-users.ts");
-    await storeNewUsers(secured, node, loaded.config);
-  }
-  const nodeFacts = { ...factsOf(node, loaded.config, temporary !== undefined), ...clientConfig };
-  const [first] = nodeFacts.bootstrap;
-  const bootstrap = first === undefined ? "" : `${first.host}:${first.port}`;
-  const servers = await openHttpServers(node, loaded.config, { options, logger, bootstrap });
+  const nodeFacts = { ...factsOf(hosted, temporary !== undefined), ...clientConfig };
+  const servers = await hosted.open(() => serversOf(terminal, options, hosted, logger));
   announceAll(terminal, options, { ...nodeFacts, ...servers.facts }, logger);
-  await untilStopped({ node, servers, ending, logger });
+  await hosted.serveUntil(ending.signal.then((name) => logger.info("stopping", { signal: name })));
+  logger.info("stopped");
   endSoon();
   const readyFile = options.text("ready-file");
   if (readyFile !== undefined) fs.rmSync(readyFile, { force: true });
   return ExitCode.ok;
+}
+
+/** The console and the schema registry of a single node. */
+function serversOf(
+  { platform }: Terminal,
+  options: Options,
+  { node, config, bootstrap: [first] }: HostedNode,
+  logger: Logger,
+): Promise<HttpServers> {
+  return openHttpServers(options, {
+    source: { platform, config, addressesOf: addressesOfNode(node, config) },
+    logger,
+    bootstrap: first === undefined ? "" : `${first.host}:${first.port}`,
+    insight: insightOf(node, platform.processMeter),
+    folder: logDirsOf(config)[0] ?? ".",
+  });
 }
 
 /** Says in all places that the node is ready. */
@@ -116,29 +120,6 @@ function announceAll(terminal: Terminal, options: Options, facts: NodeFacts, log
   else announce(facts, logger, isJson);
   const readyFile = options.text("ready-file");
   if (readyFile !== undefined) writeReadyFile(readyFile, facts);
-}
-
-interface Running {
-  readonly node: RunningNode;
-  readonly servers: HttpServers;
-  readonly ending: Ending;
-  readonly logger: Logger;
-}
-
-/** Waits for a signal, and closes the node and its HTTP servers. */
-async function untilStopped({ node, servers, ending, logger }: Running): Promise<void> {
-  try {
-    logger.info("stopping", { signal: await ending.signal });
-  } catch (thrown) {
-    logger.error("the node failed", { error: thrown });
-    // Close as far as possible. The original failure is reported, not one from closing.
-    await servers.close();
-    await node.close().catch(() => undefined);
-    throw thrown;
-  }
-  await servers.close();
-  await node.close();
-  logger.info("stopped");
 }
 
 /** The files of `moldau secure` for a data folder, unless the environment describes the node. */
@@ -154,18 +135,16 @@ function adminConfig(folder: SecureFolder): string {
 }
 
 /** The brokers of `--brokers`, or those whose data is in the folder; `undefined` for a single node. */
-async function clusterToStart(
+function clusterToStart(
+  disk: Disk,
   config: BrokerConfig,
   options: Options,
-): Promise<{ readonly brokers: number; readonly folder: string } | undefined> {
+): { readonly brokers: number; readonly folder: string } | undefined {
   const asked = options.integer("brokers", { min: 1, max: BROKERS_MAX });
   const [folder = "", ...others] = logDirsOf(config);
   if (asked === undefined && (others.length > 0 || config.isExplicit("process.roles"))) return;
   if (others.length > 0) throw usageProblem("--brokers keeps all data in one folder: give --data");
-  const isCluster = fs.existsSync(join(folder, CLUSTER_FILE));
-  if (!isCluster)
-    return asked === undefined || asked === 1 ? undefined : { brokers: asked, folder };
-  const { brokersIn } = await import("../start/cluster-folder.ts");
-  const brokers = asked ?? brokersIn(folder);
-  return brokers === undefined ? undefined : { brokers, folder };
+  const known = brokersIn(disk, folder);
+  if (known !== undefined) return { brokers: asked ?? known, folder };
+  return asked === undefined || asked === 1 ? undefined : { brokers: asked, folder };
 }

@@ -16,7 +16,8 @@ export function run(
   options: Options,
 ): Promise<ExitCode> {
   const text = options.text("at");
-  const at = text === undefined ? undefined : parsePosition(text, Date.now(), "at");
+  const at =
+    text === undefined ? undefined : parsePosition(text, terminal.platform.clock.nowMs(), "at");
   const readCommitted = options.has("committed");
   return withCluster(terminal, options, async (cluster) => {
     const partitions = await partitionsOf(cluster, args);

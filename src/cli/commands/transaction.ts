@@ -98,7 +98,7 @@ export function runDescribe(
       }
       items.push(itemOf(valueOf(outcome)));
     }
-    const nowMs = Date.now();
+    const nowMs = terminal.platform.clock.nowMs();
     await printItems<TransactionItem>(terminal, options, {
       items,
       id: ({ transactionalId }) => transactionalId,
@@ -176,7 +176,7 @@ export function runProducers(
         });
       }
     }
-    const nowMs = Date.now();
+    const nowMs = terminal.platform.clock.nowMs();
     await printItems<ProducerRow>(terminal, options, {
       items,
       id: ({ producerId }) => String(producerId),
@@ -227,8 +227,8 @@ export function runHanging(
   return withCluster(terminal, options, async (cluster) => {
     const partitions =
       args.length > 0 ? await partitionsOf(cluster, args) : await everywhere(cluster);
-    const items = await findHanging(cluster, partitions, olderThanMs, Date.now());
-    const nowMs = Date.now();
+    const nowMs = terminal.platform.clock.nowMs();
+    const items = await findHanging(cluster, partitions, olderThanMs, nowMs);
     await printItems<HangingRow>(terminal, options, {
       items,
       id: startText,

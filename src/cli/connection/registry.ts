@@ -1,4 +1,3 @@
-import { nodeHttp } from "../../platform/node/http.ts";
 import { RegistryClient, type RegistryOptions } from "../../schemas/registry-client.ts";
 import type { Options } from "../parsing/options.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -15,7 +14,7 @@ export async function registryOf(
 ): Promise<RegistryClient | undefined> {
   const { properties } = connectionSettings(terminal, options);
   const registry = await registryOptionsOf(properties, options.duration("timeout"));
-  return registry === undefined ? undefined : new RegistryClient(registry, nodeHttp);
+  return registry === undefined ? undefined : new RegistryClient(registry, terminal.platform.http);
 }
 
 /** As {@link registryOf}, for commands that need a registry. */

@@ -1,4 +1,5 @@
 import type { ClusterOptions } from "../../client/cluster/cluster.ts";
+import type { Http } from "../../platform/http.ts";
 import { askSecret } from "../terminal/prompt.ts";
 import type { Options } from "../parsing/options.ts";
 import { readInput, readText } from "../files/read-file.ts";
@@ -18,25 +19,25 @@ export async function securityOptions(
   const login = await completeLogin(terminal, options, loginOf(properties));
   return {
     tls: await tlsOf(properties),
-    sasl: login === undefined ? undefined : await saslOf(login),
+    sasl: login === undefined ? undefined : await saslOf(login, terminal.platform.http),
   };
 }
 
-async function saslOf(login: Login): Promise<Sasl> {
+async function saslOf(login: Login, http: Http): Promise<Sasl> {
   if (login.mechanism !== "OAUTHBEARER") return { ...login, password: login.password ?? "" };
   const { mechanism, token } = login;
-  return { mechanism, token: await tokenFrom(token) };
+  return { mechanism, token: await tokenFrom(token, http) };
 }
 
-async function tokenFrom(source: TokenSource): Promise<OAuthTokenSource> {
+async function tokenFrom(source: TokenSource, http: Http): Promise<OAuthTokenSource> {
   switch (source.kind) {
     case "token":
       return () => Promise.resolve({ value: source.token.trim() });
     case "file":
       return () => Promise.resolve({ value: readText(source.path).trim() });
     case "endpoint": {
-      const { oauthBearerOidc } = await import("../../client/oauth-bearer-oidc.ts");
-      return oauthBearerOidc(source.options);
+      const { oidcTokenSource } = await import("../../security/sasl/oidc.ts");
+      return oidcTokenSource(source.options, http);
     }
   }
 }

@@ -4,7 +4,6 @@ import {
   type ClusterOptions,
   type ConnectCall,
 } from "../../client/cluster/cluster.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
 import { createLogger, type Logger } from "../../telemetry/logger.ts";
 import type { Options } from "../parsing/options.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -58,7 +57,7 @@ export async function clusterOptions(
     ? await (await import("./secure.ts")).securityOptions(terminal, options, properties)
     : {};
   return {
-    platform: nodePlatform,
+    platform: terminal.platform,
     bootstrap,
     clientId: properties.get("client.id") ?? CLIENT_ID,
     rack: properties.get("client.rack"),
@@ -94,7 +93,7 @@ export function loggerFor(terminal: Terminal, options: Options): Logger {
     level: options.has("verbose") ? "trace" : "warn",
     format: "text",
     sink: (line) => terminal.stderr.write(line),
-    nowMs: () => nodePlatform.clock.nowMs(),
+    nowMs: () => terminal.platform.clock.nowMs(),
     colors: wantsColors(terminal, terminal.stderr),
   });
 }

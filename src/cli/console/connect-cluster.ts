@@ -1,20 +1,21 @@
 import { ConnectClient } from "../../console/connect/connect-client.ts";
-import { nodeClock } from "../../platform/node/clock.ts";
-import { nodeHttp } from "../../platform/node/http.ts";
+import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { Options } from "../parsing/options.ts";
 import { usageProblem } from "../terminal/problem.ts";
 
 /** The Connect cluster of `--connect URL`. */
 export function connectClusterOf(
+  { http, clock }: HostPlatform,
   options: Options,
   name: "connect" | "console-connect" = "connect",
 ): ConnectClient | undefined {
   const url = options.list(name).at(-1);
-  return url === undefined ? undefined : new ConnectClient(url, nodeHttp, nodeClock);
+  return url === undefined ? undefined : new ConnectClient(url, http, clock);
 }
 
 /** The Connect clusters of `--connect PROFILE=URL`, by profile. */
 export function connectClustersOf(
+  { http, clock }: HostPlatform,
   options: Options,
   profiles: readonly string[],
 ): ReadonlyMap<string, ConnectClient> {
@@ -27,7 +28,7 @@ export function connectClustersOf(
         `with several clusters, write --connect ${profiles[0]}=http://host:8083`,
       );
     }
-    clusters.set(profile, new ConnectClient(url, nodeHttp, nodeClock));
+    clusters.set(profile, new ConnectClient(url, http, clock));
   }
   return clusters;
 }

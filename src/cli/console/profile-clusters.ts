@@ -1,5 +1,4 @@
 import { Kafka } from "../../client/kafka.ts";
-import { nodeHttp } from "../../platform/node/http.ts";
 import { RegistryClient } from "../../schemas/registry-client.ts";
 import { ProfileStore } from "../connection/profile-store.ts";
 import { registryOptionsOf } from "../connection/registry.ts";
@@ -69,7 +68,7 @@ export async function clustersOfProfiles(
   const env = Object.fromEntries(
     Object.entries(terminal.env).filter(([name]) => !name.startsWith("MOLDAU_")),
   );
-  const connectClusters = connectClustersOf(options, names);
+  const connectClusters = connectClustersOf(terminal.platform, options, names);
   const clusters: NamedCluster[] = [];
   // One after the other, since each may ask for a password.
   for (const name of names) {
@@ -83,7 +82,8 @@ export async function clustersOfProfiles(
       ...clientAccess(client, host, connect, `the cluster of profile ${name}`),
       bootstrap: client.bootstrap.join(","),
       insight: undefined,
-      registry: registry === undefined ? undefined : new RegistryClient(registry, nodeHttp),
+      registry:
+        registry === undefined ? undefined : new RegistryClient(registry, terminal.platform.http),
       connectCluster: connectClusters.get(name),
     });
   }

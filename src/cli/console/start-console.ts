@@ -1,5 +1,6 @@
 import { nodeListeners } from "../../config/listeners.ts";
 import type { BrokerInsight } from "../../console/sampling/broker-insight.ts";
+import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { HttpCaller } from "../../platform/http.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
@@ -51,10 +52,10 @@ export function parseConsoleAddress(
 }
 
 /** Throws for wrong options, before a node is started that would have to be stopped. */
-export function checkConsoleOptions(options: Options): void {
+export function checkConsoleOptions(platform: HostPlatform, options: Options): void {
   parseConsoleAddress(options.text("console") ?? "off", ANY_PORT);
   consoleMasks(options, "console-");
-  connectClusterOf(options, "console-connect");
+  connectClusterOf(platform, options, "console-connect");
 }
 
 export interface NodeConsole {
@@ -114,7 +115,7 @@ export async function startConsole({
       logger,
       bootstrap,
       insight,
-      connectCluster: connectClusterOf(options, "console-connect"),
+      connectCluster: connectClusterOf(source.platform, options, "console-connect"),
       registry:
         registry === undefined ? undefined : await registryClientOf(registry, source.platform.http),
     });

@@ -1,6 +1,6 @@
-import { lookup } from "node:dns/promises";
 import { Cluster, type BrokerMetadata, type ClusterOptions } from "../../client/cluster/cluster.ts";
 import { MoldauError, messageOf } from "../../core/errors.ts";
+import type { Network } from "../../platform/network.ts";
 
 /** The result of connecting to an address as a client does. */
 export interface Probe {
@@ -34,25 +34,26 @@ export async function probe(
   options: ClusterOptions,
   timeoutMs: number,
 ): Promise<Probe> {
-  const startedMs = performance.now();
-  const names = await resolve(host);
+  const { clock, network } = options.platform;
+  const startedMs = clock.monotonicMs();
+  const names = await resolve(network, host);
   const outcome = await answerOf(host, port, options, timeoutMs);
   return {
     host,
     port,
     resolved: names.addresses,
-    elapsedMs: performance.now() - startedMs,
+    elapsedMs: clock.monotonicMs() - startedMs,
     answer: outcome.answer,
     failure: names.failure ?? outcome.failure,
   };
 }
 
 async function resolve(
+  network: Network,
   host: string,
 ): Promise<{ readonly addresses: readonly string[]; readonly failure: Failure | undefined }> {
   try {
-    const found = await lookup(host, { all: true });
-    return { addresses: [...new Set(found.map(({ address }) => address))], failure: undefined };
+    return { addresses: (await network.addressesOf?.(host)) ?? [], failure: undefined };
   } catch (thrown) {
     return { addresses: [], failure: failureOf(thrown) };
   }

@@ -2,7 +2,6 @@ import { addRaftVoter } from "../../client/admin/quorum.ts";
 import { metadataLogDirOf } from "../../config/config-checks.ts";
 import { nodeListeners } from "../../config/listeners.ts";
 import { loadNodeConfig } from "../../config/node-config.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
 import { readMetaProperties } from "../../storage/meta-properties.ts";
 import { readPropertiesText } from "../files/read-file.ts";
 import { withCluster } from "../connection/with-cluster.ts";
@@ -33,7 +32,7 @@ export function runAddController(
     throw usageProblem(`process.roles in ${file} does not contain controller`);
   }
   const folder = metadataLogDirOf(config);
-  const directoryId = readMetaProperties(nodePlatform.disk, folder)?.directoryId;
+  const directoryId = readMetaProperties(terminal.platform.disk, folder)?.directoryId;
   if (directoryId === undefined) throw usageProblem(`${folder} has no meta.properties with an id`);
   const endpoints = nodeListeners(config).advertisedControllers.map(({ name, host, port }) => {
     return { name, host: host === "" ? "localhost" : host, port };

@@ -136,7 +136,7 @@ export async function runConsumer(
   if (isolation !== "read_committed") values.set("uncommitted", true);
   const { consume, readingOf } = await import("../commands/consume.ts");
   const ours = new Options(values);
-  const reading = readingOf([topic], ours, "latest");
+  const reading = readingOf(terminal, [topic], ours, "latest");
   const printed = await consume(terminal, ours, reading, printerOf(options));
   await write(terminal.stderr, `Processed a total of ${printed} messages\n`);
   return ExitCode.ok;

@@ -217,7 +217,7 @@ export function runQuorum(
     } else {
       const isForPeople = options.has("human-readable");
       const rows = [...item.voters, ...item.observers].map((row) =>
-        replicationRow(row, isForPeople),
+        replicationRow(row, isForPeople, terminal.platform.clock.nowMs()),
       );
       await write(terminal.stdout, tabTable(REPLICATION_HEADER, rows));
     }
@@ -243,10 +243,10 @@ function nodeText({ id, directoryId, endpoints }: QuorumReplicaRow): string {
   return `{"id": ${id}${directory}${endpoints.length === 0 ? "" : `, "endpoints": [${list}]`}}`;
 }
 
-function replicationRow(row: QuorumReplicaRow, isForPeople: boolean): string[] {
+function replicationRow(row: QuorumReplicaRow, isForPeople: boolean, nowMs: number): string[] {
   const time = (timestamp: number | null): string => {
     if (timestamp === null) return "-1";
-    return isForPeople ? `${Math.max(0, Date.now() - timestamp)} ms ago` : String(timestamp);
+    return isForPeople ? `${Math.max(0, nowMs - timestamp)} ms ago` : String(timestamp);
   };
   return [
     String(row.id),

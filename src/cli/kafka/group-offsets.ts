@@ -71,7 +71,7 @@ export async function resetOffsets(
   if (options.has("execute") && options.has("dry-run"))
     throw usageProblem("only one of --execute and --dry-run");
   if (!options.has("execute") && !options.has("dry-run")) await warn(terminal, DRY_RUN_WARNING);
-  const target = targetOf(options);
+  const target = targetOf(options, terminal.platform.clock.nowMs());
   const file = options.text("from-file");
   const text = file === undefined ? "" : readText(file);
   const moves = new Map<string, readonly OffsetMove[]>();
@@ -143,7 +143,7 @@ const SPECIFICATIONS = [
 ] as const;
 
 /** The target of the reset; undefined if a file has the offsets. */
-function targetOf(options: Options): OffsetTarget | undefined {
+function targetOf(options: Options, nowMs: number): OffsetTarget | undefined {
   switch (oneAction(options, SPECIFICATIONS)) {
     case "from-file":
       return undefined;
@@ -164,7 +164,7 @@ function targetOf(options: Options): OffsetTarget | undefined {
       const given = options.text("by-duration") ?? "";
       const durationMs = parseIsoDuration(given);
       if (durationMs !== undefined)
-        return { kind: "time", timestampMs: Math.round(Date.now() - durationMs) };
+        return { kind: "time", timestampMs: Math.round(nowMs - durationMs) };
       throw usageProblem(
         `--by-duration does not understand "${given}"`,
         "write PnDTnHnMnS, such as P1DT2H",

@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { Consumer } from "../../client/consumer/consumer.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { RateLimit } from "../../client/producer/copying/rate-limit.ts";
@@ -11,6 +10,7 @@ import { fetchingOf, sendingOf } from "../records/client-properties.ts";
 import { withStop } from "../terminal/stop-signal.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { connectionOptions, needed, warn } from "./options.ts";
+import type { Random } from "../../platform/random.ts";
 
 const MB = 1024 * 1024;
 const REPORT_EVERY_MS = 5000;
@@ -65,27 +65,28 @@ export async function runProducerTest(
   args: readonly string[],
   options: Options,
 ): Promise<ExitCode> {
+  const { clock, random } = terminal.platform;
   const topic = needed(options, "topic");
   const count = wholeNumber(options, "num-records");
   const throughput = Number(needed(options, "throughput"));
-  const payloads = payloadsOf(options);
+  const payloads = payloadsOf(options, random);
   const everyMs = options.integer("reporting-interval", { min: 1 }) ?? REPORT_EVERY_MS;
   return withStop((stop) =>
     withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
       const { transactionTimeoutMs: _timeout, ...sending } = sendingOf(properties);
       const producer = new Producer(cluster, sending);
-      const rate = new RateLimit(cluster.platform.clock, throughput > 0 ? throughput : Infinity);
+      const rate = new RateLimit(clock, throughput > 0 ? throughput : Infinity);
       const total = new Latencies();
-      const startedMs = performance.now();
+      const startedMs = clock.monotonicMs();
       let window = { latencies: new Latencies(), bytes: 0, startedMs };
       let bytes = 0;
       let failure: unknown;
       for (let index = 0; index < count && !stop.aborted && failure === undefined; index++) {
         const value = payloads(index);
-        const sentMs = performance.now();
+        const sentMs = clock.monotonicMs();
         producer.send(topic, { value }).then(
           () => {
-            const elapsedMs = performance.now() - sentMs;
+            const elapsedMs = clock.monotonicMs() - sentMs;
             total.add(elapsedMs);
             window.latencies.add(elapsedMs);
             window.bytes += value.length;
@@ -106,7 +107,7 @@ export async function runProducerTest(
       if (failure !== undefined) throw failure;
       const at = (share: number): number => total.percentile(share);
       const percentiles = `${at(0.5)} ms 50th, ${at(0.95)} ms 95th, ${at(0.99)} ms 99th, ${at(0.999)} ms 99.9th`;
-      const summary = total.text(bytes, performance.now() - startedMs, 2);
+      const summary = total.text(bytes, clock.monotonicMs() - startedMs, 2);
       await write(terminal.stdout, `${summary}, ${percentiles}.\n`);
       return ExitCode.ok;
     }),
@@ -114,7 +115,7 @@ export async function runProducerTest(
 }
 
 /** Creates the values of records: random letters, lines of a file, or numbers. */
-function payloadsOf(options: Options): (index: number) => Buffer {
+function payloadsOf(options: Options, random: Random): (index: number) => Buffer {
   const size = options.integer("record-size", { min: 1, max: RECORD_BYTES_MAX });
   const file = options.text("payload-file");
   const isMonotonic = options.has("payload-monotonic");
@@ -129,9 +130,9 @@ function payloadsOf(options: Options): (index: number) => Buffer {
       .filter((line) => line !== "")
       .map((line) => Buffer.from(line));
     if (lines.length === 0) throw usageProblem(`${file} has no records`);
-    return () => lines[Math.floor(Math.random() * lines.length)] ?? Buffer.alloc(0);
+    return () => lines[random.below(lines.length)] ?? Buffer.alloc(0);
   }
-  const value = Buffer.from(randomBytes(size ?? 1).map((byte) => 65 + (byte % 26)));
+  const value = Buffer.from(random.bytes(size ?? 1).map((byte) => 65 + (byte % 26)));
   return () => value;
 }
 
@@ -141,6 +142,7 @@ export async function runConsumerTest(
   args: readonly string[],
   options: Options,
 ): Promise<ExitCode> {
+  const { clock, random } = terminal.platform;
   const topic = needed(options, "topic");
   const count = wholeNumber(options, options.has("num-records") ? "num-records" : "messages");
   const idleMs = options.integer("timeout", { min: 1 }) ?? IDLE_MS;
@@ -154,27 +156,30 @@ export async function runConsumerTest(
     withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
       const consumer = new Consumer(cluster, topic, {
         ...fetchingOf(properties, true),
-        group: options.text("group") ?? `perf-consumer-${randomBytes(4).readUInt32BE()}`,
+        group: options.text("group") ?? `perf-consumer-${random.bytes(4).readUInt32BE()}`,
         from: options.has("from-latest") ? "latest" : "earliest",
         signal: stop,
       });
-      const startedMs = performance.now();
-      const startedAt = Date.now();
+      const startedMs = clock.monotonicMs();
+      const startedAt = clock.nowMs();
       await consumer.ready();
-      const joinMs = performance.now() - startedMs;
+      const joinMs = clock.monotonicMs() - startedMs;
       const read = { records: 0, bytes: 0 };
       let window = { ...read, atMs: startedMs };
       const figures = (since: typeof window, nowMs: number): string =>
         figuresOf(read, since, nowMs, since.atMs === startedMs ? joinMs : 0);
-      let lastMs = performance.now();
-      while (read.records < count && performance.now() - lastMs < idleMs && !stop.aborted) {
+      let lastMs = clock.monotonicMs();
+      while (read.records < count && clock.monotonicMs() - lastMs < idleMs && !stop.aborted) {
         const batch = await consumer.poll(100, { max: Math.min(2000, count - read.records) });
         for (const { key, value } of batch) read.bytes += (key?.length ?? 0) + (value?.length ?? 0);
         read.records += batch.length;
-        const nowMs = performance.now();
+        const nowMs = clock.monotonicMs();
         if (batch.length > 0) lastMs = nowMs;
         if (isDetailed && nowMs - window.atMs >= everyMs) {
-          await write(terminal.stdout, `${timeText(Date.now())}, 0, ${figures(window, nowMs)}\n`);
+          await write(
+            terminal.stdout,
+            `${timeText(clock.nowMs())}, 0, ${figures(window, nowMs)}\n`,
+          );
           window = { ...read, atMs: nowMs };
         }
       }
@@ -182,8 +187,8 @@ export async function runConsumerTest(
         await warn(terminal, `WARNING: Exiting before consuming the expected number of records.`);
       }
       if (!isDetailed) {
-        const whole = figures({ records: 0, bytes: 0, atMs: startedMs }, performance.now());
-        const times = `${timeText(startedAt)}, ${timeText(Date.now())}`;
+        const whole = figures({ records: 0, bytes: 0, atMs: startedMs }, clock.monotonicMs());
+        const times = `${timeText(startedAt)}, ${timeText(clock.nowMs())}`;
         await write(terminal.stdout, `${times}, ${whole}\n`);
       }
       await consumer.close();

@@ -81,7 +81,7 @@ export function runDescribe(
       found.state,
       String(found.timeoutMs),
       startTimestamp === null ? "None" : String(startTimestamp),
-      startTimestamp === null ? "None" : String(Date.now() - startTimestamp),
+      startTimestamp === null ? "None" : String(terminal.platform.clock.nowMs() - startTimestamp),
       found.partitions
         .map(({ topic, partition }) => topicPartitionName(topic, partition))
         .join(","),
@@ -143,7 +143,7 @@ export function runHanging(
       options.integer("partition", { min: 0 }),
       brokerId,
     );
-    const nowMs = Date.now();
+    const nowMs = terminal.platform.clock.nowMs();
     const found = await findHanging(cluster, partitions, minutes * MINUTE_MS, nowMs, brokerId);
     const header = [
       "Topic",

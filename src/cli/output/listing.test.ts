@@ -12,6 +12,7 @@ import {
 } from "./listing.ts";
 import { displayWidth } from "./table.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
+import { offlinePlatform } from "../terminal/terminal.fixture.ts";
 
 class Collected extends Writable {
   text = "";
@@ -31,7 +32,13 @@ class Collected extends Writable {
 function terminalFor(isTTY: boolean, env: Record<string, string> = { NO_COLOR: "1" }) {
   const stdout = new Collected(isTTY);
   const stderr = new Collected(isTTY);
-  const terminal: Terminal = { stdin: Readable.from([]), stdout, stderr, env };
+  const terminal: Terminal = {
+    stdin: Readable.from([]),
+    stdout,
+    stderr,
+    env,
+    platform: offlinePlatform,
+  };
   return { terminal, stdout, stderr };
 }
 

@@ -16,7 +16,10 @@ function read(error: KafkaError): Promise<void> {
     },
   };
   const limits = { count: 1, untilEnd: false, idleMs: 1000, until: undefined };
-  return new RecordReader(source, limits, undefined, stop.signal).run(() => Promise.resolve());
+  return new RecordReader(source, limits, undefined, stop.signal).run(
+    { monotonicMs: () => 0 },
+    () => Promise.resolve(),
+  );
 }
 
 test("a signal while the consumer joins its group ends reading without an error", async () => {

@@ -1,6 +1,7 @@
 import { KafkaError } from "../../client/errors.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { PrintableRecord } from "./printable.ts";
+import type { Clock } from "../../platform/clock.ts";
 
 /** How long one poll waits; limits are checked between polls. */
 const POLL_MS = 1_000;
@@ -69,12 +70,13 @@ export class RecordReader {
 
   /** Calls `take` with matching records, and `afterPoll` after each poll, until a limit or the signal. */
   async run(
+    clock: Pick<Clock, "monotonicMs">,
     take: (records: readonly PrintableRecord[]) => Promise<void>,
     afterPoll?: () => Promise<void>,
   ): Promise<void> {
     const { count, idleMs, untilEnd, until } = this.#limits;
     const waitMs = Math.min(untilEnd || until !== undefined ? POLL_NEAR_END_MS : POLL_MS, idleMs);
-    let lastMs = performance.now();
+    let lastMs = clock.monotonicMs();
     while (!this.#signal.aborted && this.taken < count && !this.#isPast()) {
       const records = await this.#poll(waitMs);
       const wanted = this.#select((await this.#prepare?.(records)) ?? records);
@@ -82,8 +84,8 @@ export class RecordReader {
       this.taken += wanted.length;
       await afterPoll?.();
       if (untilEnd && this.#consumer.atEnd) return;
-      if (records.length > 0) lastMs = performance.now();
-      if (performance.now() - lastMs >= idleMs) return;
+      if (records.length > 0) lastMs = clock.monotonicMs();
+      if (clock.monotonicMs() - lastMs >= idleMs) return;
     }
   }
 

@@ -101,7 +101,7 @@ function makeLine(
     const { topic, partition, offset, timestamp, key, value, headers } = record;
     const place = `${isWide || withTopic ? `${topic}-` : ""}${partition}@${offset}`;
     placeWidth = Math.max(placeWidth, place.length);
-    const time = timeText(timestamp, isWide);
+    const time = timeText(timestamp, isWide, terminal.platform.clock.nowMs());
     const keyText = key === null ? "" : `${cyan(content(key, decoders.key))} ${dim("→")} `;
     const valueText = value === null ? dim("(no value)") : content(value, decoders.value);
     const tail = Array.from(headers, ({ key: name, value: of }) => {
@@ -115,14 +115,14 @@ function makeLine(
 const PLACE_WIDTH_MIN = 6;
 
 /** The local time, with the date unless it is today; in wide tables UTC. */
-function timeText(timestamp: number, wide: boolean): string {
+function timeText(timestamp: number, wide: boolean, nowMs: number): string {
   if (timestamp < 0) return "-";
   const time = new Date(timestamp);
   if (wide) return time.toISOString();
   const two = (value: number): string => String(value).padStart(2, "0");
   const milliseconds = String(time.getMilliseconds()).padStart(3, "0");
   const clock = `${two(time.getHours())}:${two(time.getMinutes())}:${two(time.getSeconds())}.${milliseconds}`;
-  if (time.toDateString() === new Date().toDateString()) return clock;
+  if (time.toDateString() === new Date(nowMs).toDateString()) return clock;
   return `${time.getFullYear()}-${two(time.getMonth() + 1)}-${two(time.getDate())} ${clock}`;
 }
 

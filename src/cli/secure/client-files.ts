@@ -1,7 +1,7 @@
-import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { parseProperties } from "../../config/properties.ts";
 import { parseJaas } from "../../config/jaas.ts";
+import type { Random } from "../../platform/random.ts";
 import type { SecureFolder } from "./secure-folder.ts";
 
 /** The first user. */
@@ -10,8 +10,8 @@ export const MECHANISM = "SCRAM-SHA-512";
 
 const PASSWORD_BYTES = 18;
 
-export function newPassword(): string {
-  return randomBytes(PASSWORD_BYTES).toString("base64url");
+export function newPassword(random: Random): string {
+  return random.bytes(PASSWORD_BYTES).toString("base64url");
 }
 
 export interface ClientFiles {

@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { formatStorage } from "../../controller/format.ts";
 import { parseScramArgument } from "../../controller/scram-argument.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
+import type { Platform } from "../../platform/platform.ts";
 import { randomUuid } from "../../platform/random.ts";
 import { issueCertificate, type Credential } from "../../security/certificates.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -46,15 +46,16 @@ export function parseHosts(text: string): readonly string[] {
  * same cluster id, and the cluster knows its users before anybody can log in.
  */
 export async function makeMachines(
+  platform: Platform,
   folder: SecureFolder,
   machines: Machines,
   users: readonly string[],
   issued: Issued,
 ): Promise<void> {
-  const clusterId = randomUuid(nodePlatform.random);
+  const clusterId = randomUuid(platform.random);
   const scramRecords = users.map((user) => {
     const credential = `name=${user},iterations=${ITERATIONS},password=${passwordOf(folder, user)}`;
-    return parseScramArgument(`${MECHANISM}=[${credential}]`, nodePlatform.random);
+    return parseScramArgument(`${MECHANISM}=[${credential}]`, platform.random);
   });
   for (const [index, host] of machines.hosts.entries()) {
     const own = new SecureFolder(join(folder.path, host));
@@ -62,7 +63,7 @@ export async function makeMachines(
     own.write("server.properties", machineSettings(machines, index));
     const data = join(own.path, DATA);
     formatStorage({
-      platform: nodePlatform,
+      platform,
       logDirs: [data],
       metadataLogDir: data,
       nodeId: index + 1,

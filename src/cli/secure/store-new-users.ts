@@ -2,10 +2,9 @@ import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { describeUserScramCredentials } from "../../client/admin/scram-users.ts";
 import { Cluster } from "../../client/cluster/cluster.ts";
-import type { BrokerConfig } from "../../config/broker-config.ts";
 import { nodeListeners, quorumVotersOf } from "../../config/listeners.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
-import type { RunningNode } from "../../server/node.ts";
+import type { HostedNode } from "../../host/hosted-node.ts";
+import type { Platform } from "../../platform/platform.ts";
 import { alterCredentials } from "../resources/scram-credentials.ts";
 import { MECHANISM, passwordOf } from "./client-files.ts";
 import type { SecureFolder } from "./secure-folder.ts";
@@ -18,9 +17,9 @@ const TIMEOUT_MS = 60_000;
  * no user can log in before.
  */
 export async function storeNewUsers(
+  platform: Platform,
   folder: SecureFolder,
-  node: RunningNode,
-  config: BrokerConfig,
+  { node, config }: HostedNode,
 ): Promise<void> {
   // One node of a cluster is enough.
   if (quorumVotersOf(config)[0]?.id !== node.nodeId) return;
@@ -30,7 +29,7 @@ export async function storeNewUsers(
   const identity = readFileSync(folder.node, "utf8");
   const cluster = await Cluster.connect(
     {
-      platform: nodePlatform,
+      platform,
       bootstrap: [`127.0.0.1:${listener.port}`],
       clientId: "moldau-secure",
       tls: { ca: readFileSync(folder.authority, "utf8"), cert: identity, key: identity },

@@ -1,4 +1,4 @@
-import { paintFor, type Terminal } from "../terminal/terminal.ts";
+import { paintFor, type Streams } from "../terminal/terminal.ts";
 
 /** Facts about a running node, for the banner, the log and the ready file. */
 export interface NodeFacts {
@@ -26,7 +26,7 @@ export interface NodeFacts {
 }
 
 /** The text on the terminal when the broker is ready: its addresses, what to try next, how to stop it. */
-export function banner(terminal: Terminal, facts: NodeFacts): string {
+export function banner(terminal: Streams, facts: NodeFacts): string {
   const paint = paintFor(terminal, terminal.stdout);
   const line = (title: string, text: string, note = ""): string =>
     `  ${paint.dim(title.padEnd(9))} ${text}${note === "" ? "" : `  ${paint.dim(note)}`}\n`;
@@ -72,7 +72,7 @@ export function banner(terminal: Terminal, facts: NodeFacts): string {
 }
 
 /** The command that starts this program: it depends on how npm was used. */
-export function commandOf({ env }: Terminal): string {
+export function commandOf({ env }: Streams): string {
   // In a clone, `npm start` and `npm run moldau`.
   const script = env["npm_lifecycle_event"];
   if (script === "start" || script === "moldau") return "npm run -s moldau --";

@@ -5,9 +5,6 @@ import type {
 } from "../../host/console/insight/figures-messages.ts";
 import type { NodeFacts } from "./banner.ts";
 
-/** The file in the folder of `--brokers` that lists the nodes whose data belongs to it. */
-export const CLUSTER_FILE = "cluster.json";
-
 /** The hidden first word with which `--brokers` starts the process of one node. */
 export const CLUSTER_NODE = "__cluster-node";
 

@@ -1,6 +1,3 @@
-import { nodeHostPlatform } from "../../platform/node/host-platform.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
-import { startNode } from "../../server/node.ts";
 import { parseFor } from "../command-line/parse.ts";
 import { FiguresSource } from "../../host/console/insight/figures-source.ts";
 import { SecureFolder } from "../secure/secure-folder.ts";
@@ -13,7 +10,7 @@ import { Ending, endSoon } from "./ending.ts";
 import { readNodeConfiguration } from "./node-configuration.ts";
 import { factsOf } from "./node-facts.ts";
 import { makeLogger } from "./node-logger.ts";
-import { startProblem } from "./start-problem.ts";
+import { startOwnNode } from "./own-node.ts";
 
 /**
  * One node of `moldau start --brokers`, in a process of its own. It stops when the starting process says so or ends; a
@@ -26,7 +23,7 @@ export async function runClusterNode(
   const parsed = parseFor(startSpec, argv);
   if (parsed.kind !== "run") return ExitCode.usage;
   const { options, args } = parsed;
-  const ending = new Ending(["SIGTERM"]);
+  const ending = new Ending(terminal.platform.clock, ["SIGTERM"]);
   for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => undefined);
   process.on("disconnect", () => ending.stop());
   // Set when the node is ready.
@@ -35,42 +32,22 @@ export async function runClusterNode(
     if (message === STOP) ending.stop();
     else void reply(message, answers);
   });
-  const { loaded, environment } = readNodeConfiguration(terminal, args[0], options);
-  const logger = makeLogger(terminal, options, false, environment.logLevels);
-  const { clusterId } = environment;
-  const node = await startNode({
-    platform: nodePlatform,
-    config: loaded.config,
-    logger,
-    onFatal: (error) => ending.fail(error),
-    signal: ending.abort,
-    ...(clusterId === undefined ? {} : { clusterId }),
-  }).catch((thrown: unknown) => {
-    if (ending.abort.aborted) return undefined;
-    const { code, message, remedy } = problemOf(startProblem(thrown, loaded.config));
+  const configuration = readNodeConfiguration(terminal, args[0], options);
+  const logger = makeLogger(terminal, options, false, configuration.environment.logLevels);
+  const own = { configuration, logger, signal: ending.abort, secured: SecureFolder.with(args[0]) };
+  const hosted = await startOwnNode(terminal, own).catch((thrown: unknown) => {
+    const { code, message, remedy } = problemOf(thrown);
     tell({ kind: "failed", code, message, remedy });
     return undefined;
   });
-  if (node !== undefined) {
-    answers = new FiguresSource(node, nodeHostPlatform.processMeter, logger);
-    const secured = SecureFolder.with(args[0]);
-    if (secured !== undefined) {
-      const { storeNewUsers } = await import("../secure/store-new-users.ts");
-      await storeNewUsers(secured, node, loaded.config);
-    }
-    tell({ kind: "ready", facts: factsOf(node, loaded.config, false) });
-    try {
-      await ending.signal;
-    } catch (thrown) {
-      logger.error("the node failed", { error: thrown });
-      await node.close().catch(() => undefined);
-      throw thrown;
-    }
-    await node.close();
+  if (hosted !== undefined) {
+    answers = new FiguresSource(hosted.node, terminal.platform.processMeter, logger);
+    tell({ kind: "ready", facts: factsOf(hosted, false) });
+    await hosted.serveUntil(ending.signal);
   }
   if (process.connected) process.disconnect();
   endSoon();
-  return node === undefined && !ending.abort.aborted ? ExitCode.failed : ExitCode.ok;
+  return hosted === undefined && !ending.abort.aborted ? ExitCode.failed : ExitCode.ok;
 }
 
 async function reply(ask: Ask, source: FiguresSource | undefined): Promise<void> {

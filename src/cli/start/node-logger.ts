@@ -1,5 +1,4 @@
 import type { LogLevels } from "../../config/environment.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
 import { createLogger, parseLogLevel, type LogLevel, type Logger } from "../../telemetry/logger.ts";
 import type { Options } from "../parsing/options.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -62,7 +61,7 @@ export function makeLogger(
     levels: levelsOfModules(levels),
     format: logFormat(options, forPeople),
     sink: (text) => stdout.write(text),
-    nowMs: () => nodePlatform.clock.nowMs(),
+    nowMs: () => terminal.platform.clock.nowMs(),
     colors: wantsColors(terminal, stdout),
   });
 }

@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { nodeListeners } from "../../config/listeners.ts";
 import { logDirsOf, metadataLogDirOf } from "../../config/config-checks.ts";
@@ -8,9 +7,10 @@ import { META_PROPERTIES_FILE } from "../../storage/meta-properties.ts";
 import { missingClusterId } from "./cluster-id.ts";
 import { ownerOfFile, ownerOfPort, type OwnerProcess } from "./owner-process.ts";
 import { Problem, problemOf } from "../terminal/problem.ts";
+import type { Platform } from "../../platform/platform.ts";
 
 /** Why a node did not start; names the process that uses the port or the data folder. */
-export function startProblem(thrown: unknown, config: BrokerConfig): Problem {
+export function startProblem(thrown: unknown, config: BrokerConfig, platform: Platform): Problem {
   if (!(thrown instanceof MoldauError)) return problemOf(thrown);
   switch (thrown.code) {
     case "EADDRINUSE":
@@ -28,7 +28,10 @@ export function startProblem(thrown: unknown, config: BrokerConfig): Problem {
     case "LOG_DIRECTORY_LOCKED":
       return lockProblem(thrown, config);
     case "LOG_DIRECTORY_UNFORMATTED":
-      return (isNew(config) ? missingClusterId(config, thrown) : undefined) ?? problemOf(thrown);
+      return (
+        (isNew(config, platform) ? missingClusterId(config, platform.random, thrown) : undefined) ??
+        problemOf(thrown)
+      );
     default:
       return problemOf(thrown);
   }
@@ -56,9 +59,11 @@ function lockProblem(thrown: MoldauError, config: BrokerConfig): Problem {
 }
 
 /** Whether none of the directories is formatted. */
-function isNew(config: BrokerConfig): boolean {
+function isNew(config: BrokerConfig, { disk }: Platform): boolean {
   const directories = [metadataLogDirOf(config), ...logDirsOf(config)];
-  return !directories.some((directory) => existsSync(join(directory, META_PROPERTIES_FILE)));
+  return directories.every(
+    (directory) => disk.status(join(directory, META_PROPERTIES_FILE)) === undefined,
+  );
 }
 
 function ownerText({ pid, name }: OwnerProcess): string {

@@ -174,6 +174,8 @@ const known: Readonly<Record<string, Known>> = {
     code: "MESSAGE_TOO_LARGE",
     remedy: "raise -X max.request.size of the producer, and max.message.bytes of the topic",
   },
+  TOO_FEW_BROKERS: { code: "MLD2001", exitCode: ExitCode.usage },
+  CLUSTER_ID_UNREADABLE: { code: "MLD2001", exitCode: ExitCode.usage },
   TEXT_UNREADABLE: { code: "MLD2001", exitCode: ExitCode.usage },
   INVALID_ARGUMENT: { code: "MLD2002", exitCode: ExitCode.usage },
   INVALID_ADDRESS: { code: "MLD2002", exitCode: ExitCode.usage },

@@ -3,6 +3,7 @@ import { PassThrough } from "node:stream";
 import { test } from "node:test";
 import { askSecret, canAsk, confirm } from "./prompt.ts";
 import type { Terminal } from "./terminal.ts";
+import { offlinePlatform } from "./terminal.fixture.ts";
 
 /** A terminal with simulated keys. */
 function typist(isTTY = true) {
@@ -12,7 +13,13 @@ function typist(isTTY = true) {
     setRawMode: (on: boolean) => raw.push(on),
   });
   const stderr = Object.assign(new PassThrough(), { isTTY });
-  const terminal: Terminal = { stdin, stdout: new PassThrough(), stderr, env: {} };
+  const terminal: Terminal = {
+    stdin,
+    stdout: new PassThrough(),
+    stderr,
+    env: {},
+    platform: offlinePlatform,
+  };
   return { terminal, stdin, raw, shown: () => String(stderr.read() ?? "") };
 }
 

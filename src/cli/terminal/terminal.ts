@@ -1,7 +1,13 @@
 import type { Readable, Writable } from "node:stream";
+import type { HostPlatform } from "../../platform/host-platform.ts";
 
-/** The streams and the environment of a command. */
-export interface Terminal {
+/** Everything that a command has of the outside world. */
+export interface Terminal extends Streams {
+  readonly platform: HostPlatform;
+}
+
+/** The streams and the environment of a process. */
+export interface Streams {
   readonly stdin: Readable & {
     readonly isTTY?: boolean;
     /** In raw mode each key arrives at once, and is not echoed. */
@@ -17,7 +23,7 @@ export interface Terminal {
 }
 
 /** Whether to print colours to a stream. NO_COLOR and FORCE_COLOR take precedence over the type of the stream. */
-export function wantsColors(terminal: Terminal, stream: { readonly isTTY?: boolean }): boolean {
+export function wantsColors(terminal: Streams, stream: { readonly isTTY?: boolean }): boolean {
   const { NO_COLOR: no, FORCE_COLOR: force, TERM: term } = terminal.env;
   if (no !== undefined && no !== "") return false;
   if (force !== undefined && force !== "") return force !== "0";
@@ -25,7 +31,7 @@ export function wantsColors(terminal: Terminal, stream: { readonly isTTY?: boole
 }
 
 /** The width of the terminal in columns, or `otherwise` if it is unknown; some terminals then report 0. */
-export function widthOf({ stdout }: Terminal, otherwise: number): number {
+export function widthOf({ stdout }: Streams, otherwise: number): number {
   return stdout.columns === undefined || stdout.columns <= 0 ? otherwise : stdout.columns;
 }
 
@@ -53,7 +59,7 @@ export interface Paint {
   readonly cyan: (text: string) => string;
 }
 
-export function paintFor(terminal: Terminal, stream: { readonly isTTY?: boolean }): Paint {
+export function paintFor(terminal: Streams, stream: { readonly isTTY?: boolean }): Paint {
   const colors = wantsColors(terminal, stream);
   const style =
     (open: number, close: number) =>

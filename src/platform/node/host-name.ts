@@ -24,6 +24,12 @@ export async function canonicalHostName(): Promise<string> {
   }
 }
 
+/** The addresses that the name service has for a host, each once. */
+export async function addressesOfHost(host: string): Promise<readonly string[]> {
+  const found = await lookup(host, { all: true });
+  return [...new Set(found.map(({ address }) => address))];
+}
+
 async function canonicalNameOf(name: string): Promise<string> {
   const { address } = await lookup(name);
   const { hostname: canonical } = await lookupService(address, 0);

@@ -1,13 +1,13 @@
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
+import { MoldauError } from "../../core/errors.ts";
 import { isReservedUuid, uuidBytes } from "../../core/uuid.ts";
-import { writeFileAtomically } from "../../platform/disk.ts";
-import { nodePlatform } from "../../platform/node/platform.ts";
-import { randomUuid } from "../../platform/random.ts";
+import { writeFileAtomically, type Disk } from "../../platform/disk.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { randomUuid, type Random } from "../../platform/random.ts";
 import { META_PROPERTIES_FILE, readMetaProperties } from "../../storage/meta-properties.ts";
-import { Problem, usageProblem } from "../terminal/problem.ts";
-import { CLUSTER_FILE } from "./cluster-messages.ts";
 
+/** The file in the folder of a cluster that lists the nodes whose data belongs to it. */
+const CLUSTER_FILE = "cluster.json";
 /** With three controllers the quorum survives the loss of one. */
 const CONTROLLERS = 3;
 
@@ -31,8 +31,8 @@ interface Stored extends ClusterFolder {
 }
 
 /** How many brokers the folder is for; `undefined` if it has none yet, or those of a single node. */
-export function brokersIn(folder: string): number | undefined {
-  return read(folder)?.brokers;
+export function brokersIn(disk: Disk, folder: string): number | undefined {
+  return read(disk, folder)?.brokers;
 }
 
 /**
@@ -40,11 +40,13 @@ export function brokersIn(folder: string): number | undefined {
  * where it is: that node stays the only controller, and the others have folders beside it.
  */
 export function openClusterFolder(
+  { disk, random }: Pick<Platform, "disk" | "random">,
   folder: string,
   brokers: number,
   clusterId: string | undefined,
 ): ClusterFolder {
-  const known = read(folder) ?? ofSingleNode(folder) ?? newCluster(brokers, clusterId);
+  const known =
+    read(disk, folder) ?? ofSingleNode(disk, folder) ?? newCluster(brokers, clusterId, random);
   const isGrown = known.nodes[0]?.folder === ".";
   const nodes = [...known.nodes];
   while (nodes.length < brokers) {
@@ -56,21 +58,24 @@ export function openClusterFolder(
   const controllers = nodes.filter(({ isController }) => isController);
   const startedControllers = started.filter(({ isController }) => isController);
   if (2 * startedControllers.length <= controllers.length) {
-    throw usageProblem(
+    throw new MoldauError(
       `${folder} has the data of ${nodes.length} brokers, and ${brokers} of them cannot elect a controller`,
-      `start it with --brokers ${nodes.length}`,
+      { code: "TOO_FEW_BROKERS", remedy: `start it with --brokers ${nodes.length}` },
     );
   }
-  write(folder, { clusterId: known.clusterId, brokers, nodes });
+  write(disk, folder, { clusterId: known.clusterId, brokers, nodes });
   return { clusterId: known.clusterId, nodes: started };
 }
 
-function newCluster(brokers: number, clusterId: string | undefined): ClusterFolder {
+function newCluster(brokers: number, clusterId: string | undefined, random: Random): ClusterFolder {
   if (
     clusterId !== undefined &&
     (uuidBytes(clusterId) === undefined || isReservedUuid(clusterId))
   ) {
-    throw usageProblem(`"${clusterId}" is not a cluster id`, "it has 22 characters");
+    throw new MoldauError(`"${clusterId}" is not a cluster id`, {
+      code: "CLUSTER_ID_UNREADABLE",
+      remedy: "it has 22 characters",
+    });
   }
   // Two controllers would stop with the loss of either one.
   const controllers = brokers < CONTROLLERS ? 1 : CONTROLLERS;
@@ -78,24 +83,26 @@ function newCluster(brokers: number, clusterId: string | undefined): ClusterFold
     const id = index + 1;
     return { id, folder: `node-${id}`, isController: id <= controllers };
   });
-  return { clusterId: clusterId ?? randomUuid(nodePlatform.random), nodes };
+  return { clusterId: clusterId ?? randomUuid(random), nodes };
 }
 
 /** The folder has the data of a node that `moldau start` has run alone. */
-function ofSingleNode(folder: string): ClusterFolder | undefined {
-  if (!existsSync(join(folder, META_PROPERTIES_FILE))) return undefined;
-  const { clusterId, nodeId } = readMetaProperties(nodePlatform.disk, folder) ?? {};
+function ofSingleNode(disk: Disk, folder: string): ClusterFolder | undefined {
+  if (disk.status(join(folder, META_PROPERTIES_FILE)) === undefined) return undefined;
+  const { clusterId, nodeId } = readMetaProperties(disk, folder) ?? {};
   if (clusterId === undefined || nodeId === undefined) {
-    throw new Problem("MLD1006", `${folder} does not say to which node and cluster it belongs`);
+    throw new MoldauError(`${folder} does not say to which node and cluster it belongs`, {
+      code: "LOG_DIRECTORY_FOREIGN",
+    });
   }
   return { clusterId, nodes: [{ id: nodeId, folder: ".", isController: true }] };
 }
 
-function read(folder: string): Stored | undefined {
+function read(disk: Disk, folder: string): Stored | undefined {
   const path = join(folder, CLUSTER_FILE);
-  if (!existsSync(path)) return undefined;
+  if (disk.status(path) === undefined) return undefined;
   try {
-    const { clusterId, brokers, nodes } = JSON.parse(readFileSync(path, "utf8"));
+    const { clusterId, brokers, nodes } = JSON.parse(disk.readFile(path).toString());
     const isNode = ({ id, folder, isController }: LocalNode): boolean =>
       Number.isInteger(id) && typeof folder === "string" && typeof isController === "boolean";
     if (typeof clusterId === "string" && Number.isInteger(brokers) && nodes.every(isNode)) {
@@ -104,13 +111,14 @@ function read(folder: string): Stored | undefined {
   } catch {
     // It is refused like other content.
   }
-  throw new Problem("MLD1015", `${path} is damaged`, {
+  throw new MoldauError(`${path} is damaged`, {
+    code: "STORAGE_FILE_DAMAGED",
     remedy: "restore it, or start each node by itself: moldau start server.properties",
   });
 }
 
-function write(folder: string, content: Stored): void {
-  mkdirSync(folder, { recursive: true });
+function write(disk: Disk, folder: string, content: Stored): void {
+  disk.makeDirectory(folder);
   const text = `${JSON.stringify(content, undefined, 2)}\n`;
-  writeFileAtomically(nodePlatform.disk, join(folder, CLUSTER_FILE), Buffer.from(text));
+  writeFileAtomically(disk, join(folder, CLUSTER_FILE), Buffer.from(text));
 }

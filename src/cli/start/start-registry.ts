@@ -1,9 +1,7 @@
-import { once } from "node:events";
-import type { Server as HttpServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../telemetry/logger.ts";
 import { consoleAccess, type AccessSource } from "../../host/console/console-access.ts";
+import type { RegistryHost } from "../../host/registry-host.ts";
+import { NetworkError } from "../../platform/network.ts";
 import type { Options } from "../parsing/options.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 
@@ -11,13 +9,6 @@ import { Problem, usageProblem } from "../terminal/problem.ts";
 const REGISTRY_HOST = "127.0.0.1";
 const REGISTRY_PORT = 8081;
 const PORT_MAX = 65_535;
-
-/** A schema registry that listens for clients. */
-export interface RegistryHost {
-  readonly url: string;
-  readonly needsLogin: boolean;
-  close(): Promise<void>;
-}
 
 /** Parses `on`, `off`, a port, or `host:port`; `undefined` for `off`. */
 export function parseRegistryAddress(
@@ -50,50 +41,21 @@ export async function startRegistry(
       remedy: decision.remedy,
     });
   }
-  const { connect, logIn, tls } = decision.access;
-  const [{ createAdaptorServer }, { registryServer }, { isWrongLogin }, https] = await Promise.all([
-    import("@hono/node-server"),
-    import("../../registry/registry-server.ts"),
-    import("../../console/sessions/wrong-login.ts"),
-    tls === undefined ? undefined : import("node:https"),
-  ]);
-  const registry = registryServer(logger, {
-    needsLogin: logIn !== undefined,
-    isWrongLogin,
-    async connect(login) {
-      const kafka = login === undefined ? await connect?.() : (await logIn?.(login))?.kafka;
-      if (kafka === undefined) throw new Error("the registry has no way to connect");
-      return kafka;
-    },
-  });
-  const server = createAdaptorServer({
-    fetch: registry.fetch,
-    ...(https === undefined
-      ? {}
-      : { createServer: https.createServer, serverOptions: { ...(await tls?.()) } }),
-    // This process is also a broker, so its globals must stay unchanged.
-    overrideGlobalObjects: false,
-  }) as HttpServer;
-  server.listen(address.port, address.host);
+  const { hostRegistry } = await import("../../host/registry-host.ts");
   try {
-    await once(server, "listening");
+    return await hostRegistry({
+      platform: source.platform,
+      logger,
+      ...address,
+      ...decision.access,
+    });
   } catch (thrown) {
+    if (!(thrown instanceof NetworkError)) throw thrown;
     const where = `${address.host}:${address.port}`;
-    const message = `the schema registry cannot listen on ${where}: ${messageOf(thrown)}`;
+    const message = `the schema registry cannot listen on ${where}: ${thrown.message}`;
     throw new Problem("MLD1003", message, {
       remedy: "choose another port with --schema-registry",
       cause: thrown,
     });
   }
-  const { port } = server.address() as AddressInfo;
-  const host = address.host.includes(":") ? `[${address.host}]` : address.host;
-  return {
-    url: `${https === undefined ? "http" : "https"}://${host}:${port}`,
-    needsLogin: logIn !== undefined,
-    async close() {
-      server.close();
-      server.closeAllConnections();
-      await registry.close();
-    },
-  };
 }

@@ -1,7 +1,7 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { nodeListeners, type Listener } from "../../config/listeners.ts";
 import type { LocalNode } from "./cluster-folder.ts";
-import { freePorts } from "./free-ports.ts";
+import type { FreePorts } from "./free-ports.ts";
 
 const LOCAL = "127.0.0.1";
 /** Two listeners use at most this many ports between their nodes. */
@@ -21,12 +21,13 @@ export interface NodesListeners {
 export async function listenersOfNodes(
   config: BrokerConfig,
   nodes: readonly LocalNode[],
+  free: FreePorts,
 ): Promise<NodesListeners> {
   const { brokers, controllers, advertised, interBroker } = nodeListeners(config);
-  const ports = await portsOf(brokers, nodes.length);
+  const ports = await portsOf(brokers, nodes.length, free);
   const voting = nodes.filter(({ isController }) => isController);
   const [controller] = controllers;
-  const firstVoterPort = await freePorts(voting.length);
+  const firstVoterPort = await free.take(voting.length);
   const voterPort = (node: LocalNode): number => firstVoterPort + voting.indexOf(node);
   const voterHost = isAnyHost(controller?.host ?? "") ? LOCAL : (controller?.host ?? LOCAL);
   const voters = voting.map((node) => `${node.id}@${bracketed(voterHost)}:${voterPort(node)}`);
@@ -61,6 +62,7 @@ export async function listenersOfNodes(
 async function portsOf(
   listeners: readonly Listener[],
   nodes: number,
+  free: FreePorts,
 ): Promise<ReadonlyMap<string, readonly number[]>> {
   const ports = new Map<string, readonly number[]>();
   const fixed = listeners.filter(({ port }) => port !== 0);
@@ -69,7 +71,7 @@ async function portsOf(
     nodes,
   );
   for (const { name, port } of listeners) {
-    const first = port === 0 ? await freePorts(nodes) : port;
+    const first = port === 0 ? await free.take(nodes) : port;
     const by = port === 0 ? 1 : step;
     ports.set(
       name,

@@ -1,47 +1,54 @@
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Logger } from "../../telemetry/logger.ts";
-import type {
-  FigureAnswers,
-  FigureQuestions,
-  FigureTopic,
-} from "../../host/console/insight/figures-messages.ts";
-import type { NodeFacts } from "./banner.ts";
-import { NodeProcess, type NodeProcessOptions } from "./node-process.ts";
 
 /** Pauses before a node that keeps ending starts again. The first start comes at once. */
 const PAUSE_FIRST_MS = 500;
 const PAUSE_MAX_MS = 10_000;
 
-export interface NodePlan extends Pick<NodeProcessOptions, "id" | "args" | "env"> {
+export interface NodePlan {
+  readonly id: number;
   readonly isController: boolean;
 }
 
-export interface LocalClusterOptions {
-  readonly nodes: readonly NodePlan[];
+/** The process of one node. `Facts` is what it reports when it is ready. */
+export interface StartedNode<Facts> {
+  /** Resolves when the node answers clients; rejects if it ends before. */
+  readonly ready: Promise<Facts>;
+  /** Resolves when the process has ended. */
+  readonly ended: Promise<void>;
+  /** Ends the node in order. */
+  stop(): Promise<void>;
+  /** `kill -9`. */
+  kill(): void;
+}
+
+export interface LocalClusterOptions<Plan extends NodePlan, Facts> {
+  readonly nodes: readonly Plan[];
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly onLine: (id: number, line: string, stream: "stdout" | "stderr") => void;
+  /** Starts the process of a node. It calls `onEnd` with a few words on how it has ended. */
+  readonly launch: (node: Plan, onEnd: (how: string) => void) => StartedNode<Facts>;
   /** A node that had ended by itself is ready again. */
-  readonly onBack: (facts: NodeFacts) => void;
+  readonly onBack: (facts: Facts) => void;
 }
 
 /** The nodes of a cluster on this machine, each a process. One that ends by itself is started again. */
-export class LocalCluster {
-  readonly #options: LocalClusterOptions;
-  readonly #processes = new Map<number, NodeProcess>();
+export class LocalCluster<Plan extends NodePlan, Facts> {
+  readonly #options: LocalClusterOptions<Plan, Facts>;
+  readonly #processes = new Map<number, StartedNode<Facts>>();
   readonly #pauses = new Map<number, Timer>();
   #isReady = false;
   #isStopping = false;
 
-  constructor(options: LocalClusterOptions) {
+  constructor(options: LocalClusterOptions<Plan, Facts>) {
     this.#options = options;
   }
 
   /**
    * Resolves when all nodes answer clients.
-   * @throws Problem of the first node that cannot start; the others are stopped then
+   * @throws the error of the first node that cannot start; the others are stopped then
    */
-  async start(): Promise<readonly NodeFacts[]> {
+  async start(): Promise<readonly Facts[]> {
     const starting = this.#options.nodes.map((node) => this.#run(node, 0).ready);
     try {
       const facts = await Promise.all(starting);
@@ -53,15 +60,6 @@ export class LocalCluster {
       await Promise.all([...this.#processes.values()].map(({ ended }) => ended));
       throw thrown;
     }
-  }
-
-  /** Asks a node for figures. `undefined` if it does not run or ends before it answers. */
-  ask<T extends FigureTopic>(
-    id: number,
-    about: T,
-    question: FigureQuestions[T],
-  ): Promise<FigureAnswers[T] | undefined> {
-    return this.#processes.get(id)?.ask(about, question) ?? Promise.resolve(undefined);
   }
 
   /** Stops all nodes in order: brokers first, because they leave through the controllers. */
@@ -83,18 +81,14 @@ export class LocalCluster {
   }
 
   /** @param failures how often in a row the node has ended before it was ready */
-  #run(node: NodePlan, failures: number): NodeProcess {
-    const { logger, onLine, onBack } = this.#options;
+  #run(node: Plan, failures: number): StartedNode<Facts> {
+    const { logger, launch, onBack } = this.#options;
     const { id } = node;
     let wasReady = false;
-    const started = new NodeProcess({
-      ...node,
-      onLine: (line, stream) => onLine(id, line, stream),
-      onEnd: (how) => {
-        if (this.#isStopping || !this.#isReady) return;
-        logger.error(`node ${id} ${how}; it starts again`);
-        this.#restart(node, wasReady ? 0 : failures + 1);
-      },
+    const started = launch(node, (how) => {
+      if (this.#isStopping || !this.#isReady) return;
+      logger.error(`node ${id} ${how}; it starts again`);
+      this.#restart(node, wasReady ? 0 : failures + 1);
     });
     this.#processes.set(id, started);
     started.ready.then(
@@ -111,7 +105,7 @@ export class LocalCluster {
     return started;
   }
 
-  #restart(node: NodePlan, failures: number): void {
+  #restart(node: Plan, failures: number): void {
     const pauseMs = failures === 0 ? 0 : Math.min(PAUSE_FIRST_MS * 2 ** failures, PAUSE_MAX_MS);
     const timer = this.#options.clock.setTimer(pauseMs, () => void this.#run(node, failures));
     this.#pauses.set(node.id, timer);

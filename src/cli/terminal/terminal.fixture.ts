@@ -1,0 +1,18 @@
+import { nodeDisk } from "../../platform/node/disk.ts";
+import { nodeRandom } from "../../platform/node/random.ts";
+import { NetworkError } from "../../platform/network.ts";
+import { SimClock } from "../../simulator/sim-clock.ts";
+import { simHostPlatform } from "../../simulator/sim-host-platform.ts";
+
+function unreachable(): Promise<never> {
+  const message = "this test has no network";
+  return Promise.reject(new NetworkError(message, { code: "ENETUNREACH", retriable: false }));
+}
+
+/** For commands that only use files: the machine's disk, no network, and a clock that stands still. */
+export const offlinePlatform = simHostPlatform({
+  clock: new SimClock(),
+  disk: nodeDisk,
+  random: nodeRandom,
+  network: { listen: unreachable, connect: unreachable },
+});

@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { loadNodeConfig } from "../config/node-config.ts";
+import { SimWorld } from "../simulator/sim-platform.ts";
+import { silentLogger } from "../telemetry/logger.ts";
+import { hostNode, type HostedNode, type Service } from "./hosted-node.ts";
+
+interface Machine {
+  readonly hosted: HostedNode;
+  readonly world: SimWorld;
+  readonly errors: readonly string[];
+  /** Whether the node accepts connections of clients. */
+  readonly listens: () => boolean;
+}
+
+function withNode(set: readonly string[], use: (machine: Machine) => Promise<void>): Promise<void> {
+  const world = new SimWorld({ seed: 1 });
+  const errors: string[] = [];
+  const whole = async (): Promise<void> => {
+    const hosted = await hostNode({
+      platform: world.host("machine").start().platform,
+      config: loadNodeConfig({ dataDirectory: "/data", flags: { set } }).config,
+      logger: { ...silentLogger, error: (message) => void errors.push(message) },
+    });
+    const listens = () => world.network.listenerAt("machine", hosted.node.port) !== undefined;
+    await use({ hosted, world, errors, listens });
+    await hosted.close().catch(() => undefined);
+  };
+  return world.clock.wait(whole());
+}
+
+function service(onClose: () => void): () => Promise<Service> {
+  return () => Promise.resolve({ close: () => Promise.resolve(onClose()) });
+}
+
+test("the addresses for clients have the port that the node got", () =>
+  withNode(["listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://:9093"], async ({ hosted }) => {
+    assert.ok(hosted.node.port > 0);
+    assert.deepEqual(hosted.bootstrap, [{ host: "127.0.0.1", port: hosted.node.port }]);
+    assert.deepEqual(hosted.controllers, [{ host: "localhost", port: 9093 }]);
+  }));
+
+test("at a stop the services close, the newest first, while the node still listens", () =>
+  withNode([], async ({ hosted, listens }) => {
+    const closed: string[] = [];
+    for (const name of ["registry", "console"]) {
+      await hosted.open(service(() => closed.push(`${name} ${listens()}`)));
+    }
+    await hosted.serveUntil(Promise.resolve());
+    assert.deepEqual([closed, listens()], [["console true", "registry true"], false]);
+  }));
+
+test("a service that cannot be opened closes the others and the node", () =>
+  withNode([], async ({ hosted, listens }) => {
+    let closed = 0;
+    await hosted.open(service(() => closed++));
+    const error = new Error("the port is in use");
+    await assert.rejects(
+      hosted.open(() => Promise.reject(error)),
+      error,
+    );
+    assert.deepEqual([closed, listens()], [1, false]);
+  }));
+
+test("a node whose disk fails ends its services, and reports the failure", () =>
+  withNode([], async ({ hosted, world, errors, listens }) => {
+    let closed = 0;
+    await hosted.open(service(() => closed++));
+    world.host("machine").disk.faults.plan({ operation: "sync", times: Infinity });
+    await assert.rejects(hosted.serveUntil(new Promise(() => undefined)), {
+      code: "METADATA_LOG_FAILED",
+    });
+    assert.deepEqual([closed, listens()], [1, false]);
+    assert.ok(errors.includes("the node failed"));
+  }));

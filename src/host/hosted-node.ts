@@ -1,0 +1,108 @@
+import type { BrokerConfig } from "../config/broker-config.ts";
+import { nodeListeners, type Listener } from "../config/listeners.ts";
+import { startNode, type NodeOptions, type RunningNode } from "../server/node.ts";
+import type { Logger } from "../telemetry/logger.ts";
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Something that runs beside a node and needs it, such as its console. */
+export interface Service {
+  close(): Promise<void>;
+}
+
+/**
+ * Starts a node, and resolves when it answers clients. A later failure of the node reaches `onFatal` and
+ * {@link HostedNode.serveUntil}.
+ */
+export async function hostNode(options: NodeOptions): Promise<HostedNode> {
+  const failure = Promise.withResolvers<never>();
+  // The node may fail before anything waits for this promise.
+  failure.promise.catch(() => undefined);
+  const node = await startNode({
+    ...options,
+    onFatal(error) {
+      failure.reject(error);
+      options.onFatal?.(error);
+    },
+  });
+  return new HostedNode(node, options, failure.promise);
+}
+
+/** A running node with the services beside it. */
+export class HostedNode {
+  readonly node: RunningNode;
+  readonly config: BrokerConfig;
+  readonly #logger: Logger;
+  readonly #failure: Promise<never>;
+  readonly #services: Service[] = [];
+
+  /** Made by {@link hostNode}. */
+  constructor(node: RunningNode, { config, logger }: NodeOptions, failure: Promise<never>) {
+    this.node = node;
+    this.config = config;
+    this.#logger = logger;
+    this.#failure = failure;
+  }
+
+  /** The addresses for clients; none on a node that is only a controller. */
+  get bootstrap(): readonly Address[] {
+    return listenersForClients(this.config).map(({ host, port }) =>
+      reachable({ host, port: port === 0 ? this.node.port : port }),
+    );
+  }
+
+  /** The addresses for brokers and other controllers. */
+  get controllers(): readonly Address[] {
+    return this.node.listeners.filter(({ kind }) => kind === "controller").map(reachable);
+  }
+
+  /** Opens a service, which is closed before the node. If it cannot be opened, closes the node and throws. */
+  async open<T extends Service>(open: () => Promise<T>): Promise<T> {
+    try {
+      const service = await open();
+      this.#services.push(service);
+      return service;
+    } catch (thrown) {
+      await this.close();
+      throw thrown;
+    }
+  }
+
+  /** Waits for `stop`, and closes services and node. If the node fails before that, closes them and throws its error. */
+  async serveUntil(stop: Promise<unknown>): Promise<void> {
+    try {
+      await Promise.race([this.#failure, stop]);
+    } catch (thrown) {
+      this.#logger.error("the node failed", { error: thrown });
+      // The original failure is reported, not one from closing.
+      await this.close().catch(() => undefined);
+      throw thrown;
+    }
+    await this.close();
+  }
+
+  /** Closes the services, the newest first, and then the node. */
+  async close(): Promise<void> {
+    try {
+      for (const service of this.#services.splice(0).reverse()) await service.close();
+    } finally {
+      await this.node.close();
+    }
+  }
+}
+
+/** The advertised listeners, without one for brokers that have to show a certificate. */
+function listenersForClients(config: BrokerConfig): readonly Listener[] {
+  const { advertised, interBroker } = nodeListeners(config);
+  const needsCertificate = config.getFor(interBroker, "ssl.client.auth") === "required";
+  const others = advertised.filter(({ name }) => name !== interBroker);
+  return needsCertificate && others.length > 0 ? others : advertised;
+}
+
+/** An address without a host stands for this machine. */
+function reachable({ host, port }: Address): Address {
+  return { host: host === "" ? "localhost" : host, port };
+}

@@ -1,0 +1,52 @@
+import { isWrongLogin } from "../console/sessions/wrong-login.ts";
+import type { HttpServer } from "../platform/http-server.ts";
+import { registryServer } from "../registry/registry-server.ts";
+import type { Logger } from "../telemetry/logger.ts";
+import type { ConsoleAccess } from "./console/console-access.ts";
+import { addressText } from "./console/node-addresses.ts";
+
+/** Where a schema registry listens, and how it reaches its cluster. With `logIn` each request needs a login. */
+export interface RegistryHostOptions extends Pick<ConsoleAccess, "connect" | "logIn" | "tls"> {
+  readonly platform: { readonly httpServer: HttpServer };
+  readonly host: string;
+  /** 0 for any free port. */
+  readonly port: number;
+  readonly logger: Logger;
+}
+
+/** A schema registry that listens for clients. */
+export interface RegistryHost {
+  readonly url: string;
+  readonly needsLogin: boolean;
+  close(): Promise<void>;
+}
+
+/** Listens for a schema registry. Rejects with `NetworkError` if the port cannot be used. */
+export async function hostRegistry(options: RegistryHostOptions): Promise<RegistryHost> {
+  const { platform, host, port, logger, connect, logIn, tls } = options;
+  const needsLogin = logIn !== undefined;
+  const certificate = await tls?.();
+  const registry = registryServer(logger, {
+    needsLogin,
+    isWrongLogin,
+    async connect(login) {
+      const kafka = login === undefined ? await connect?.() : (await logIn?.(login))?.kafka;
+      if (kafka === undefined) throw new Error("the registry has no way to connect");
+      return kafka;
+    },
+  });
+  const listener = await platform.httpServer.listen({
+    host,
+    port,
+    open: () => Promise.resolve({ handle: registry.fetch, certificate }),
+    onFailed: (error) => logger.error("the schema registry cannot be opened", { error }),
+  });
+  return {
+    url: `${certificate === undefined ? "http" : "https"}://${addressText(host, listener.port)}`,
+    needsLogin,
+    async close() {
+      await listener.close();
+      await registry.close();
+    },
+  };
+}
