@@ -5,7 +5,8 @@ import { delimiter, join } from "node:path";
 import { after, before, test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { markedBlock } from "../scripts/marked-blocks.ts";
-import { bin, scratchFolder, startBroker, type BrokerProcess } from "./cli/moldau.fixture.ts";
+import { scratchFolder } from "./cli/moldau.fixture.ts";
+import { bin, startBroker, type BrokerProcess } from "./real-time/cli/process.fixture.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const scratch = scratchFolder();

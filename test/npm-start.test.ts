@@ -5,7 +5,8 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { jsonLines, moldau, scratchFolder, type Ready } from "./cli/moldau.fixture.ts";
+import { jsonLines, scratchFolder } from "./cli/moldau.fixture.ts";
+import { moldau, type Ready } from "./real-time/cli/process.fixture.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const scratch = scratchFolder();

@@ -4,13 +4,8 @@ import { networkInterfaces } from "node:os";
 import type { AddressInfo } from "node:net";
 import { after, test } from "node:test";
 import { freePorts } from "../real-time/free-ports.fixture.ts";
-import {
-  jsonLines,
-  moldauHere,
-  scratchFolder,
-  startBroker,
-  type BrokerProcess,
-} from "./moldau.fixture.ts";
+import { jsonLines, moldauHere, scratchFolder } from "./moldau.fixture.ts";
+import { startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());

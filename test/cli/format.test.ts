@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { moldau, scratchFolder, startBroker } from "./moldau.fixture.ts";
+import { scratchFolder } from "./moldau.fixture.ts";
+import { moldau, startBroker } from "../real-time/cli/process.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());

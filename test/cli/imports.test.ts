@@ -3,13 +3,8 @@ import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import {
-  bin,
-  moldauHere,
-  scratchFolder,
-  startBroker,
-  type BrokerProcess,
-} from "./moldau.fixture.ts";
+import { moldauHere, scratchFolder } from "./moldau.fixture.ts";
+import { bin, startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
 import { until } from "./session.fixture.ts";
 
 // Imports that are interrupted by the user, by an invalid record, or by a broker that dies.

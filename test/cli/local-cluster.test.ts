@@ -6,13 +6,8 @@ import { after, test } from "node:test";
 import { freePorts } from "../real-time/free-ports.fixture.ts";
 import { connect } from "../../src/client/index.ts";
 import { makeAuthority } from "../../src/platform/node/certificates.fixture.ts";
-import {
-  jsonLines,
-  scratchFolder,
-  startBroker,
-  type BrokerProcess,
-  type Ready,
-} from "./moldau.fixture.ts";
+import { jsonLines, scratchFolder } from "./moldau.fixture.ts";
+import { startBroker, type BrokerProcess, type Ready } from "../real-time/cli/process.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());

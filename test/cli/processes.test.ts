@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
 import { uniqueName } from "../client/target.ts";
-import { bin, moldau as moldauProcess } from "./moldau.fixture.ts";
+import { bin, moldau as moldauProcess } from "../real-time/cli/process.fixture.ts";
 import { Session, until } from "./session.fixture.ts";
 
 let moldau: Session;

@@ -5,14 +5,8 @@ import { cpSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { freePorts } from "../real-time/free-ports.fixture.ts";
-import {
-  jsonLines,
-  moldau,
-  moldauHere,
-  scratchFolder,
-  startBroker,
-  type BrokerProcess,
-} from "./moldau.fixture.ts";
+import { jsonLines, moldauHere, scratchFolder } from "./moldau.fixture.ts";
+import { moldau, startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
 
 const scratch = scratchFolder();
 const running: BrokerProcess[] = [];

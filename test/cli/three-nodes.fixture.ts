@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../real-time/free-ports.fixture.ts";
-import { startBroker, type BrokerProcess } from "./moldau.fixture.ts";
+import { startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
 
 const CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw";
 const IDS = [1, 2, 3] as const;

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { connect } from "../../src/client/index.ts";
-import { moldau, scratchFolder } from "./moldau.fixture.ts";
+import { scratchFolder } from "./moldau.fixture.ts";
+import { moldau } from "../real-time/cli/process.fixture.ts";
 import { ThreeNodes } from "./three-nodes.fixture.ts";
 
 const scratch = scratchFolder();

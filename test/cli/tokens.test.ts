@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import {
-  jsonLines,
-  moldauHere,
-  scratchFolder,
-  startBroker,
-  type BrokerProcess,
-} from "./moldau.fixture.ts";
+import { jsonLines, moldauHere, scratchFolder } from "./moldau.fixture.ts";
+import { startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
 
 const PASSWORD = "ada's secret";
 const scratch = scratchFolder();

@@ -10,7 +10,8 @@ import type {
   OverviewSample,
   RequestFigures,
 } from "../../src/console/shared/api.ts";
-import { scratchFolder, startBroker, type BrokerProcess } from "../cli/moldau.fixture.ts";
+import { scratchFolder } from "../cli/moldau.fixture.ts";
+import { startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
 import { eventsFrom, eventually } from "./console.fixture.ts";
 
 const scratch = scratchFolder();

@@ -8,7 +8,8 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Browser, Locator, Page } from "playwright-core";
 import { buildConsolePage } from "../../scripts/console-page.ts";
 import { launchBrowser, withoutBrowser } from "../browser.ts";
-import { bin, scratchFolder } from "../cli/moldau.fixture.ts";
+import { scratchFolder } from "../cli/moldau.fixture.ts";
+import { bin } from "../real-time/cli/process.fixture.ts";
 import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
 
 const skip = { skip: withoutBrowser };

@@ -1,12 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { freePorts } from "../real-time/free-ports.fixture.ts";
-import {
-  scratchFolder,
-  startBroker,
-  type BrokerProcess,
-  type CommandOutcome,
-} from "../cli/moldau.fixture.ts";
+import { scratchFolder, type CommandOutcome } from "../cli/moldau.fixture.ts";
+import { startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
 import { cases } from "./cases.ts";
 import type { Setting } from "./cases/refused-login.ts";
 import { differences, expectedOutcomes } from "./expected.ts";

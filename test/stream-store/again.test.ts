@@ -11,7 +11,8 @@ import { after, before, test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { View } from "../../examples/stream-store/shop-window.ts";
 import { connect } from "../../src/client/connect.ts";
-import { scratchFolder, startBroker } from "../cli/moldau.fixture.ts";
+import { scratchFolder } from "../cli/moldau.fixture.ts";
+import { startBroker } from "../real-time/cli/process.fixture.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
