@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
 import { ErrorCode, errorName } from "../protocol/error-code.ts";
 import { createAclsRequest, createAclsResponse } from "../protocol/messages/create-acls.ts";
 import { deleteAclsRequest, deleteAclsResponse } from "../protocol/messages/delete-acls.ts";
@@ -12,47 +11,37 @@ import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
 } from "../protocol/messages/describe-user-scram-credentials.ts";
-import { startTestNode, type TestNode } from "./server.fixture.ts";
+import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
 /** Requests about features that Moldau lacks get the answers of an Apache Kafka that does not use them. */
 
-let running: TestNode;
-before(async () => {
-  running = await startTestNode();
-});
-after(() => running.close());
+const node = SimulatedNode.forFile();
 
-test("without an authorizer each ACL is refused with SECURITY_DISABLED", async () => {
-  const { client } = running;
+node.test("without an authorizer each ACL is refused with SECURITY_DISABLED", async () => {
   const filter = { resourceTypeFilter: 1, operation: 1, permissionType: 1 };
-  const described = await client.send(describeAclsRequest, describeAclsResponse, 3, filter);
+  const described = await node.send(describeAclsRequest, describeAclsResponse, 3, filter);
   assert.equal(errorName(described.errorCode), "SECURITY_DISABLED");
   const resource = { resourceType: 2, resourceName: "t" };
   const acl = { ...resource, principal: "User:a", host: "*", operation: 3, permissionType: 3 };
-  const created = await client.send(createAclsRequest, createAclsResponse, 3, {
+  const created = await node.send(createAclsRequest, createAclsResponse, 3, {
     creations: [acl, acl],
   });
-  const deleted = await client.send(deleteAclsRequest, deleteAclsResponse, 3, {
+  const deleted = await node.send(deleteAclsRequest, deleteAclsResponse, 3, {
     filters: [filter],
   });
   const codes = [...created.results, ...deleted.filterResults].map(({ errorCode }) => errorCode);
   assert.deepEqual(codes, Array(3).fill(ErrorCode.SECURITY_DISABLED));
 });
 
-test("there are no client quotas, and a meaningless filter is refused", async () => {
+node.test("there are no client quotas, and a meaningless filter is refused", async () => {
   const describe = async (...components: [string, number, string | null][]) => {
-    const response = await running.client.send(
-      describeClientQuotasRequest,
-      describeClientQuotasResponse,
-      1,
-      {
-        components: components.map(([entityType, matchType, match]) => ({
-          entityType,
-          matchType,
-          match,
-        })),
-      },
-    );
+    const response = await node.send(describeClientQuotasRequest, describeClientQuotasResponse, 1, {
+      components: components.map(([entityType, matchType, match]) => ({
+        entityType,
+        matchType,
+        match,
+      })),
+    });
     return response.entries ?? response.errorMessage;
   };
   assert.deepEqual(await describe(), []);
@@ -63,9 +52,8 @@ test("there are no client quotas, and a meaningless filter is refused", async ()
   assert.match(String(await describe(["user", 0, null])), /MATCH_TYPE_EXACT/);
 });
 
-test("users that are asked for by name are not found", async () => {
-  const { client } = running;
-  const users = await client.send(
+node.test("users that are asked for by name are not found", async () => {
+  const users = await node.send(
     describeUserScramCredentialsRequest,
     describeUserScramCredentialsResponse,
     0,

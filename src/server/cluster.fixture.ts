@@ -6,39 +6,46 @@ import { errorName } from "../protocol/error-code.ts";
 import { apiOf } from "../protocol/apis.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../protocol/schema.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
+import { eventually, pause } from "../simulator/eventually.fixture.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger, type Logger } from "../telemetry/logger.ts";
 import { RawClient } from "./raw-client.fixture.ts";
 import { startNode, type RunningNode } from "./node.ts";
 
 const CLUSTER_ID = "kqRcYTpmTYqc3Vb-Q2Zt0A";
 const IDS = [1, 2, 3];
+const SINGLE_HOST = "broker";
+const WAIT_MS_MAX = 30_000;
 const CLIENT_PORT = 9092;
 const QUORUM_PORT = 9093;
 
 export interface SimulatedClusterOptions {
-  /** Of the voters. */
-  readonly roles: string;
+  /** Of the voters. Without roles the cluster is one node on the host `broker`, with the defaults of `moldau start`. */
+  readonly roles?: string;
   /** Ids of the voters; three by default. */
   readonly voters?: readonly number[];
   /** Of the simulated world. */
   readonly seed?: number;
   /** Settings of all nodes, each `name=value`. */
   readonly set?: readonly string[];
+  /** Receives the log lines of all nodes, instead of {@link SimulatedCluster.errors} and `warnings`. */
+  readonly logger?: Logger;
   /** Replaces handlers of all nodes. */
   readonly replaceRoute?: (route: Route) => Route;
 }
 
-/** Whole nodes on simulated hosts, which form one quorum. */
+/** Whole nodes on simulated hosts, which form one quorum. `SimulatedNode` adds a client to a cluster of one. */
 export class SimulatedCluster {
   /** What the nodes logged as errors. */
   readonly errors: string[] = [];
+  readonly warnings: string[] = [];
   readonly world: SimWorld;
   readonly #network: Network;
   readonly #nodes = new Map<number, RunningNode>();
   readonly #options: SimulatedClusterOptions;
 
-  private constructor(options: SimulatedClusterOptions) {
+  /** No node runs yet. Time passes only within `world.clock.wait`. */
+  constructor(options: SimulatedClusterOptions) {
     this.#options = options;
     this.world = new SimWorld({ seed: options.seed ?? 1 });
     this.#network = this.world.host("client").start().platform.network;
@@ -60,7 +67,12 @@ export class SimulatedCluster {
   }
 
   get #voters(): readonly number[] {
-    return this.#options.voters ?? IDS;
+    return this.#options.roles === undefined ? [1] : (this.#options.voters ?? IDS);
+  }
+
+  /** The name of the usual machine of a node. */
+  hostOf(id: number): string {
+    return this.#options.roles === undefined ? SINGLE_HOST : `node-${id}`;
   }
 
   get running(): RunningNode[] {
@@ -73,39 +85,52 @@ export class SimulatedCluster {
    */
   async start(
     id: number,
-    { roles = this.#options.roles, host = hostOf(id), own = [] as readonly string[] } = {},
+    { roles = this.#options.roles, host = this.hostOf(id), own = [] as readonly string[] } = {},
   ): Promise<void> {
-    const { set = [], replaceRoute } = this.#options;
-    const listeners: string[] = [];
-    if (roles.includes("broker")) listeners.push(`PLAINTEXT://${host}:${CLIENT_PORT}`);
-    if (roles.includes("controller")) listeners.push(`CONTROLLER://${host}:${QUORUM_PORT}`);
+    const { set = [], logger = this.#loggerOf(id), replaceRoute } = this.#options;
+    const place =
+      roles === undefined
+        ? [`listeners=PLAINTEXT://${host}:${CLIENT_PORT}`]
+        : this.#settingsOfMember(id, { roles, host });
     const { config } = loadNodeConfig({
       dataDirectory: "/data",
-      flags: {
-        set: [
-          `process.roles=${roles}`,
-          `node.id=${id}`,
-          `listeners=${listeners.join(",")}`,
-          "controller.listener.names=CONTROLLER",
-          `controller.quorum.voters=${this.#voters.map((voter) => `${voter}@${hostOf(voter)}:${QUORUM_PORT}`).join(",")}`,
-          ...set,
-          ...own,
-        ],
-      },
+      flags: { set: [...place, ...set, ...own] },
     });
     const node = await startNode({
       platform: this.world.host(host).start().platform,
       config,
-      logger: { ...silentLogger, error: (message) => void this.errors.push(`${id}: ${message}`) },
+      logger,
       clusterId: CLUSTER_ID,
       ...(replaceRoute === undefined ? {} : { replaceRoute }),
     });
     this.#nodes.set(id, node);
   }
 
-  /** A client of one node. */
-  connect(node: RunningNode): Promise<RawClient> {
-    return RawClient.connect(this.#network, { host: hostOf(node.nodeId), port: CLIENT_PORT });
+  #settingsOfMember(id: number, { roles, host }: { roles: string; host: string }): string[] {
+    const listeners: string[] = [];
+    if (roles.includes("broker")) listeners.push(`PLAINTEXT://${host}:${CLIENT_PORT}`);
+    if (roles.includes("controller")) listeners.push(`CONTROLLER://${host}:${QUORUM_PORT}`);
+    const voters = this.#voters.map((voter) => `${voter}@${this.hostOf(voter)}:${QUORUM_PORT}`);
+    return [
+      `process.roles=${roles}`,
+      `node.id=${id}`,
+      `listeners=${listeners.join(",")}`,
+      "controller.listener.names=CONTROLLER",
+      `controller.quorum.voters=${voters.join(",")}`,
+    ];
+  }
+
+  #loggerOf(id: number): Logger {
+    return {
+      ...silentLogger,
+      warn: (message) => void this.warnings.push(`${id}: ${message}`),
+      error: (message) => void this.errors.push(`${id}: ${message}`),
+    };
+  }
+
+  /** A client of one node, on the host `client`. */
+  connect(node: RunningNode, port = CLIENT_PORT): Promise<RawClient> {
+    return RawClient.connect(this.#network, { host: this.hostOf(node.nodeId), port });
   }
 
   /** Creates a topic through one node, and returns the error code. */
@@ -125,7 +150,7 @@ export class SimulatedCluster {
     response: R,
     body: InputOf<Q>,
   ): Promise<ValueOf<R>> {
-    const address = { host: hostOf(node.nodeId), port: QUORUM_PORT };
+    const address = { host: this.hostOf(node.nodeId), port: QUORUM_PORT };
     const client = await RawClient.connect(this.#network, address);
     const version = apiOf(request.traits.apiKey ?? -1)!.maxStableVersion;
     const answer = await client.send(request, response, version, body);
@@ -135,13 +160,13 @@ export class SimulatedCluster {
 
   /** `kill -9`. */
   kill(node: RunningNode): void {
-    this.world.host(hostOf(node.nodeId)).kill();
+    this.world.host(this.hostOf(node.nodeId)).kill();
     this.#nodes.delete(node.nodeId);
   }
 
   /** The machine of a node fails: the others see nothing but silence. */
   losePower(node: RunningNode): void {
-    this.world.host(hostOf(node.nodeId)).losePower();
+    this.world.host(this.hostOf(node.nodeId)).losePower();
     this.#nodes.delete(node.nodeId);
   }
 
@@ -159,21 +184,11 @@ export class SimulatedCluster {
 
   /** Lets time pass until a condition holds. */
   async until(what: string, holds: () => boolean): Promise<void> {
-    for (let passedMs = 0; !holds(); passedMs += CHECK_MS) {
-      assert.ok(passedMs < WAIT_MS_MAX, `not within ${WAIT_MS_MAX} ms: ${what}`);
-      await this.pause(CHECK_MS);
-    }
+    await eventually(this.world.clock, what, holds, { withinMs: WAIT_MS_MAX });
   }
 
   /** Resolves after so much of the simulated time. */
   pause(durationMs: number): Promise<void> {
-    return new Promise((resolve) => void this.world.clock.setTimer(durationMs, resolve));
+    return pause(this.world.clock, durationMs);
   }
-}
-
-const CHECK_MS = 50;
-const WAIT_MS_MAX = 30_000;
-
-function hostOf(id: number): string {
-  return `node-${id}`;
 }

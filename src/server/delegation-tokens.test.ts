@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
 import { nodeRandom } from "../platform/node/random.ts";
 import { errorName } from "../protocol/error-code.ts";
 import {
@@ -23,15 +22,14 @@ import { PlainLogin } from "../security/sasl/plain.ts";
 import { ScramLogin } from "../security/sasl/scram-login.ts";
 import { logIn } from "./logins.fixture.ts";
 import type { RawClient } from "./raw-client.fixture.ts";
-import { connectTo, startTestNode, type TestNode } from "./server.fixture.ts";
+import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
 const USERS = ["ada", "bob", "eve"];
 const HOUR_MS = 3_600_000;
 
-let node: TestNode;
-before(async () => {
-  const users = USERS.map((user) => `user_${user}="${user}'s"`).join(" ");
-  node = await startTestNode([
+const users = USERS.map((user) => `user_${user}="${user}'s"`).join(" ");
+const node: SimulatedNode = SimulatedNode.forFile({
+  set: [
     "listeners=CLIENTS://127.0.0.1:0,OWN://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
     "listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,OWN:PLAINTEXT,CONTROLLER:PLAINTEXT",
     "inter.broker.listener.name=OWN",
@@ -39,19 +37,18 @@ before(async () => {
     "connection.failed.authentication.delay.ms=5",
     "delegation.token.secret.key=hush",
     `listener.name.clients.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required ${users};`,
-  ]);
+  ],
 });
-after(() => node.close());
 
 async function as(user: string): Promise<RawClient> {
-  const client = await connectTo(node.node.port);
+  const client = await node.connect();
   const login = new PlainLogin({ mechanism: "PLAIN", username: user, password: `${user}'s` });
   assert.equal((await logIn(client, login)).errorCode, 0);
   return client;
 }
 
 async function withToken(tokenId: string, hmac: Buffer, mechanism: ScramLogin["mechanism"]) {
-  const client = await connectTo(node.node.port);
+  const client = await node.connect();
   const password = hmac.toString("base64");
   const options = { mechanism, username: tokenId, password, tokenAuth: true };
   const { errorCode, sessionLifetimeMs } = await logIn(client, new ScramLogin(options, nodeRandom));
@@ -78,7 +75,7 @@ const describe = (client: RawClient, owner?: string) =>
     owners: owner === undefined ? null : [{ principalType: "User", principalName: owner }],
   });
 
-test("a client logs in with a token of another user until it is revoked", async () => {
+node.test("a client logs in with a token of another user until it is revoked", async () => {
   const ada = await as("ada");
   const token = await create(ada, { maxLifetimeMs: HOUR_MS });
   assert.equal(token.errorCode, 0);
@@ -103,14 +100,14 @@ test("a client logs in with a token of another user until it is revoked", async 
   ada.close();
 });
 
-test("a token expires before its longest lifetime unless it is renewed", async () => {
+node.test("a token expires before its longest lifetime unless it is renewed", async () => {
   const ada = await as("ada");
   const token = await create(ada);
   const end = (await expire(ada, token.hmac, 1000)).expiryTimestampMs;
   assert.ok(end < token.expiryTimestampMs);
   assert.ok((await renew(ada, token.hmac, HOUR_MS)).expiryTimestampMs > end);
   const { expiryTimestampMs } = await expire(ada, token.hmac, 0);
-  while (Date.now() <= expiryTimestampMs) await describe(ada);
+  await node.pause(expiryTimestampMs + 1 - node.world.clock.nowMs());
   assert.equal(errorName((await renew(ada, token.hmac)).errorCode), "DELEGATION_TOKEN_EXPIRED");
   const expired = await withToken(token.tokenId, token.hmac, "SCRAM-SHA-512");
   assert.equal(expired.code, "SASL_AUTHENTICATION_FAILED");
@@ -118,7 +115,7 @@ test("a token expires before its longest lifetime unless it is renewed", async (
   ada.close();
 });
 
-test("only the owner and the named renewers can renew and revoke a token", async () => {
+node.test("only the owner and the named renewers can renew and revoke a token", async () => {
   const [ada, bob, eve] = await Promise.all([as("ada"), as("bob"), as("eve")]);
   const token = await create(ada, { renewers: [{ principalType: "User", principalName: "bob" }] });
   const codes = await Promise.all(
@@ -138,9 +135,9 @@ test("only the owner and the named renewers can renew and revoke a token", async
   for (const client of [ada, bob, eve]) client.close();
 });
 
-test("without a login there are no tokens", async () => {
-  const own = node.node.listeners.find(({ name }) => name === "OWN");
-  const client = await connectTo(own?.port ?? 0);
+node.test("without a login there are no tokens", async () => {
+  const own = node.running.listeners.find(({ name }) => name === "OWN");
+  const client = await node.connect(own?.port ?? 0);
   for (const { errorCode } of [
     await create(client),
     await renew(client, Buffer.alloc(1)),

@@ -8,13 +8,13 @@ import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from "../protocol/messages/incremental-alter-configs.ts";
-import { connectTo, startTestNode, type TestNode } from "./server.fixture.ts";
+import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
 const SET = 0;
 
 /** Changes a cluster-wide setting. Returns the error message, or null. */
-async function change({ client }: TestNode, name: string, value: string): Promise<string | null> {
-  const response = await client.send(
+async function change(node: SimulatedNode, name: string, value: string): Promise<string | null> {
+  const response = await node.send(
     incrementalAlterConfigsRequest,
     incrementalAlterConfigsResponse,
     1,
@@ -33,8 +33,8 @@ async function change({ client }: TestNode, name: string, value: string): Promis
 }
 
 /** Whether a new connection is served. */
-async function isLetIn({ node }: TestNode): Promise<boolean> {
-  const client = await connectTo(node.port);
+async function isLetIn(node: SimulatedNode): Promise<boolean> {
+  const client = await node.connect();
   try {
     await client.send(apiVersionsRequest, apiVersionsResponse, 0, {});
     return true;
@@ -45,43 +45,39 @@ async function isLetIn({ node }: TestNode): Promise<boolean> {
   }
 }
 
-test("connection limits change in the running node, for all listeners and for one", async () => {
-  const running = await startTestNode();
-  for (const name of ["max.connections", "max.connections.per.ip"]) {
-    assert.equal(await change(running, name, "1"), null);
-    assert.equal(await isLetIn(running), false, name);
-    assert.equal(await change(running, name, "100"), null);
-    assert.equal(await isLetIn(running), true, name);
-  }
-  const ofListener = "listener.name.plaintext.max.connections";
-  assert.equal(await change(running, ofListener, "1"), null);
-  assert.equal(await isLetIn(running), false);
-  await running.close();
-});
+test("connection limits change in the running node, for all listeners and for one", () =>
+  SimulatedNode.run(async (node) => {
+    for (const name of ["max.connections", "max.connections.per.ip"]) {
+      assert.equal(await change(node, name, "1"), null);
+      assert.equal(await isLetIn(node), false, name);
+      assert.equal(await change(node, name, "100"), null);
+      assert.equal(await isLetIn(node), true, name);
+    }
+    const ofListener = "listener.name.plaintext.max.connections";
+    assert.equal(await change(node, ofListener, "1"), null);
+    assert.equal(await isLetIn(node), false);
+  }));
 
-test("new defaults of topics have reached every log before the response", async () => {
-  const running = await startTestNode();
-  const { client, node } = running;
-  const names = [...Array(100).keys()].map((i) => `topic-${i}`);
-  await client.send(createTopicsRequest, createTopicsResponse, 7, {
-    topics: names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1 })),
-  });
-  assert.equal(await change(running, "log.retention.ms", "12345"), null);
-  const found = new Set([...node.broker.replicas.partitions()].map(({ log }) => log.config));
-  assert.deepEqual(
-    Array.from(found, ({ retentionMs }) => retentionMs),
-    [12345],
-  );
-  assert.equal(await change(running, "producer.id.expiration.ms", "54321"), null);
-  await running.close();
-});
+test("new defaults of topics have reached every log before the response", () =>
+  SimulatedNode.run(async (node) => {
+    const names = [...Array(100).keys()].map((i) => `topic-${i}`);
+    await node.send(createTopicsRequest, createTopicsResponse, 7, {
+      topics: names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1 })),
+    });
+    assert.equal(await change(node, "log.retention.ms", "12345"), null);
+    const found = new Set([...node.broker.replicas.partitions()].map(({ log }) => log.config));
+    assert.deepEqual(
+      Array.from(found, ({ retentionMs }) => retentionMs),
+      [12345],
+    );
+    assert.equal(await change(node, "producer.id.expiration.ms", "54321"), null);
+  }));
 
-test("a change without effect is refused with the name of the setting", async () => {
-  const running = await startTestNode();
-  assert.match((await change(running, "num.io.threads", "16")) ?? "", /^num\.io\.threads cannot/);
-  assert.match(
-    (await change(running, "log.retention.mss", "1")) ?? "",
-    /did you mean log\.retention\.ms/,
-  );
-  await running.close();
-});
+test("a change without effect is refused with the name of the setting", () =>
+  SimulatedNode.run(async (node) => {
+    assert.match((await change(node, "num.io.threads", "16")) ?? "", /^num\.io\.threads cannot/);
+    assert.match(
+      (await change(node, "log.retention.mss", "1")) ?? "",
+      /did you mean log\.retention\.ms/,
+    );
+  }));

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
 import fc from "fast-check";
 import { PendingResponse } from "../broker/request/answer.ts";
 import { fetch as fetchRoute } from "../broker/handlers/fetch.ts";
@@ -7,7 +6,6 @@ import { ANONYMOUS, type RequestContext } from "../broker/request/request-contex
 import { ApiKey } from "../protocol/apis.ts";
 import { codecOf } from "../protocol/codec.ts";
 import { ErrorCode, errorName } from "../protocol/error-code.ts";
-import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import {
   deleteRecordsRequest,
   deleteRecordsResponse,
@@ -24,39 +22,23 @@ import { produceRequest, produceResponse } from "../protocol/messages/produce.ts
 import { Reader } from "../protocol/reader.ts";
 import { Writer } from "../protocol/writer.ts";
 import { buildBatch } from "../records/build.ts";
-import type { RunningNode } from "./node.ts";
-import type { RawClient } from "./raw-client.fixture.ts";
-import { startTestNode, type TestNode } from "./server.fixture.ts";
+import { eventually } from "../simulator/eventually.fixture.ts";
+import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
 /** Incremental fetches must give the same state as full ones (KIP-227). */
 
-let running: TestNode;
-let node: RunningNode;
-let client: RawClient;
-
-before(async () => {
-  running = await startTestNode();
-  ({ node, client } = running);
-});
-
-after(() => running.close());
+const node = SimulatedNode.forFile();
 
 const PARTITIONS = 3;
 const NAMES_VERSION = 12;
 const IDS_VERSION = 13;
 
-async function createTopic(name: string): Promise<string> {
-  const { topics } = await client.send(createTopicsRequest, createTopicsResponse, 7, {
-    topics: [{ name, numPartitions: PARTITIONS, replicationFactor: 1 }],
-  });
-  assert.equal(errorName(topics[0]!.errorCode), "NONE");
-  return topics[0]!.topicId;
-}
+const createTopic = (name: string) => node.createTopic(name, { partitions: PARTITIONS });
 
 async function append(name: string, index: number, count: number): Promise<void> {
-  const record = { key: null, value: Buffer.from("x"), timestamp: Date.now() };
+  const record = { key: null, value: Buffer.from("x"), timestamp: node.world.clock.nowMs() };
   const records = buildBatch(Array.from({ length: count }, () => record));
-  await client.send(produceRequest, produceResponse, 9, {
+  await node.send(produceRequest, produceResponse, 9, {
     acks: 1,
     timeoutMs: 1000,
     topicData: [{ name, partitionData: [{ index, records }] }],
@@ -64,7 +46,7 @@ async function append(name: string, index: number, count: number): Promise<void>
 }
 
 async function deleteRecords(name: string, partitionIndex: number, offset: number): Promise<void> {
-  await client.send(deleteRecordsRequest, deleteRecordsResponse, 2, {
+  await node.send(deleteRecordsRequest, deleteRecordsResponse, 2, {
     timeoutMs: 1000,
     topics: [{ name, partitions: [{ partitionIndex, offset }] }],
   });
@@ -261,7 +243,7 @@ const step = fc.oneof(
 let run = 0;
 
 for (const version of [NAMES_VERSION, IDS_VERSION]) {
-  test(`what a session tells in version ${version} is what full fetches tell`, async () => {
+  node.test(`what a session tells in version ${version} is what full fetches tell`, async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), async (steps) => {
         run++;
@@ -282,7 +264,7 @@ for (const version of [NAMES_VERSION, IDS_VERSION]) {
             case "delete topic":
               if (!isThere) break;
               isThere = false;
-              await client.send(deleteTopicsRequest, deleteTopicsResponse, 5, {
+              await node.send(deleteTopicsRequest, deleteTopicsResponse, 5, {
                 topicNames: [second!.name],
                 timeoutMs: 1000,
               });
@@ -315,7 +297,7 @@ for (const version of [NAMES_VERSION, IDS_VERSION]) {
   });
 }
 
-test("with a small byte limit every partition of a fetch session gets its turn", async () => {
+node.test("with a small byte limit every partition of a fetch session gets its turn", async () => {
   const topic = { name: "turns", id: await createTopic("turns") };
   for (let partition = 0; partition < PARTITIONS; partition++) await append("turns", partition, 3);
   const seen: number[] = [];
@@ -349,12 +331,12 @@ test("with a small byte limit every partition of a fetch session gets its turn",
   assert.deepEqual(seen, [0, 1, 2, 0, 1, 2]);
 });
 
-test("fetches wait for memory, or return no records if they may not wait", async () => {
+node.test("fetches wait for memory, or return no records if they may not wait", async () => {
   const topic = { name: "short", id: await createTopic("short") };
   await append(topic.name, 0, 3);
   const { fetchMemory } = node.broker;
   const ask = (maxWaitMs: number): Promise<FetchResponse> =>
-    client.send(fetchRequest, fetchResponse, IDS_VERSION, {
+    node.send(fetchRequest, fetchResponse, IDS_VERSION, {
       maxWaitMs,
       minBytes: 1,
       topics: [
@@ -371,9 +353,9 @@ test("fetches wait for memory, or return no records if they may not wait", async
   assert.equal(nothing!.records?.length ?? 0, 0);
   const waiting = ask(60_000);
   const partition = node.broker.replicas.partitionOf(topic.name, 0)!;
-  while (!partition.hasWaiting) await new Promise((resolve) => setImmediate(resolve));
+  await eventually(node.world.clock, "the fetch waits", () => partition.hasWaiting);
   fetchMemory.release(taken);
   const [something] = (await waiting).responses[0]!.partitions;
   assert.ok(something!.records!.length > 0);
-  while (fetchMemory.heldBytes > 0) await new Promise((resolve) => setImmediate(resolve));
+  await eventually(node.world.clock, "the memory is released", () => fetchMemory.heldBytes === 0);
 });

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { nodeClock } from "../platform/node/clock.ts";
+import { SimClock } from "../simulator/sim-clock.ts";
 import { IncomingFrames } from "./incoming-frames.ts";
-import { frameOf } from "./server.fixture.ts";
+import { frameOf } from "./raw-client.fixture.ts";
 import { ReceiveBuffers, SHARED_BUFFER_BYTES } from "./receive-buffers.ts";
 
 const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 
 function makeBuffers(): ReceiveBuffers {
-  return new ReceiveBuffers({ maxBytes: 256 * 1024 * 1024, clock: nodeClock });
+  return new ReceiveBuffers({ maxBytes: 256 * 1024 * 1024, clock: new SimClock() });
 }
 
 /** The first bytes of a frame with the length `promised`. */

@@ -1,28 +1,20 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
+import { test } from "node:test";
 import { ApiKey } from "../protocol/apis.ts";
 import { apiVersionsRequest, apiVersionsResponse } from "../protocol/messages/api-versions.ts";
-import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { offsetCommitRequest, offsetCommitResponse } from "../protocol/messages/offset-commit.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import { buildBatch } from "../records/build.ts";
 import { Observer } from "../broker/observer/observer.ts";
-import { startTestNode, type TestNode } from "./server.fixture.ts";
+import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
-let running: TestNode;
-
-before(async () => {
-  running = await startTestNode();
-  await running.client.send(createTopicsRequest, createTopicsResponse, 7, {
-    topics: [{ name: "orders", numPartitions: 2, replicationFactor: 1 }],
-  });
-});
-
-after(() => running.close());
+const node: SimulatedNode = SimulatedNode.forFile({}, () =>
+  node.createTopic("orders", { partitions: 2 }),
+);
 
 const produceTwo = () =>
-  running.client.send(produceRequest, produceResponse, 9, {
+  node.send(produceRequest, produceResponse, 9, {
     acks: 1,
     timeoutMs: 1000,
     topicData: [
@@ -41,7 +33,7 @@ const produceTwo = () =>
   });
 
 const fetchFrom = (fetchOffset: number) =>
-  running.client.send(fetchRequest, fetchResponse, 12, {
+  node.send(fetchRequest, fetchResponse, 12, {
     maxWaitMs: 0,
     minBytes: 1,
     sessionEpoch: -1,
@@ -53,8 +45,8 @@ const fetchFrom = (fetchOffset: number) =>
     ],
   });
 
-test("clients are counted from the first look at them on", async () => {
-  const { broker } = running.node;
+node.test("clients are counted from the first look at them on", async () => {
+  const { broker } = node;
   await produceTwo();
   assert.equal(broker.observer, undefined);
 
@@ -70,7 +62,7 @@ test("clients are counted from the first look at them on", async () => {
   await fetchFrom(0);
   await fetchFrom(0);
   await fetchFrom(0);
-  const place = observer.placeOf("orders", 1, "test", "127.0.0.1");
+  const place = observer.placeOf("orders", 1, "test", "client");
   const [reader] = place?.readers ?? [];
   assert.deepEqual([place?.topic, place?.partition, reader?.offset], ["orders", 1, 0]);
   assert.equal(reader?.repeats, 2, "the same records again and again are noticed");
@@ -82,7 +74,7 @@ test("clients are counted from the first look at them on", async () => {
   assert.deepEqual([reader?.backTo, reader?.backs], [2, 2], "so is going back");
   assert.equal([...observer.fetched.values()][0]?.records, 6);
 
-  await running.client.send(offsetCommitRequest, offsetCommitResponse, 9, {
+  await node.send(offsetCommitRequest, offsetCommitResponse, 9, {
     groupId: "billing",
     generationIdOrMemberEpoch: -1,
     topics: [{ name: "orders", partitions: [{ partitionIndex: 1, committedOffset: 3 }] }],
@@ -100,14 +92,14 @@ test("clients are counted from the first look at them on", async () => {
   );
 });
 
-test("the software name of a client is kept by client id and host", async () => {
-  await running.client.send(apiVersionsRequest, apiVersionsResponse, 3, {
+node.test("the software name of a client is kept by client id and host", async () => {
+  await node.send(apiVersionsRequest, apiVersionsResponse, 3, {
     clientSoftwareName: "some-client",
     clientSoftwareVersion: "1.2",
   });
-  const { clientSoftware } = running.node.broker;
-  assert.equal(clientSoftware.of("test", "127.0.0.1"), "some-client 1.2");
-  assert.equal(clientSoftware.of("nobody", "127.0.0.1"), undefined);
+  const { clientSoftware } = node.broker;
+  assert.equal(clientSoftware.of("test", "client"), "some-client 1.2");
+  assert.equal(clientSoftware.of("nobody", "client"), undefined);
 });
 
 test("under load only some latencies are measured", () => {

@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
 import { errorName } from "../protocol/error-code.ts";
-import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
@@ -11,27 +9,17 @@ import {
   findCoordinatorResponse,
 } from "../protocol/messages/find-coordinator.ts";
 import { offsetCommitRequest, offsetCommitResponse } from "../protocol/messages/offset-commit.ts";
-import type { RawClient } from "./raw-client.fixture.ts";
-import { startTestNode, type TestNode } from "./server.fixture.ts";
+import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
-/** Valid requests that usual clients never send. `node.fuzz.ts` found most of them. */
+/** Valid requests that usual clients never send. */
 
-let running: TestNode;
-let client: RawClient;
+const node: SimulatedNode = SimulatedNode.forFile({}, () =>
+  node.createTopic("orders", { partitions: 3 }),
+);
 
-before(async () => {
-  running = await startTestNode();
-  ({ client } = running);
-  await client.send(createTopicsRequest, createTopicsResponse, 7, {
-    topics: [{ name: "orders", numPartitions: 3, replicationFactor: 1 }],
-  });
-});
-
-after(() => running.close());
-
-test("a cursor of DescribeTopicPartitions may be any number", async () => {
+node.test("a cursor of DescribeTopicPartitions may be any number", async () => {
   const describe = (partitionIndex: number) =>
-    client.send(describeTopicPartitionsRequest, describeTopicPartitionsResponse, 0, {
+    node.send(describeTopicPartitionsRequest, describeTopicPartitionsResponse, 0, {
       topics: [{ name: "orders" }],
       cursor: { topicName: "orders", partitionIndex },
     });
@@ -48,10 +36,10 @@ test("a cursor of DescribeTopicPartitions may be any number", async () => {
   assert.equal(beyond.nextCursor, null);
 });
 
-test("the retention of a committed offset may have any value", async () => {
+node.test("the retention of a committed offset may have any value", async () => {
   const groupId = "forever";
-  await client.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: groupId });
-  const committed = await client.send(offsetCommitRequest, offsetCommitResponse, 2, {
+  await node.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: groupId });
+  const committed = await node.send(offsetCommitRequest, offsetCommitResponse, 2, {
     groupId,
     retentionTimeMs: Number.MAX_SAFE_INTEGER,
     topics: [{ name: "orders", partitions: [{ partitionIndex: 0, committedOffset: 7 }] }],

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
 import { errorName } from "../protocol/error-code.ts";
 import {
   alterShareGroupOffsetsRequest,
   alterShareGroupOffsetsResponse,
 } from "../protocol/messages/alter-share-group-offsets.ts";
-import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import {
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
@@ -14,15 +12,13 @@ import {
   findCoordinatorRequest,
   findCoordinatorResponse,
 } from "../protocol/messages/find-coordinator.ts";
-import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import { shareFetchRequest, shareFetchResponse } from "../protocol/messages/share-fetch.ts";
 import {
   writeShareGroupStateRequest,
   writeShareGroupStateResponse,
 } from "../protocol/messages/write-share-group-state.ts";
 import { buildBatch } from "../records/build.ts";
-import type { RawClient } from "./raw-client.fixture.ts";
-import { startTestNode, type TestNode } from "./server.fixture.ts";
+import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
 /** Requests may store any numbers as the state of a share group. Those who read it still get an answer. */
 
@@ -30,34 +26,20 @@ const { MAX_SAFE_INTEGER: MAX, MIN_SAFE_INTEGER: MIN } = Number;
 const RECORDS = 3;
 const ACKNOWLEDGED = 2;
 
-let running: TestNode;
-let client: RawClient;
 let topicId: string;
 
-before(async () => {
-  running = await startTestNode();
-  ({ client } = running);
-  const { topics } = await client.send(createTopicsRequest, createTopicsResponse, 7, {
-    topics: [{ name: "jobs", numPartitions: 1, replicationFactor: 1 }],
-  });
-  topicId = topics[0]!.topicId;
-  const record = { key: null, value: null, timestamp: Date.now() };
-  const records = buildBatch(Array.from({ length: RECORDS }, () => record));
-  await client.send(produceRequest, produceResponse, 9, {
-    acks: -1,
-    timeoutMs: 10_000,
-    topicData: [{ name: "jobs", partitionData: [{ index: 0, records }] }],
-  });
-  await client.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: "any" });
+const node: SimulatedNode = SimulatedNode.forFile({}, async () => {
+  topicId = await node.createTopic("jobs");
+  const record = { key: null, value: null, timestamp: node.world.clock.nowMs() };
+  await node.produce("jobs", buildBatch(Array.from({ length: RECORDS }, () => record)));
+  await node.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: "any" });
 });
-
-after(() => running.close());
 
 /** Sets the start offset, once both coordinators have loaded their state. */
 async function start(groupId: string, startOffset: number): Promise<void> {
   const topics = [{ topicName: "jobs", partitions: [{ partitionIndex: 0, startOffset }] }];
   for (;;) {
-    const { errorCode, responses } = await client.send(
+    const { errorCode, responses } = await node.send(
       alterShareGroupOffsetsRequest,
       alterShareGroupOffsetsResponse,
       0,
@@ -70,7 +52,7 @@ async function start(groupId: string, startOffset: number): Promise<void> {
 }
 
 async function lagOf(groupId: string): Promise<number | undefined> {
-  const { groups } = await client.send(
+  const { groups } = await node.send(
     describeShareGroupOffsetsRequest,
     describeShareGroupOffsetsResponse,
     1,
@@ -82,7 +64,7 @@ async function lagOf(groupId: string): Promise<number | undefined> {
 async function write(groupId: string, deliveryCompleteCount: number, last: number): Promise<void> {
   const batch = { firstOffset: 1, lastOffset: last, deliveryState: ACKNOWLEDGED, deliveryCount: 1 };
   const state = { stateEpoch: 1, startOffset: 0, deliveryCompleteCount, stateBatches: [batch] };
-  const { results } = await client.send(
+  const { results } = await node.send(
     writeShareGroupStateRequest,
     writeShareGroupStateResponse,
     1,
@@ -91,16 +73,19 @@ async function write(groupId: string, deliveryCompleteCount: number, last: numbe
   assert.equal(errorName(results[0]!.partitions[0]!.errorCode), "NONE");
 }
 
-test("the lag is unknown with a negative start offset, and 0 with one beyond the log", async () => {
-  const lags = [];
-  for (const startOffset of [MIN, -2, -1, 0, MAX]) {
-    await start("offsets", startOffset);
-    lags.push(await lagOf("offsets"));
-  }
-  assert.deepEqual(lags, [-1, -1, -1, RECORDS, 0]);
-});
+node.test(
+  "the lag is unknown with a negative start offset, and 0 with one beyond the log",
+  async () => {
+    const lags = [];
+    for (const startOffset of [MIN, -2, -1, 0, MAX]) {
+      await start("offsets", startOffset);
+      lags.push(await lagOf("offsets"));
+    }
+    assert.deepEqual(lags, [-1, -1, -1, RECORDS, 0]);
+  },
+);
 
-test("the lag is unknown with a negative count of complete records", async () => {
+node.test("the lag is unknown with a negative count of complete records", async () => {
   await start("counts", 0);
   const lags = [];
   for (const count of [-(2 ** 31), -1, 1, 2 ** 31 - 1]) {
@@ -110,10 +95,10 @@ test("the lag is unknown with a negative count of complete records", async () =>
   assert.deepEqual(lags, [-1, -1, RECORDS - 1, 0]);
 });
 
-test("a leader reads only the state of records that its log has", async () => {
+node.test("a leader reads only the state of records that its log has", async () => {
   await start("batches", 0);
   await write("batches", 0, MAX);
-  const { responses } = await client.send(shareFetchRequest, shareFetchResponse, 1, {
+  const { responses } = await node.send(shareFetchRequest, shareFetchResponse, 1, {
     groupId: "batches",
     memberId: "member",
     maxRecords: 10,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nodeClock } from "../platform/node/clock.ts";
+import { SimClock } from "../simulator/sim-clock.ts";
 import { LOGIN_MS_MAX, LOGINS_PER_ADDRESS_MAX, PendingLogins } from "./pending-logins.ts";
 
 /** Logins whose time is over when `expire` is called. */
@@ -14,7 +14,7 @@ function pendingLogins(): { readonly logins: PendingLogins; readonly expire: () 
   const expire = (): void => {
     for (const fire of timers) fire();
   };
-  return { logins: new PendingLogins({ ...nodeClock, setTimer }), expire };
+  return { logins: new PendingLogins(Object.assign(new SimClock(), { setTimer })), expire };
 }
 
 function clientOf(remoteAddress: string) {

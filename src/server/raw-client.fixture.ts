@@ -5,6 +5,14 @@ import type { Connection, Network, Receiver } from "../platform/network.ts";
 const RECEIVE_BYTES = 64 * 1024;
 const SIZE_BYTES = 4;
 
+/** The bytes with their length before them. */
+export function frameOf(content: Uint8Array): Buffer {
+  const frame = Buffer.alloc(4 + content.length);
+  frame.writeInt32BE(content.length);
+  frame.set(content, 4);
+  return frame;
+}
+
 /**
  * A minimal client: sends requests of any API in any version over one connection, and matches responses
  * by correlation id.

@@ -5,7 +5,7 @@ import { ANONYMOUS, type RequestContext } from "../broker/request/request-contex
 import { loadNodeConfig } from "../config/node-config.ts";
 import { MetadataDelta } from "../metadata/delta.ts";
 import { MetadataImage } from "../metadata/image.ts";
-import { nodeClock } from "../platform/node/clock.ts";
+import { SimClock } from "../simulator/sim-clock.ts";
 import { ApiKey } from "../protocol/apis.ts";
 import { throttleMsOf } from "./request-quotas.ts";
 
@@ -19,7 +19,7 @@ function strictQuotas(): ClientQuotas {
   }
   const image = delta.apply({ offset: 0, epoch: 0, timestampMs: 0 });
   const { config } = loadNodeConfig({ dataDirectory: "unused" });
-  const clock = { ...nodeClock, monotonicMs: () => 0 };
+  const clock = new SimClock();
   return new ClientQuotas({ config, clock, metadata: { image } });
 }
 

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
 import { ErrorCode, errorName } from "../protocol/error-code.ts";
 import { apiVersionsRequest, apiVersionsResponse } from "../protocol/messages/api-versions.ts";
 import { listGroupsRequest, listGroupsResponse } from "../protocol/messages/list-groups.ts";
@@ -12,14 +11,13 @@ import {
   saslHandshakeResponse,
 } from "../protocol/messages/sasl-handshake.ts";
 import { plainMessage } from "../security/sasl/plain.ts";
-import type { RawClient } from "./raw-client.fixture.ts";
-import { connectTo, frameOf, startTestNode, type TestNode } from "./server.fixture.ts";
+import { frameOf, type RawClient } from "./raw-client.fixture.ts";
+import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
 const PASSWORD = "ada's secret";
-let node: TestNode;
 
-before(async () => {
-  node = await startTestNode([
+const node: SimulatedNode = SimulatedNode.forFile({
+  set: [
     "listeners=CLIENTS://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
     "listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
     "inter.broker.listener.name=CLIENTS",
@@ -27,9 +25,8 @@ before(async () => {
     "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256",
     "connection.failed.authentication.delay.ms=20",
     `listener.name.clients.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="ada" password="${PASSWORD}" user_ada="${PASSWORD}";`,
-  ]);
+  ],
 });
-after(() => node.close());
 
 const versions = (client: RawClient) => client.send(apiVersionsRequest, apiVersionsResponse, 0, {});
 const handshake = (client: RawClient, mechanism = "PLAIN", version = 1) =>
@@ -41,8 +38,8 @@ const authenticate = (client: RawClient, password: string, user = "ada") =>
 const listGroups = (client: RawClient) =>
   client.send(listGroupsRequest, listGroupsResponse, 4, { statesFilter: [] });
 
-test("a client that has logged in is served, and cannot log in once more", async () => {
-  const client = await connectTo(node.node.port);
+node.test("a client that has logged in is served, and cannot log in once more", async () => {
+  const client = await node.connect();
   await versions(client);
   assert.equal((await handshake(client)).errorCode, ErrorCode.NONE);
   assert.equal((await authenticate(client, PASSWORD)).errorCode, ErrorCode.NONE);
@@ -51,30 +48,36 @@ test("a client that has logged in is served, and cannot log in once more", async
   client.close();
 });
 
-test("wrong passwords and unknown users have the same answer, and end the connection", async () => {
-  const answers: unknown[] = [];
-  for (const [user, password] of [
-    ["ada", "wrong"],
-    ["bob", PASSWORD],
-  ] as const) {
-    const client = await connectTo(node.node.port);
-    await handshake(client);
-    const { errorCode, errorMessage } = await authenticate(client, password, user);
-    answers.push([errorName(errorCode), errorMessage]);
+node.test(
+  "wrong passwords and unknown users have the same answer, and end the connection",
+  async () => {
+    const answers: unknown[] = [];
+    for (const [user, password] of [
+      ["ada", "wrong"],
+      ["bob", PASSWORD],
+    ] as const) {
+      const client = await node.connect();
+      await handshake(client);
+      const { errorCode, errorMessage } = await authenticate(client, password, user);
+      answers.push([errorName(errorCode), errorMessage]);
+      await assert.rejects(listGroups(client));
+    }
+    const refused = "Authentication failed: Invalid username or password";
+    assert.deepEqual(answers, Array(2).fill(["SASL_AUTHENTICATION_FAILED", refused]));
+  },
+);
+
+node.test(
+  "a wrong password ends the connection of old clients too, which send it without a request",
+  async () => {
+    const client = await node.connect();
+    await handshake(client, "PLAIN", 0);
+    client.sendBytes(frameOf(plainMessage("ada", "wrong")));
     await assert.rejects(listGroups(client));
-  }
-  const refused = "Authentication failed: Invalid username or password";
-  assert.deepEqual(answers, Array(2).fill(["SASL_AUTHENTICATION_FAILED", refused]));
-});
+  },
+);
 
-test("a wrong password ends the connection of old clients too, which send it without a request", async () => {
-  const client = await connectTo(node.node.port);
-  await handshake(client, "PLAIN", 0);
-  client.sendBytes(frameOf(plainMessage("ada", "wrong")));
-  await assert.rejects(listGroups(client));
-});
-
-test("anything else before the login ends the connection", async () => {
+node.test("anything else before the login ends the connection", async () => {
   for (const early of [
     listGroups,
     (client: RawClient) => authenticate(client, PASSWORD),
@@ -87,30 +90,37 @@ test("anything else before the login ends the connection", async () => {
       await listGroups(client);
     },
   ]) {
-    const client = await connectTo(node.node.port);
+    const client = await node.connect();
     await assert.rejects(early(client));
   }
 });
 
-test("an unknown mechanism is answered with those that there are", async () => {
-  const client = await connectTo(node.node.port);
+node.test("an unknown mechanism is answered with those that there are", async () => {
+  const client = await node.connect();
   const { errorCode, mechanisms } = await handshake(client, "GSSAPI");
   assert.equal(errorCode, ErrorCode.UNSUPPORTED_SASL_MECHANISM);
   assert.deepEqual(mechanisms, ["PLAIN", "SCRAM-SHA-256"]);
   await assert.rejects(handshake(client));
 });
 
-test("CVE-2022-34917: requests are small before the login, and may be large after it", async () => {
-  const large = {
-    statesFilter: Array<string>(20_000).fill("a state that does not exist in Kafka"),
-  };
-  const send = (client: RawClient) => client.send(listGroupsRequest, listGroupsResponse, 4, large);
-  const client = await connectTo(node.node.port);
-  await handshake(client);
-  await authenticate(client, PASSWORD);
-  await send(client);
-  client.close();
-  const early = await connectTo(node.node.port);
-  await assert.rejects(send(early));
-  assert.match(node.warnings.join(), /before the login is above sasl\.server\.max\.receive\.size/);
-});
+node.test(
+  "CVE-2022-34917: requests are small before the login, and may be large after it",
+  async () => {
+    const large = {
+      statesFilter: Array<string>(20_000).fill("a state that does not exist in Kafka"),
+    };
+    const send = (client: RawClient) =>
+      client.send(listGroupsRequest, listGroupsResponse, 4, large);
+    const client = await node.connect();
+    await handshake(client);
+    await authenticate(client, PASSWORD);
+    await send(client);
+    client.close();
+    const early = await node.connect();
+    await assert.rejects(send(early));
+    assert.match(
+      node.warnings.join(),
+      /before the login is above sasl\.server\.max\.receive\.size/,
+    );
+  },
+);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import crypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
-import { after, before, test, type TestContext } from "node:test";
+import { type TestContext } from "node:test";
 import { nodeRandom } from "../platform/node/random.ts";
 import { errorName } from "../protocol/error-code.ts";
 import {
@@ -18,34 +18,33 @@ import type { SaslLogin } from "../security/sasl/sasl-exchange.ts";
 import { ScramLogin } from "../security/sasl/scram-login.ts";
 import { logIn } from "./logins.fixture.ts";
 import type { RawClient } from "./raw-client.fixture.ts";
-import { connectTo, startTestNode, type TestNode } from "./server.fixture.ts";
+import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 
 const PASSWORD = "ada's";
 
-let node: TestNode;
 let ada: RawClient;
 let token: CreateDelegationTokenResponse;
 
-before(async () => {
-  node = await startTestNode([
-    "listeners=CLIENTS://127.0.0.1:0,OWN://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
-    "listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,OWN:PLAINTEXT,CONTROLLER:PLAINTEXT",
-    "inter.broker.listener.name=OWN",
-    "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
-    "connection.failed.authentication.delay.ms=5",
-    "delegation.token.secret.key=hush",
-    `listener.name.clients.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_ada="${PASSWORD}";`,
-  ]);
-  ada = await connectTo(node.node.port);
-  assert.equal((await logIn(ada, plain(PASSWORD))).errorCode, 0);
-  token = await ada.send(createDelegationTokenRequest, createDelegationTokenResponse, 3, {
-    maxLifetimeMs: -1,
-  });
-});
-after(async () => {
-  ada.close();
-  await node.close();
-});
+const node: SimulatedNode = SimulatedNode.forFile(
+  {
+    set: [
+      "listeners=CLIENTS://127.0.0.1:0,OWN://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
+      "listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,OWN:PLAINTEXT,CONTROLLER:PLAINTEXT",
+      "inter.broker.listener.name=OWN",
+      "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+      "connection.failed.authentication.delay.ms=5",
+      "delegation.token.secret.key=hush",
+      `listener.name.clients.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_ada="${PASSWORD}";`,
+    ],
+  },
+  async () => {
+    ada = await node.connect();
+    assert.equal((await logIn(ada, plain(PASSWORD))).errorCode, 0);
+    token = await ada.send(createDelegationTokenRequest, createDelegationTokenResponse, 3, {
+      maxLifetimeMs: -1,
+    });
+  },
+);
 
 const plain = (password: string): SaslLogin =>
   new PlainLogin({ mechanism: "PLAIN", username: "ada", password });
@@ -73,7 +72,7 @@ function hmac(isRight: boolean): Buffer {
 }
 
 async function login(by: SaslLogin): Promise<string> {
-  const client = await connectTo(node.node.port);
+  const client = await node.connect();
   try {
     return errorName((await logIn(client, by)).errorCode);
   } finally {
@@ -92,7 +91,7 @@ function compareAs(t: TestContext, result: boolean): void {
 }
 
 for (const [name, prove] of Object.entries(proofs)) {
-  test(`CVE-2021-38153: the constant-time comparison alone decides: ${name}`, async (t) => {
+  node.test(`CVE-2021-38153: the constant-time comparison alone decides: ${name}`, async (t) => {
     assert.equal(await prove(true), "NONE");
     assert.notEqual(await prove(false), "NONE");
     await t.test("it says that secrets are the same", async (inner) => {

@@ -1,63 +1,79 @@
+import { after, before, test, type TestContext } from "node:test";
 import type { Broker } from "../broker/broker.ts";
 import type { InputOf, ValueOf, AnyMessage } from "../protocol/schema.ts";
-import { loadNodeConfig } from "../config/node-config.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
-import { startNode, type RunningNode } from "../server/node.ts";
-import { RawClient } from "../server/raw-client.fixture.ts";
-import { silentLogger, type Logger } from "../telemetry/logger.ts";
-import { SimWorld, type SimHost } from "./sim-platform.ts";
+import { SimulatedCluster, type SimulatedClusterOptions } from "../server/cluster.fixture.ts";
+import type { RunningNode } from "../server/node.ts";
+import type { RawClient } from "../server/raw-client.fixture.ts";
+import type { SimHost, SimWorld } from "./sim-platform.ts";
 
-const HOST = "broker";
-const PORT = 9092;
+type SimulatedNodeOptions = Omit<SimulatedClusterOptions, "roles" | "voters">;
 
-/** A node in a simulated world, and a client that sends it any version of any request. */
+/** A simulated cluster of one node, and a client that sends it any version of any request. */
 export class SimulatedNode {
-  readonly world = new SimWorld({ seed: 1 });
-  readonly host: SimHost = this.world.host(HOST);
+  readonly world: SimWorld;
+  readonly host: SimHost;
   /** What the node logged as errors. */
-  readonly errors: string[] = [];
-  readonly #network = this.world.host("client").start().platform.network;
-  #running!: RunningNode;
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+  readonly #cluster: SimulatedCluster;
   #client!: RawClient;
 
-  private constructor() {}
+  private constructor(options: SimulatedNodeOptions) {
+    const cluster = (this.#cluster = new SimulatedCluster(options));
+    ({ world: this.world, errors: this.errors, warnings: this.warnings } = cluster);
+    this.host = this.world.host(cluster.hostOf(1));
+  }
 
   /** Runs `work` with a new node. */
   static run(
     work: (node: SimulatedNode) => Promise<void>,
     options: SimulatedNodeOptions = {},
   ): Promise<void> {
-    const node = new SimulatedNode();
+    const node = new SimulatedNode(options);
     const whole = async (): Promise<void> => {
-      await node.#start(options);
+      await node.#start();
       await work(node);
-      await node.#running.close();
+      await node.running.close();
     };
     return node.world.clock.wait(whole());
   }
 
-  async #start({ set = [], logger }: SimulatedNodeOptions): Promise<void> {
-    const { config } = loadNodeConfig({
-      dataDirectory: "/data",
-      flags: { set: [`listeners=PLAINTEXT://${HOST}:${PORT}`, ...set] },
-    });
-    this.#running = await startNode({
-      platform: this.host.start().platform,
-      config,
-      logger: logger ?? { ...silentLogger, error: (message) => void this.errors.push(message) },
-    });
+  /** One node for all tests of a file. Simulated time passes in `prepare`, and in the tests that {@link test} declares. */
+  static forFile(
+    options: SimulatedNodeOptions = {},
+    prepare?: () => Promise<unknown>,
+  ): SimulatedNode {
+    const node = new SimulatedNode(options);
+    const { clock } = node.world;
+    before(() => clock.wait(node.#start().then(prepare)));
+    after(() => clock.wait(node.running.close()));
+    return node;
+  }
+
+  /** Declares a test with the node of {@link forFile}. */
+  test(name: string, work: (t: TestContext) => Promise<void>): void {
+    test(name, (t) => this.world.clock.wait(work(t)));
+  }
+
+  async #start(): Promise<void> {
+    await this.#cluster.start(1);
     this.#client = await this.connect();
   }
 
+  get running(): RunningNode {
+    return this.#cluster.running[0]!;
+  }
+
   get broker(): Broker {
-    return this.#running.broker;
+    return this.running.broker;
   }
 
   /** Another client, for requests that must not wait behind those of {@link send}. */
-  connect(): Promise<RawClient> {
-    return RawClient.connect(this.#network, { host: HOST, port: PORT });
+  connect(port = this.running.port): Promise<RawClient> {
+    return this.#cluster.connect(this.running, port);
   }
 
   send<Q extends AnyMessage, R extends AnyMessage>(
@@ -105,15 +121,8 @@ export class SimulatedNode {
 
   /** Resolves after so much of the simulated time. */
   pause(durationMs: number): Promise<void> {
-    return new Promise((resolve) => void this.world.clock.setTimer(durationMs, resolve));
+    return this.#cluster.pause(durationMs);
   }
-}
-
-interface SimulatedNodeOptions {
-  /** Settings of the node, each `name=value`. */
-  readonly set?: readonly string[];
-  /** Receives the node's log lines, instead of {@link SimulatedNode.errors}. */
-  readonly logger?: Logger;
 }
 
 interface CreatedTopicOptions {

@@ -130,7 +130,7 @@ test("an invalid token is refused, and the message does not contain it", async (
     { value: "secret", lifetimeMs: Number.NaN },
     { value: "secret", lifetimeMs: "60" },
     // A point in time, as other clients have it.
-    { value: "secret", lifetimeMs: Date.now() + 60_000 },
+    { value: "secret", lifetimeMs: Date.UTC(2026, 0) },
   ];
   for (const answer of answers) {
     const token = new CachedToken(() => Promise.resolve(answer as OAuthToken), clock);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { nodeClock } from "../../platform/node/clock.ts";
+import { SimClock } from "../../simulator/sim-clock.ts";
 import { nodeRandom } from "../../platform/node/random.ts";
 import type { Random } from "../../platform/random.ts";
 import { oauthBearerMessage } from "./oauth-bearer.ts";
@@ -11,7 +11,7 @@ import { saslLogin } from "./sasl-login.ts";
 import { checkSaslOptions, type SaslOptions, type ScramOptions } from "./sasl-options.ts";
 import { authMessage, clientProof, scramKeys, serverSignature } from "./scram.ts";
 
-const platform = { clock: nodeClock, random: nodeRandom };
+const platform = { clock: new SimClock(), random: nodeRandom };
 const alice = { username: "alice", password: "open sesame" };
 
 function begin(options: SaslOptions): Promise<SaslExchange> {
@@ -105,7 +105,10 @@ test("SCRAM: each exchange has a new nonce from the platform's random source", a
     },
     below: () => 0,
   };
-  const login = saslLogin({ mechanism: "SCRAM-SHA-256", ...alice }, { clock: nodeClock, random });
+  const login = saslLogin(
+    { mechanism: "SCRAM-SHA-256", ...alice },
+    { clock: new SimClock(), random },
+  );
   const [one, two] = [await login.begin(), await login.begin()];
   assert.notEqual(one.first.toString(), two.first.toString());
   assert.deepEqual(sizes, [24, 24]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { setImmediate } from "node:timers/promises";
 import { test } from "node:test";
+import { promisesSettled } from "../../../simulator/sim-clock.ts";
 import { MetadataDelta } from "../../../metadata/delta.ts";
 import { errorName } from "../../../protocol/error-code.ts";
 import type { ConsumerGroupHeartbeatRequest } from "../../../protocol/messages/consumer-group-heartbeat.ts";
@@ -11,7 +11,7 @@ import { alternativesOf, expandedSize } from "./pattern-parts.ts";
 async function beat(world: World, request: Partial<ConsumerGroupHeartbeatRequest>) {
   const call = world.beat({ subscribedTopicNames: null, ...request });
   while (!call.isAnswered) {
-    await setImmediate();
+    await promisesSettled();
     world.clock.advance();
   }
   return call.response;

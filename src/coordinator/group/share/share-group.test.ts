@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { setImmediate } from "node:timers/promises";
 import { test } from "node:test";
+import { promisesSettled } from "../../../simulator/sim-clock.ts";
 import { MetadataDelta } from "../../../metadata/delta.ts";
 import { ErrorCode, errorName } from "../../../protocol/error-code.ts";
 import {
@@ -33,7 +33,7 @@ test("members get partitions when these have state, and share them", async () =>
   const world = shareWorld();
   const first = beat(world);
   assert.deepEqual([first.memberEpoch, first.assignment?.topicPartitions], [2, []]);
-  await setImmediate();
+  await promisesSettled();
   world.clock.advance(1000);
   const second = beat(world, { memberEpoch: 2 });
   assert.deepEqual(second.assignment?.topicPartitions, [
@@ -55,7 +55,7 @@ test("members get partitions when these have state, and share them", async () =>
 test("a deleted topic is taken from the members although the first record about it has failed", async () => {
   const world = shareWorld();
   beat(world);
-  await setImmediate();
+  await promisesSettled();
   world.clock.advance(1000);
   const { memberEpoch } = beat(world, { memberEpoch: 2 });
   beat(world, { memberEpoch });

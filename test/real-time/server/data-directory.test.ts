@@ -4,33 +4,42 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { loadNodeConfig } from "../config/node-config.ts";
-import type { Clock } from "../platform/clock.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
-import { errorName } from "../protocol/error-code.ts";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import type { Clock } from "../../../src/platform/clock.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { errorName } from "../../../src/protocol/error-code.ts";
 import {
   describeConfigsRequest,
   describeConfigsResponse,
-} from "../protocol/messages/describe-configs.ts";
+} from "../../../src/protocol/messages/describe-configs.ts";
 import {
   describeProducersRequest,
   describeProducersResponse,
-} from "../protocol/messages/describe-producers.ts";
-import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
+} from "../../../src/protocol/messages/describe-producers.ts";
+import { fetchRequest, fetchResponse } from "../../../src/protocol/messages/fetch.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../protocol/messages/find-coordinator.ts";
-import { listGroupsRequest, listGroupsResponse } from "../protocol/messages/list-groups.ts";
-import { listOffsetsRequest, listOffsetsResponse } from "../protocol/messages/list-offsets.ts";
-import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
-import { offsetFetchRequest, offsetFetchResponse } from "../protocol/messages/offset-fetch.ts";
-import { batchesIn } from "../records/record-batch.ts";
-import { silentLogger } from "../telemetry/logger.ts";
-import { startNode, type RunningNode } from "./node.ts";
-import { RawClient } from "./raw-client.fixture.ts";
+} from "../../../src/protocol/messages/find-coordinator.ts";
+import {
+  listGroupsRequest,
+  listGroupsResponse,
+} from "../../../src/protocol/messages/list-groups.ts";
+import {
+  listOffsetsRequest,
+  listOffsetsResponse,
+} from "../../../src/protocol/messages/list-offsets.ts";
+import { metadataRequest, metadataResponse } from "../../../src/protocol/messages/metadata.ts";
+import {
+  offsetFetchRequest,
+  offsetFetchResponse,
+} from "../../../src/protocol/messages/offset-fetch.ts";
+import { batchesIn } from "../../../src/records/record-batch.ts";
+import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { startNode, type RunningNode } from "../../../src/server/node.ts";
+import { RawClient } from "../../../src/server/raw-client.fixture.ts";
 
-const fixture = join(import.meta.dirname, "../../test/fixtures/data-directory");
+const fixture = join(import.meta.dirname, "../../fixtures/data-directory");
 
 interface Admin {
   readonly clusterId: string;

@@ -2,10 +2,16 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import type * as net from "node:net";
 import { test } from "node:test";
-import type { Clock } from "../platform/clock.ts";
-import { nodeClock } from "../platform/node/clock.ts";
-import { IN_FLIGHT_REQUESTS_MAX, type Exchange, type Reply } from "./connection.ts";
-import { connect, echo, frameOf, hastyClock, listen, readBytes } from "./server.fixture.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import {
+  IN_FLIGHT_REQUESTS_MAX,
+  LINGER_MS,
+  type Exchange,
+  type Reply,
+} from "../../../src/server/connection.ts";
+import { frameOf } from "../../../src/server/raw-client.fixture.ts";
+import { connect, echo, listen, readBytes, SteppedClock } from "./server.fixture.ts";
 
 /** A round trip: afterwards the server has handled everything that was sent before. */
 async function roundTrip(port: number): Promise<void> {
@@ -13,10 +19,6 @@ async function roundTrip(port: number): Promise<void> {
   socket.write(frameOf(Buffer.from("?")));
   assert.equal((await readBytes(socket, 5)).length, 5);
   socket.destroy();
-}
-
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
 }
 
 function closing(socket: net.Socket): Promise<unknown> {
@@ -96,11 +98,12 @@ test("a connection is not read while too many of its requests wait for responses
 
 test("a connection with many requests does not block the others", async (t) => {
   const order: string[] = [];
+  const clock = new SteppedClock();
   const { port } = await listen(t, {
+    clock,
     onFrame: (frame, exchange) => {
       order.push(frame.toString());
-      const untilMs = nodeClock.monotonicMs() + 1;
-      while (nodeClock.monotonicMs() < untilMs);
+      clock.passTo(clock.monotonicMs() + 1);
       echo(frame, exchange);
     },
   });
@@ -149,8 +152,9 @@ test("when a connection ends, waiting handlers are called back and responses are
 test("a response between the refusal and the end of a connection is released once", async (t) => {
   const exchanges: Exchange[] = [];
   let released = 0;
+  const clock = new SteppedClock();
   const { port } = await listen(t, {
-    clock: hastyClock,
+    clock,
     onFrame: (_frame, exchange) => {
       exchanges.push(exchange);
     },
@@ -158,18 +162,19 @@ test("a response between the refusal and the end of a connection is released onc
   const socket = await connect(port);
   const closed = closing(socket);
   socket.write(Buffer.concat([frameOf(Buffer.from("a")), frameOf(Buffer.from("b"))]));
-  while (exchanges.length < 2) await nextTurn();
+  await eventually(nodeClock, "both requests have arrived", () => exchanges.length === 2);
   exchanges[0]!.respond("close");
   exchanges[1]!.respond({ chunks: [Buffer.from("b")], onSent: () => released++ });
   await closed;
-  while (released === 0) await nextTurn();
-  await nextTurn();
+  await eventually(clock.passing, "the response is released", () => released > 0);
+  await clock.advance(2 * LINGER_MS);
   assert.equal(released, 1);
 });
 
 test("a refused client that does not close its connection is cut off", async (t) => {
+  const clock = new SteppedClock();
   const { acceptor, port } = await listen(t, {
-    clock: hastyClock,
+    clock,
     onFrame: (_frame, exchange) => exchange.respond("close"),
   });
   const socket = await connect(port);
@@ -177,27 +182,35 @@ test("a refused client that does not close its connection is cut off", async (t)
   // The client never reads, so it does not notice the end and never closes its side.
   socket.pause();
   socket.write(frameOf(Buffer.from("x")));
-  while (acceptor.connectionCount === 0) await nextTurn();
-  while (acceptor.connectionCount > 0) await nextTurn();
+  await eventually(nodeClock, "the client is accepted", () => acceptor.connectionCount === 1);
+  await eventually(clock.passing, "the client is cut off", () => acceptor.connectionCount === 0);
   socket.destroy();
 });
 
 test("idle connections are closed, busy ones are not", async (t) => {
   const waiting: Exchange[] = [];
+  const clock = new SteppedClock();
   const { acceptor, port } = await listen(t, {
-    clock: hastyClock,
+    clock,
     idleMaxMs: 2000,
     onFrame: (_frame, exchange) => void waiting.push(exchange),
   });
   const busy = await connect(port);
   busy.write(frameOf(Buffer.from("w")));
   const idle = await connect(port);
+  await eventually(
+    nodeClock,
+    "both are accepted, and the request has arrived",
+    () => acceptor.connectionCount === 2 && waiting.length === 1,
+  );
+  await eventually(clock.passing, "one connection is closed", () => acceptor.connectionCount === 1);
   await closing(idle);
-  while (acceptor.connectionCount > 1) await nextTurn();
+  await clock.advance(10_000);
   assert.equal(busy.closed, false);
   const answer = frameOf(Buffer.from("done"));
   waiting[0]!.respond({ chunks: [answer], onSent: undefined });
   assert.ok((await readBytes(busy, answer.length)).equals(answer));
+  await eventually(clock.passing, "the other one is closed", () => acceptor.connectionCount === 0);
   await closing(busy);
 });
 
@@ -223,7 +236,7 @@ test("connections above the limit are refused, with one log line for all", async
     );
     assert.equal(outcomes.filter((isServed) => isServed).length, 20);
     for (const socket of sockets) socket.destroy();
-    while (acceptor.connectionCount > 0) await nextTurn();
+    await eventually(nodeClock, "all are closed", () => acceptor.connectionCount === 0);
   }
   assert.equal(lines.length, 1);
   assert.match(lines[0]!, /max\.connections is reached/);
@@ -231,8 +244,9 @@ test("connections above the limit are refused, with one log line for all", async
 
 test("slow requests are closed when others wait for their memory", async (t) => {
   const lines: string[] = [];
+  const clock = new SteppedClock();
   const { port, buffers } = await listen(t, {
-    clock: hastyClock,
+    clock,
     bufferBytesMax: 1024 * 1024,
     onFrame: echo,
     onWarning: (line) => lines.push(line),
@@ -241,32 +255,35 @@ test("slow requests are closed when others wait for their memory", async (t) => 
   const stuck = await Promise.all(Array.from({ length: 4 }, () => connect(port)));
   const ended = Promise.race(stuck.map(closing));
   for (const socket of stuck) socket.write(frameOf(content).subarray(0, -1));
-  while (buffers.waitingCount === 0) await nextTurn();
+  await eventually(nodeClock, "a request waits for memory", () => buffers.waitingCount > 0);
   const honest = await connect(port);
   const frame = frameOf(content);
   honest.write(frame);
-  assert.ok((await readBytes(honest, frame.length)).equals(frame));
+  let answer: Buffer | undefined;
+  void readBytes(honest, frame.length).then((bytes) => (answer = bytes));
+  const answered = await eventually(
+    clock.passing,
+    "the honest client has its answer",
+    () => answer,
+    { withinMs: 600_000, everyMs: 200 },
+  );
+  assert.ok(answered.equals(frame));
   await ended;
   assert.ok(lines.some((line) => line.includes("takes too long")));
   honest.destroy();
   for (const socket of stuck) socket.destroy();
 });
 
-const SOON = { timeout: 30_000 };
-
-/** A clock without timers: the tests with it must not depend on one. */
-const timelessClock: Clock = { ...nodeClock, setTimer: () => ({ cancel: () => undefined }) };
-
-test("incomplete requests that use up the memory do not block small ones", SOON, async (t) => {
+test("incomplete requests that use up the memory do not block small ones", async (t) => {
   const { port, buffers } = await listen(t, {
-    clock: timelessClock,
+    clock: new SteppedClock(),
     bufferBytesMax: 4 * 1024 * 1024,
     onFrame: echo,
   });
   const part = frameOf(Buffer.alloc(8_000_000)).subarray(0, 700_000);
   const stuck = await Promise.all(Array.from({ length: 12 }, () => connect(port)));
   for (const socket of stuck) socket.write(part);
-  while (buffers.waitingCount < 3) await nextTurn();
+  await eventually(nodeClock, "three requests wait for memory", () => buffers.waitingCount >= 3);
   const frame = frameOf(Buffer.alloc(200_000, 3));
   for (let i = 0; i < 5; i++) {
     const honest = await connect(port);
@@ -277,33 +294,34 @@ test("incomplete requests that use up the memory do not block small ones", SOON,
   for (const socket of stuck) socket.destroy();
 });
 
-test(
-  "a connection that leaves its answers unread is not the one that may read on",
-  SOON,
-  async (t) => {
-    const { port, buffers } = await listen(t, {
-      clock: timelessClock,
-      bufferBytesMax: 128 * 1024,
-      onFrame: echo,
-    });
-    const lazy = await connect(port);
-    lazy.pause();
-    const frame = frameOf(Buffer.alloc(100_000));
-    for (let i = 0; i < 300; i++) lazy.write(frame);
-    while (buffers.usedBytes === 0 || lazy.writableLength === 0) await nextTurn();
-    for (let i = 0; i < 5; i++) await roundTrip(port);
-    const honest = await connect(port);
-    const large = frameOf(Buffer.alloc(900_000, 3));
-    honest.write(large);
-    assert.ok((await readBytes(honest, large.length)).equals(large));
-    honest.destroy();
-    lazy.destroy();
-  },
-);
+test("a connection that leaves its answers unread is not the one that may read on", async (t) => {
+  const { port, buffers } = await listen(t, {
+    clock: new SteppedClock(),
+    bufferBytesMax: 128 * 1024,
+    onFrame: echo,
+  });
+  const lazy = await connect(port);
+  lazy.pause();
+  const frame = frameOf(Buffer.alloc(100_000));
+  for (let i = 0; i < 300; i++) lazy.write(frame);
+  await eventually(
+    nodeClock,
+    "the server reads no more",
+    () => buffers.usedBytes > 0 && lazy.writableLength > 0,
+  );
+  for (let i = 0; i < 5; i++) await roundTrip(port);
+  const honest = await connect(port);
+  const large = frameOf(Buffer.alloc(900_000, 3));
+  honest.write(large);
+  assert.ok((await readBytes(honest, large.length)).equals(large));
+  honest.destroy();
+  lazy.destroy();
+});
 
-test("unread responses have a bound for all connections together", SOON, async (t) => {
+test("unread responses have a bound for all connections together", async (t) => {
   const answer = frameOf(Buffer.alloc(1_000_000));
   const { port, answers } = await listen(t, {
+    clock: new SteppedClock(),
     answerBytesMax: 8 * 1024 * 1024,
     onFrame: (frame, exchange) => {
       if (frame[0] === 63) echo(frame, exchange);
@@ -325,21 +343,21 @@ test("unread responses have a bound for all connections together", SOON, async (
   assert.equal((await readBytes(reading, 50 * answer.length)).length, 50 * answer.length);
   reading.destroy();
   for (const socket of lazy) socket.destroy();
-  while (answers.bytes > 0) await nextTurn();
+  await eventually(nodeClock, "no response is left", () => answers.bytes === 0);
 });
 
-test("a client that disconnects while its large request waits is noticed", SOON, async (t) => {
+test("a client that disconnects while its large request waits is noticed", async (t) => {
   let isWaiting = false;
   const { port, buffers } = await listen(t, { onFrame: () => void (isWaiting = true) });
   const socket = await connect(port);
   socket.write(frameOf(Buffer.alloc(3_000_000)));
-  while (!isWaiting) await nextTurn();
+  await eventually(nodeClock, "the request waits", () => isWaiting);
   assert.ok(buffers.usedBytes > 3_000_000);
   socket.destroy();
-  while (buffers.usedBytes > 0) await nextTurn();
+  await eventually(nodeClock, "the memory is released", () => buffers.usedBytes === 0);
 });
 
-test("the waiting requests of one connection take little memory", SOON, async (t) => {
+test("the waiting requests of one connection take little memory", async (t) => {
   let waiting = 0;
   const exchanges: Exchange[] = [];
   const { port, buffers } = await listen(t, {
@@ -360,8 +378,8 @@ test("the waiting requests of one connection take little memory", SOON, async (t
   for (let i = 0; i < 20; i++) await roundTrip(port);
   assert.equal(waiting, 22);
   socket.destroy();
-  while (buffers.usedBytes > 0) {
+  await eventually(nodeClock, "the memory is released", () => {
     for (const exchange of exchanges.splice(0)) exchange.respond("none");
-    await nextTurn();
-  }
+    return buffers.usedBytes === 0;
+  });
 });

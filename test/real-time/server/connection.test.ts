@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import fc from "fast-check";
-import { UNREAD_RESPONSE_BYTES_MAX } from "./connection.ts";
-import { connect, echo, frameOf, listen, readBytes } from "./server.fixture.ts";
+import { UNREAD_RESPONSE_BYTES_MAX } from "../../../src/server/connection.ts";
+import { frameOf } from "../../../src/server/raw-client.fixture.ts";
+import { connect, echo, listen, readBytes } from "./server.fixture.ts";
 
 test("frames of any size, in any pieces, are handled whole and answered in order", async (t) => {
   const { port } = await listen(t, { onFrame: echo });

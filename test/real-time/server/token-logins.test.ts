@@ -7,21 +7,24 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT, type CryptoKey } from "jose";
-import { loadNodeConfig } from "../config/node-config.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
-import { errorName } from "../protocol/error-code.ts";
-import { listGroupsRequest, listGroupsResponse } from "../protocol/messages/list-groups.ts";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { errorName } from "../../../src/protocol/error-code.ts";
+import {
+  listGroupsRequest,
+  listGroupsResponse,
+} from "../../../src/protocol/messages/list-groups.ts";
 import {
   saslAuthenticateRequest,
   saslAuthenticateResponse,
-} from "../protocol/messages/sasl-authenticate.ts";
+} from "../../../src/protocol/messages/sasl-authenticate.ts";
 import {
   saslHandshakeRequest,
   saslHandshakeResponse,
-} from "../protocol/messages/sasl-handshake.ts";
-import { oauthBearerMessage } from "../security/sasl/oauth-bearer.ts";
-import { silentLogger } from "../telemetry/logger.ts";
-import { startNode } from "./node.ts";
+} from "../../../src/protocol/messages/sasl-handshake.ts";
+import { oauthBearerMessage } from "../../../src/security/sasl/oauth-bearer.ts";
+import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { connectTo, startTestNode, type TestNode } from "./server.fixture.ts";
 
 const ISSUER = "https://idp.example";
@@ -91,7 +94,7 @@ interface TokenChange {
 }
 
 function tokenOf({ claims = {}, kid = "1", key: signingKey = key }: TokenChange): Promise<string> {
-  const usual = { sub: "ada", iss: ISSUER, aud: AUDIENCE, iat: seconds(), exp: seconds() + 60 };
+  const usual = { sub: "ada", iss: ISSUER, aud: AUDIENCE, iat: seconds(), exp: seconds() + 3600 };
   return new SignJWT({ ...usual, ...claims })
     .setProtectedHeader({ alg: "RS256", kid })
     .sign(signingKey);
@@ -121,7 +124,7 @@ const logInWith = async (value: string) => logIn(oauthBearerMessage({ value }));
 test("a valid token logs its subject in, for as long as it is valid", async () => {
   const { code, isServed, sessionLifetimeMs } = await logInWith(await tokenOf({}));
   assert.deepEqual([code, isServed], ["NONE", true]);
-  assert.ok(sessionLifetimeMs > 50_000 && sessionLifetimeMs <= 60_000);
+  assert.ok(sessionLifetimeMs > 3_000_000 && sessionLifetimeMs <= 3_600_000);
 });
 
 test("every other token is refused with the same words", async () => {
@@ -130,7 +133,7 @@ test("every other token is refused with the same words", async () => {
     { exp: now - 31 },
     { exp: undefined },
     { iat: undefined },
-    { nbf: now + 60 },
+    { nbf: now + 3600 },
     { aud: "another" },
     { aud: undefined },
     { iss: "https://other.example" },
@@ -202,7 +205,6 @@ test("a node does not start with tokens that it could not check", async () => {
 
 test("a broker logs in at its controller with a token from a file, or from an endpoint", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "moldau-tokens-"));
-  t.after(() => rmSync(folder, { recursive: true }));
   const file = join(folder, "token");
   writeFileSync(file, `${await tokenOf({})}\n`);
   const issuing = createServer((request, response) => {
@@ -227,6 +229,12 @@ test("a broker logs in at its controller with a token from a file, or from an en
     `sasl.oauthbearer.expected.issuer=${ISSUER}`,
     `sasl.oauthbearer.expected.audience=${AUDIENCE}`,
   ];
+  const nodes: RunningNode[] = [];
+  // Brokers stop before their controller, because they would wait for it.
+  t.after(async () => {
+    for (const one of nodes) await one.close();
+    rmSync(folder, { recursive: true });
+  });
   const start = async (name: string, set: readonly string[]) => {
     const { config } = loadNodeConfig({
       dataDirectory: join(folder, name),
@@ -239,21 +247,17 @@ test("a broker logs in at its controller with a token from a file, or from an en
       logger: silentLogger,
       clusterId,
     });
-    t.after(() => started.close());
+    nodes.unshift(started);
     return started;
   };
-  const free = createServer().listen(0, "127.0.0.1");
-  await once(free, "listening");
-  const { port } = free.address() as AddressInfo;
-  await new Promise((resolve) => free.close(resolve));
-  const voters = `controller.quorum.voters=1@127.0.0.1:${port}`;
-  await start("controller", [
-    voters,
+  const controller = await start("controller", [
+    "controller.quorum.voters=1@127.0.0.1:0",
     "process.roles=controller",
     "node.id=1",
-    `listeners=CONTROLLER://127.0.0.1:${port}`,
+    "listeners=CONTROLLER://127.0.0.1:0",
     `sasl.oauthbearer.token.endpoint.url=${fileUrl}`,
   ]);
+  const voters = `controller.quorum.voters=1@127.0.0.1:${controller.listeners[0]?.port}`;
   const credentials = "sasl.oauthbearer.client.credentials.client";
   for (const [id, own] of [
     [2, [`sasl.oauthbearer.token.endpoint.url=${fileUrl}`]],

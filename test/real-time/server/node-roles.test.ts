@@ -4,30 +4,30 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import type { BrokerConfig } from "../config/broker-config.ts";
-import { loadNodeConfig } from "../config/node-config.ts";
-import type { ClusterRecord } from "../metadata/cluster-record.ts";
-import { decodeClusterRecord } from "../metadata/record-codec.ts";
-import type { Disk, DiskFile } from "../platform/disk.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
-import type { Platform } from "../platform/platform.ts";
-import { errorName } from "../protocol/error-code.ts";
-import type { CreateTopicsResponse } from "../protocol/messages/create-topics.ts";
-import { readControlRecords, type ControlRecord } from "../raft/control-records.ts";
-import { batchesIn } from "../records/record-batch.ts";
-import { LogManager } from "../storage/log-manager.ts";
-import { storageSettingsOf } from "../storage/storage-settings.ts";
-import { silentLogger } from "../telemetry/logger.ts";
-import { allocateProducerIds } from "../controller/decisions/allocate-producer-ids.ts";
-import { createTopics } from "../controller/decisions/create-topics.ts";
-import { deleteTopics } from "../controller/decisions/delete-topics.ts";
-import { describeQuorum } from "../controller/decisions/describe-quorum.ts";
+import type { BrokerConfig } from "../../../src/config/broker-config.ts";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import type { ClusterRecord } from "../../../src/metadata/cluster-record.ts";
+import { decodeClusterRecord } from "../../../src/metadata/record-codec.ts";
+import type { Disk, DiskFile } from "../../../src/platform/disk.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import type { Platform } from "../../../src/platform/platform.ts";
+import { errorName } from "../../../src/protocol/error-code.ts";
+import type { CreateTopicsResponse } from "../../../src/protocol/messages/create-topics.ts";
+import { readControlRecords, type ControlRecord } from "../../../src/raft/control-records.ts";
+import { batchesIn } from "../../../src/records/record-batch.ts";
+import { LogManager } from "../../../src/storage/log-manager.ts";
+import { storageSettingsOf } from "../../../src/storage/storage-settings.ts";
+import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { allocateProducerIds } from "../../../src/controller/decisions/allocate-producer-ids.ts";
+import { createTopics } from "../../../src/controller/decisions/create-topics.ts";
+import { deleteTopics } from "../../../src/controller/decisions/delete-topics.ts";
+import { describeQuorum } from "../../../src/controller/decisions/describe-quorum.ts";
 import {
   bootstrapContent,
   writeBootstrapSnapshot,
   type InitialQuorum,
-} from "../controller/format.ts";
-import { NodeRoles } from "./node-roles.ts";
+} from "../../../src/controller/format.ts";
+import { NodeRoles } from "../../../src/server/node-roles.ts";
 
 const CLUSTER_ID = "kqRcYTpmTYqc3Vb-Q2Zt0A";
 
@@ -440,7 +440,7 @@ test("a crash in the middle of a large topic aborts it, and it can be created ag
 });
 
 test("after a start from Apache Kafka's directories every partition has a leader", async (t) => {
-  const fixture = join(import.meta.dirname, "../../test/fixtures/data-directory");
+  const fixture = join(import.meta.dirname, "../../fixtures/data-directory");
   for (const tree of ["clean", "killed"]) {
     const folder = folderFor(t);
     const archive = join(fixture, "data-directory.tar.gz");

@@ -3,21 +3,32 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { loadNodeConfig } from "../config/node-config.ts";
-import { routes } from "../broker/handlers.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
-import { ApiKey, apiName } from "../protocol/apis.ts";
-import { ErrorCode, errorName } from "../protocol/error-code.ts";
-import { apiVersionsRequest, apiVersionsResponse } from "../protocol/messages/api-versions.ts";
-import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
-import { deleteTopicsRequest, deleteTopicsResponse } from "../protocol/messages/delete-topics.ts";
-import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
-import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
-import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
-import { buildBatch } from "../records/build.ts";
-import { silentLogger } from "../telemetry/logger.ts";
-import { startNode, type RunningNode } from "./node.ts";
-import { RawClient } from "./raw-client.fixture.ts";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import { routes } from "../../../src/broker/handlers.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { ApiKey, apiName } from "../../../src/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../../src/protocol/error-code.ts";
+import {
+  apiVersionsRequest,
+  apiVersionsResponse,
+} from "../../../src/protocol/messages/api-versions.ts";
+import {
+  createTopicsRequest,
+  createTopicsResponse,
+} from "../../../src/protocol/messages/create-topics.ts";
+import {
+  deleteTopicsRequest,
+  deleteTopicsResponse,
+} from "../../../src/protocol/messages/delete-topics.ts";
+import { fetchRequest, fetchResponse } from "../../../src/protocol/messages/fetch.ts";
+import { metadataRequest, metadataResponse } from "../../../src/protocol/messages/metadata.ts";
+import { produceRequest, produceResponse } from "../../../src/protocol/messages/produce.ts";
+import { buildBatch } from "../../../src/records/build.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { startNode, type RunningNode } from "../../../src/server/node.ts";
+import { RawClient } from "../../../src/server/raw-client.fixture.ts";
 
 let folder: string;
 let node: RunningNode;
@@ -95,7 +106,7 @@ test("all partitions of a large topic take records as soon as it is created", as
   assert.equal(errorName(created.topics[0]!.errorCode), "NONE");
   const produced = await client.send(produceRequest, produceResponse, 9, {
     acks: 1,
-    timeoutMs: 1000,
+    timeoutMs: 60_000,
     topicData: [
       {
         name: "large",
@@ -107,7 +118,7 @@ test("all partitions of a large topic take records as soon as it is created", as
   assert.deepEqual([codes.length, ...new Set(codes)], [partitions.length, ErrorCode.NONE]);
   await client.send(deleteTopicsRequest, deleteTopicsResponse, 5, {
     topicNames: ["large"],
-    timeoutMs: 1000,
+    timeoutMs: 60_000,
   });
 });
 
@@ -124,7 +135,7 @@ test("produced records are fetched from the offset in the response", async () =>
   for (const acks of [1, -1]) {
     const produced = await client.send(produceRequest, produceResponse, 9, {
       acks,
-      timeoutMs: 1000,
+      timeoutMs: 60_000,
       topicData: [{ name: "orders", partitionData: [{ index: 1, records: batchOf("a", "b") }] }],
     });
     const answer = produced.responses[0]!.partitionResponses[0]!;
@@ -189,10 +200,10 @@ test("a waiting fetch ends when its client disconnects", async () => {
       },
     ],
   });
-  while (!partition.hasWaiting) await new Promise((resolve) => setImmediate(resolve));
+  await eventually(nodeClock, "the fetch waits", () => partition.hasWaiting);
   other.close();
   await assert.rejects(waiting);
-  while (partition.hasWaiting) await new Promise((resolve) => setImmediate(resolve));
+  await eventually(nodeClock, "the fetch has ended", () => !partition.hasWaiting);
 });
 
 test("a node has all topics and records after a restart", async () => {

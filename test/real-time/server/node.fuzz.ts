@@ -1,7 +1,7 @@
 /**
  * Fuzzes a running node over real sockets. Every request must be answered or its connection closed, no handler may
  * throw, memory must not grow, and a well-behaved client must find all its records. Run it by hand with
- * `node src/server/node.fuzz.ts --cases 200000 --seed 7`.
+ * `node test/real-time/server/node.fuzz.ts --cases 200000 --seed 7`.
  */
 
 import { deepEqual, equal } from "node:assert/strict";
@@ -14,25 +14,36 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { loadNodeConfig } from "../config/node-config.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
-import { ApiKey } from "../protocol/apis.ts";
-import { ErrorCode } from "../protocol/error-code.ts";
-import { encodeRequest } from "../protocol/framing.ts";
-import { apiVersionsRequest } from "../protocol/messages/api-versions.ts";
-import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
-import { deleteTopicsRequest, deleteTopicsResponse } from "../protocol/messages/delete-topics.ts";
-import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
-import { joinGroupRequest, joinGroupResponse } from "../protocol/messages/join-group.ts";
-import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
-import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
-import { buildBatch } from "../records/build.ts";
-import { batchesIn } from "../records/record-batch.ts";
-import { SimRandom } from "../simulator/sim-random.ts";
-import { silentLogger, type LogFields } from "../telemetry/logger.ts";
-import { startNode, type RunningNode } from "./node.ts";
-import { RawClient } from "./raw-client.fixture.ts";
-import { RequestFuzzer, mayWait, type FuzzCase, type Vocabulary } from "./requests.fuzz.ts";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { ApiKey } from "../../../src/protocol/apis.ts";
+import { ErrorCode } from "../../../src/protocol/error-code.ts";
+import { encodeRequest } from "../../../src/protocol/framing.ts";
+import { apiVersionsRequest } from "../../../src/protocol/messages/api-versions.ts";
+import {
+  createTopicsRequest,
+  createTopicsResponse,
+} from "../../../src/protocol/messages/create-topics.ts";
+import {
+  deleteTopicsRequest,
+  deleteTopicsResponse,
+} from "../../../src/protocol/messages/delete-topics.ts";
+import { fetchRequest, fetchResponse } from "../../../src/protocol/messages/fetch.ts";
+import { joinGroupRequest, joinGroupResponse } from "../../../src/protocol/messages/join-group.ts";
+import { metadataRequest, metadataResponse } from "../../../src/protocol/messages/metadata.ts";
+import { produceRequest, produceResponse } from "../../../src/protocol/messages/produce.ts";
+import { buildBatch } from "../../../src/records/build.ts";
+import { batchesIn } from "../../../src/records/record-batch.ts";
+import { SimRandom } from "../../../src/simulator/sim-random.ts";
+import { silentLogger, type LogFields } from "../../../src/telemetry/logger.ts";
+import { startNode, type RunningNode } from "../../../src/server/node.ts";
+import { RawClient } from "../../../src/server/raw-client.fixture.ts";
+import {
+  RequestFuzzer,
+  mayWait,
+  type FuzzCase,
+  type Vocabulary,
+} from "../../../src/server/requests.fuzz.ts";
 
 export interface NodeFuzzOptions {
   readonly cases: number;

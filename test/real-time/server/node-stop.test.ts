@@ -2,35 +2,40 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test, type TestContext } from "node:test";
-import { loadNodeConfig } from "../config/node-config.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
-import { ErrorCode, errorName } from "../protocol/error-code.ts";
-import { encodeRequest } from "../protocol/framing.ts";
-import { apiVersionsRequest } from "../protocol/messages/api-versions.ts";
-import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
-import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
+import { after, test, type TestContext } from "node:test";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { ErrorCode, errorName } from "../../../src/protocol/error-code.ts";
+import { encodeRequest } from "../../../src/protocol/framing.ts";
+import { apiVersionsRequest } from "../../../src/protocol/messages/api-versions.ts";
+import {
+  createTopicsRequest,
+  createTopicsResponse,
+} from "../../../src/protocol/messages/create-topics.ts";
+import { fetchRequest, fetchResponse } from "../../../src/protocol/messages/fetch.ts";
 import {
   findCoordinatorRequest,
   findCoordinatorResponse,
-} from "../protocol/messages/find-coordinator.ts";
-import { joinGroupRequest, joinGroupResponse } from "../protocol/messages/join-group.ts";
-import { listOffsetsRequest, listOffsetsResponse } from "../protocol/messages/list-offsets.ts";
-import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
-import { buildBatch } from "../records/build.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
-import { startNode, type NodeOptions, type RunningNode } from "./node.ts";
-import { OpenResources } from "./open-resources.fixture.ts";
-import { RawClient } from "./raw-client.fixture.ts";
+} from "../../../src/protocol/messages/find-coordinator.ts";
+import { joinGroupRequest, joinGroupResponse } from "../../../src/protocol/messages/join-group.ts";
+import {
+  listOffsetsRequest,
+  listOffsetsResponse,
+} from "../../../src/protocol/messages/list-offsets.ts";
+import { produceRequest, produceResponse } from "../../../src/protocol/messages/produce.ts";
+import { buildBatch } from "../../../src/records/build.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { SimWorld } from "../../../src/simulator/sim-platform.ts";
+import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { startNode, type RunningNode } from "../../../src/server/node.ts";
+import { OpenResources } from "../../../src/server/open-resources.fixture.ts";
+import { RawClient } from "../../../src/server/raw-client.fixture.ts";
 
-function folderFor(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), "moldau-stop-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  return folder;
-}
+const scratch = mkdtempSync(join(tmpdir(), "moldau-stop-"));
+after(() => rmSync(scratch, { recursive: true }));
 
-function start(folder: string, options: Partial<NodeOptions> = {}): Promise<RunningNode> {
+async function start(t: TestContext, folder: string): Promise<RunningNode> {
   const { config } = loadNodeConfig({
     dataDirectory: folder,
     flags: {
@@ -38,7 +43,9 @@ function start(folder: string, options: Partial<NodeOptions> = {}): Promise<Runn
       set: ["offsets.topic.num.partitions=2", "group.initial.rebalance.delay.ms=60000"],
     },
   });
-  return startNode({ platform: nodePlatform, config, logger: silentLogger, ...options });
+  const node = await startNode({ platform: nodePlatform, config, logger: silentLogger });
+  t.after(() => node.close());
+  return node;
 }
 
 function connectTo({ port }: RunningNode): Promise<RawClient> {
@@ -83,13 +90,9 @@ const fetchFrom = (client: RawClient, topicId: string, partition: number) =>
     topics: [{ topicId, partitions: [{ partition, fetchOffset: 0, partitionMaxBytes: 1000 }] }],
   });
 
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await new Promise((resolve) => setImmediate(resolve));
-}
-
 test("a stop answers all received requests, also waiting ones, and reads no more", async (t) => {
-  const folder = folderFor(t);
-  const node = await start(folder);
+  const folder = mkdtempSync(join(scratch, "node-"));
+  const node = await start(t, folder);
   const clients = await Promise.all(Array.from({ length: 3 }, () => connectTo(node)));
   const [producer, consumer, member] = clients;
   const topicId = await createTopic(producer!, { "flush.messages": "1" });
@@ -102,13 +105,25 @@ test("a stop answers all received requests, also waiting ones, and reads no more
     protocolType: "consumer",
     protocols: [{ name: "range", metadata: Buffer.alloc(4) }],
   });
-  await until(() => node.broker.replicas.partitionOf("orders", 1)?.hasWaiting === true);
+  await eventually(
+    nodeClock,
+    "the fetch waits",
+    () => node.broker.replicas.partitionOf("orders", 1)?.hasWaiting === true,
+  );
   const { groups } = node.broker;
   const request = { groups: ["group"], includeAuthorizedOperations: false };
   const context = { apiVersion: 5, clientId: "", clientHost: "" };
-  await until(() => groups.describeGroups(context, request).groups![0]!.members!.length === 1);
+  await eventually(
+    nodeClock,
+    "the member waits",
+    () => groups.describeGroups(context, request).groups![0]!.members!.length === 1,
+  );
   const producing = Array.from({ length: 20 }, () => produceTo(producer!, -1));
-  await until(() => node.broker.replicas.partitionOf("orders", 0)!.log.logEndOffset === 20);
+  await eventually(
+    nodeClock,
+    "all records are appended",
+    () => node.broker.replicas.partitionOf("orders", 0)!.log.logEndOffset === 20,
+  );
 
   const closing = node.close();
   assert.equal(node.close(), closing, "asked again it is the same stop");
@@ -123,7 +138,7 @@ test("a stop answers all received requests, also waiting ones, and reads no more
   for (const client of clients) await assert.rejects(produceTo(client, 1), /connection closed/);
   await assert.rejects(connectTo(node), /ECONNREFUSED|cannot connect/);
 
-  const again = await start(folder);
+  const again = await start(t, folder);
   const client = await connectTo(again);
   const { topics } = await client.send(listOffsetsRequest, listOffsetsResponse, 7, {
     topics: [{ name: "orders", partitions: [{ partitionIndex: 0, timestamp: -1 }] }],
@@ -134,7 +149,7 @@ test("a stop answers all received requests, also waiting ones, and reads no more
 });
 
 test("a client that reads no responses does not delay the stop", async (t) => {
-  const node = await start(folderFor(t));
+  const node = await start(t, mkdtempSync(join(scratch, "node-")));
   const { network } = nodePlatform;
   const deaf = await network.connect({ host: "127.0.0.1", port: node.port, timeoutMs: 5000 });
   const client = await connectTo(node);

@@ -4,22 +4,27 @@ import * as net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { loadNodeConfig } from "../config/node-config.ts";
-import type { Clock } from "../platform/clock.ts";
-import { nodeClock } from "../platform/node/clock.ts";
-import { nodeNetwork } from "../platform/node/network.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
-import { Acceptor, UNREAD_ANSWERS_MS_MAX } from "./acceptor.ts";
-import { ConnectionLimits } from "./connection-limits.ts";
-import type { FrameHandler } from "./connection.ts";
-import { startNode, type RunningNode } from "./node.ts";
-import { RawClient } from "./raw-client.fixture.ts";
-import { ReceiveBuffers } from "./receive-buffers.ts";
-import { RepeatedLines } from "./repeated-lines.ts";
-import { UnreadAnswers } from "./unread-answers.ts";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import type { Clock } from "../../../src/platform/clock.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { nodeNetwork } from "../../../src/platform/node/network.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import type { WaitClock } from "../../../src/simulator/eventually.fixture.ts";
+import { SimClock } from "../../../src/simulator/sim-clock.ts";
+import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { Acceptor, UNREAD_ANSWERS_MS_MAX } from "../../../src/server/acceptor.ts";
+import { ConnectionLimits } from "../../../src/server/connection-limits.ts";
+import type { FrameHandler } from "../../../src/server/connection.ts";
+import { startNode, type RunningNode } from "../../../src/server/node.ts";
+import { frameOf, RawClient } from "../../../src/server/raw-client.fixture.ts";
+import { ReceiveBuffers } from "../../../src/server/receive-buffers.ts";
+import { RepeatedLines } from "../../../src/server/repeated-lines.ts";
+import { UnreadAnswers } from "../../../src/server/unread-answers.ts";
 
 const FRAME_BYTES_MAX = 8 * 1024 * 1024;
+
+/** The sockets of the running test, which end with its listener. */
+const sockets: net.Socket[] = [];
 
 export interface Setting {
   readonly onFrame: FrameHandler;
@@ -69,6 +74,7 @@ export async function listen(t: TestContext, setting: Setting): Promise<Listenin
   const { port } = await acceptor.listen("127.0.0.1", 0);
   acceptor.serve(setting.onFrame);
   t.after(async () => {
+    for (const socket of sockets.splice(0)) socket.destroy();
     acceptor.closeConnections();
     await acceptor.stopListening();
     lines.close();
@@ -78,13 +84,6 @@ export async function listen(t: TestContext, setting: Setting): Promise<Listenin
   return { acceptor, answers, buffers, port };
 }
 
-export function frameOf(content: Uint8Array): Buffer {
-  const frame = Buffer.alloc(4 + content.length);
-  frame.writeInt32BE(content.length);
-  frame.set(content, 4);
-  return frame;
-}
-
 /** Echoes each frame. `frameOf` copies it, because the receive buffer is used again. */
 export const echo: FrameHandler = (frame, exchange) => {
   exchange.respond({ chunks: [frameOf(frame)], onSent: undefined });
@@ -92,6 +91,7 @@ export const echo: FrameHandler = (frame, exchange) => {
 
 export async function connect(port: number): Promise<net.Socket> {
   const socket = net.connect({ host: "127.0.0.1", port });
+  sockets.push(socket);
   await once(socket, "connect");
   return socket;
 }
@@ -143,9 +143,15 @@ export function connectTo(port: number): Promise<RawClient> {
   return RawClient.connect(nodeNetwork, { host: "127.0.0.1", port });
 }
 
-/** A clock that runs a hundred times as fast. */
-export const hastyClock: Clock = {
-  ...nodeClock,
-  monotonicMs: () => nodeClock.monotonicMs() * 100,
-  setTimer: (delayMs, fire) => nodeClock.setTimer(delayMs / 100, fire),
-};
+/** A clock for a server on real sockets. Its time passes only when the test says so, so that no timer races a socket. */
+export class SteppedClock extends SimClock {
+  /** For `eventually`: each pause passes on this clock, and lets the sockets work. */
+  readonly passing: WaitClock = {
+    monotonicMs: () => this.monotonicMs(),
+    setTimer: (delayMs, fire) => nodeClock.setTimer(0, () => void this.advance(delayMs).then(fire)),
+  };
+
+  override defer(fire: () => void): void {
+    nodeClock.defer(fire);
+  }
+}

@@ -1,28 +1,25 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { after, before, test, type TestContext } from "node:test";
-import { PendingResponse, type Answer } from "../broker/request/answer.ts";
-import { routes } from "../broker/handlers.ts";
-import type { Route } from "../broker/handlers/route.ts";
-import type { RequestContext } from "../broker/request/request-context.ts";
-import { AssertionError } from "../core/assert.ts";
-import { nodeClock } from "../platform/node/clock.ts";
-import { ApiKey } from "../protocol/apis.ts";
-import { apiVersionsRequest, apiVersionsResponse } from "../protocol/messages/api-versions.ts";
-import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
-import { silentLogger } from "../telemetry/logger.ts";
-import { makeDispatcher } from "./dispatch.ts";
-import { RepeatedLines } from "./repeated-lines.ts";
-import { RequestMetrics } from "./request-metrics.ts";
-import type { RawClient } from "./raw-client.fixture.ts";
+import { PendingResponse, type Answer } from "../../../src/broker/request/answer.ts";
+import { routes } from "../../../src/broker/handlers.ts";
+import type { Route } from "../../../src/broker/handlers/route.ts";
+import type { RequestContext } from "../../../src/broker/request/request-context.ts";
+import { AssertionError } from "../../../src/core/assert.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { ApiKey } from "../../../src/protocol/apis.ts";
 import {
-  connect,
-  connectTo,
-  frameOf,
-  listen,
-  startTestNode,
-  type TestNode,
-} from "./server.fixture.ts";
+  apiVersionsRequest,
+  apiVersionsResponse,
+} from "../../../src/protocol/messages/api-versions.ts";
+import { metadataRequest, metadataResponse } from "../../../src/protocol/messages/metadata.ts";
+import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { makeDispatcher } from "../../../src/server/dispatch.ts";
+import { RepeatedLines } from "../../../src/server/repeated-lines.ts";
+import { RequestMetrics } from "../../../src/server/request-metrics.ts";
+import type { RawClient } from "../../../src/server/raw-client.fixture.ts";
+import { frameOf } from "../../../src/server/raw-client.fixture.ts";
+import { connect, connectTo, listen, startTestNode, type TestNode } from "./server.fixture.ts";
 
 let running: TestNode;
 
