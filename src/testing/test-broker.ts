@@ -14,6 +14,7 @@ import { nodeClock } from "../platform/node/clock.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
 import { nodeRandom } from "../platform/node/random.ts";
 import { randomUuid } from "../platform/random.ts";
+import type { RunningNode } from "../server/node.ts";
 import { SimProcessClock } from "../simulator/sim-clock.ts";
 import { SimNetwork } from "../simulator/sim-network.ts";
 import { SimProcessLife } from "../simulator/sim-process-life.ts";
@@ -209,8 +210,19 @@ interface ConnectedClient {
   readonly life: SimProcessLife;
 }
 
+let machinesOf: (broker: TestBroker) => readonly TestMachine[];
+
+/** The node of a broker while it runs, to host a console beside it. `moldau/testing` does not export this. */
+export function runningNodeOf(broker: TestBroker, nodeId = 1): RunningNode | undefined {
+  return machinesOf(broker).find(({ id }) => id === nodeId)?.node;
+}
+
 /** A broker in the process of a test. */
 export class TestBroker implements AsyncDisposable {
+  static {
+    machinesOf = (broker) => broker.#parts.brokers;
+  }
+
   /** Faults of network, disk and responses, and control of the broker's process. */
   readonly faults: Faults;
   readonly clock: TestClock;
