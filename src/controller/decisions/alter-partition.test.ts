@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorName } from "../../protocol/error-code.ts";
+import { ErrorCode, errorName } from "../../protocol/error-code.ts";
+import { apiError } from "../rules/decision.ts";
 import { emptyChange } from "../rules/partition-change.ts";
+import { answerIn, ORDERS_ID, stateWith, type Cluster } from "../cluster-state.fixture.ts";
 import { Machine, directoryOf } from "../machine.fixture.ts";
-import { decideAlterPartition } from "./alter-partition.ts";
+import { alterPartition, decideAlterPartition } from "./alter-partition.ts";
 
 const VERSION = 3;
 
@@ -155,4 +157,91 @@ test("brokers and partitions that the controller does not know get errors of the
   assert.deepEqual(run(9, 0), ["STALE_BROKER_EPOCH"]);
   assert.deepEqual(run(1, brokerEpoch - 1), ["STALE_BROKER_EPOCH"]);
   assert.deepEqual(run(1, brokerEpoch), ["NONE", "UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID"]);
+});
+
+/** Broker 1 asks for these in-sync replicas of a partition in leader epoch 5 and partition epoch 10. */
+function ask(cluster: Cluster, isr: readonly number[], change: Change) {
+  const { from = 1, epochs = {}, version = VERSION, recovering = false, ...fields } = change;
+  const partition = {
+    partitionIndex: 1,
+    leaderEpoch: 5,
+    partitionEpoch: 10,
+    newIsr: version < VERSION ? isr : [],
+    newIsrWithEpochs: (version < VERSION ? [] : isr).map((brokerId) => {
+      return { brokerId, brokerEpoch: epochs[brokerId] ?? brokerId * 100 };
+    }),
+    leaderRecoveryState: recovering ? 1 : 0,
+    ...fields,
+  };
+  const topics = [{ topicId: ORDERS_ID, partitions: [partition] }];
+  const request = { brokerId: from, brokerEpoch: from * 100, topics };
+  return answerIn(stateWith(cluster), alterPartition, request, version);
+}
+
+const second = (partition: NonNullable<Cluster["orders"]>[number]) => ({ orders: [{}, partition] });
+const usual = second({ isr: [1, 2] });
+const recovers = second({ isr: [1], leaderRecovering: true });
+/** From brokers 1, 2 to 2, 3. */
+const moving = { replicas: [2, 3, 1], isr: [1, 2], addingReplicas: [3], removingReplicas: [1] };
+const MOVED = "replicas=[2,3] removing=[] adding=[] directories=[d2,d3]";
+
+// prettier-ignore
+const refusals: readonly [string, Cluster, readonly number[], Change, keyof typeof ErrorCode, record?: string][] = [
+  ["a newer partition epoch counts before an older leader epoch", usual, [1], { leaderEpoch: 4, partitionEpoch: 11 }, "NOT_CONTROLLER"],
+  ["an older leader epoch counts before the wrong leader", usual, [2], { from: 2, leaderEpoch: 4 }, "FENCED_LEADER_EPOCH"],
+  ["the wrong leader counts before an older partition epoch", usual, [2], { from: 2, partitionEpoch: 9 }, "INVALID_REQUEST"],
+  ["an older partition epoch counts before an invalid ISR", usual, [], { partitionEpoch: 9 }, "INVALID_UPDATE_VERSION"],
+  ["an invalid ISR counts before an ineligible replica", usual, [1, 9], {}, "INVALID_REQUEST"],
+  ["a follower has registered again since its fetch", usual, [1, 2, 3], { epochs: { 3: 299 } }, "INELIGIBLE_REPLICA"],
+  ["a follower has an epoch that the controller does not know", usual, [1, 2, 3], { epochs: { 3: 301 } }, "INELIGIBLE_REPLICA"],
+  ["a follower is not registered", { ...usual, unregistered: [3] }, [1, 2, 3], {}, "INELIGIBLE_REPLICA"],
+  ["a follower is fenced, in a version without broker epochs", { ...usual, brokers: { 3: { fenced: true } } }, [1, 2, 3], { version: 2 }, "INELIGIBLE_REPLICA"],
+  ["the change completes a reassignment that removes the leader", second(moving), [1, 2, 3], {}, "NEW_LEADER_ELECTED", `isr=[2,3] leader=2 ${MOVED}`],
+  ["the next leader needs its directory", { ...second(moving), brokers: { 2: { logDirs: [directoryOf(7)] } } }, [1, 2, 3], {}, "NEW_LEADER_ELECTED", `isr=[2,3] leader=3 ${MOVED}`],
+];
+for (const [behaviour, cluster, isr, change, error, record] of refusals) {
+  test(`AlterPartition answers ${error}: ${behaviour}`, async () => {
+    const { reply, records } = await ask(cluster, isr, change);
+    const empty = {
+      leaderId: 0,
+      leaderEpoch: 0,
+      isr: [],
+      leaderRecoveryState: 0,
+      partitionEpoch: 0,
+    };
+    const partitions = [{ partitionIndex: 1, errorCode: ErrorCode[error], ...empty }];
+    assert.deepEqual(reply, {
+      throttleTimeMs: 0,
+      errorCode: 0,
+      topics: [{ topicId: ORDERS_ID, partitions }],
+    });
+    assert.deepEqual(records, record === undefined ? [] : [`orders-1 ${record}`]);
+  });
+}
+
+// prettier-ignore
+const grants: readonly [string, Cluster, readonly number[], Change, record: string | undefined, answer: object][] = [
+  ["a follower joins", usual, [1, 2, 3], {}, "isr=[1,2,3]", {}],
+  ["a follower joins in a version without broker epochs", usual, [1, 2, 3], { version: 2 }, "isr=[1,2,3]", {}],
+  ["nothing changes", usual, [1, 2], {}, undefined, { partitionEpoch: 10 }],
+  ["the leader still recovers", recovers, [1], { recovering: true }, undefined, { partitionEpoch: 10, leaderRecoveryState: 1 }],
+  ["the leader has recovered", recovers, [1], {}, "recovering=0", {}],
+  ["a reassignment ends that keeps the leader", second({ ...moving, leader: 2 }), [1, 2, 3], { from: 2 }, `isr=[2,3] leader=2 ${MOVED}`, { leaderId: 2, leaderEpoch: 6, isr: [2, 3] }],
+];
+for (const [behaviour, cluster, isr, change, record, answer] of grants) {
+  test(`AlterPartition answers with the new state: ${behaviour}`, async () => {
+    const { reply, records, options } = await ask(cluster, isr, change);
+    const state = { leaderId: 1, leaderEpoch: 5, isr, leaderRecoveryState: 0, partitionEpoch: 11 };
+    const partitions = [{ partitionIndex: 1, errorCode: 0, ...state, ...answer }];
+    assert.deepEqual(reply.topics, [{ topicId: ORDERS_ID, partitions }]);
+    assert.deepEqual(records, record === undefined ? [] : [`orders-1 ${record}`]);
+    assert.deepEqual(options, { inParts: true });
+  });
+}
+
+test("a request that is refused as a whole has no topics and no records", () => {
+  const request = { brokerId: 1, brokerEpoch: 101, topics: [] };
+  const reply = { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, topics: [] };
+  assert.deepEqual(decideAlterPartition(stateWith(), request, VERSION), { records: [], reply });
+  assert.deepEqual(alterPartition.refuse(request, apiError("STALE_BROKER_EPOCH", null)), reply);
 });

@@ -1,6 +1,6 @@
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
-import type { PartitionImage, TopicImage } from "../../metadata/image.ts";
-import { changedPartition, NO_LEADER_CHANGE } from "../../metadata/partition-image.ts";
+import type { MetadataImage, PartitionImage, TopicImage } from "../../metadata/image.ts";
+import { changedPartition } from "../../metadata/partition-image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   alterPartitionRequest,
@@ -44,10 +44,7 @@ export function decideAlterPartition(
   apiVersion: number,
 ): Decision<AlterPartitionResponse> {
   const leader = state.image.brokers.get(request.brokerId);
-  if (leader === undefined) {
-    return { records: [], reply: response(ErrorCode.STALE_BROKER_EPOCH, []) };
-  }
-  if (leader.epoch !== request.brokerEpoch) {
+  if (leader?.epoch !== request.brokerEpoch) {
     return { records: [], reply: response(ErrorCode.STALE_BROKER_EPOCH, []) };
   }
   const records: ClusterRecord[] = [];
@@ -109,12 +106,18 @@ function refusalOf(
   ) {
     return ErrorCode.INVALID_REQUEST;
   }
-  const areEligible = isr.every(({ brokerId, brokerEpoch }) => {
-    const isSame =
-      brokerEpoch === UNKNOWN_EPOCH || brokerEpoch === image.brokers.get(brokerId)?.epoch;
-    return isSame && isActive(image, brokerId);
-  });
+  const areEligible = isr.every((replica) => mayBeInSync(image, replica));
   return areEligible ? undefined : ErrorCode.INELIGIBLE_REPLICA;
+}
+
+/**
+ * Whether the broker is active, in the process that has fetched from the leader. A process that has started since may have
+ * an empty disk, and would lose every record if it were elected (KIP-903).
+ */
+function mayBeInSync(image: MetadataImage, { brokerId, brokerEpoch }: InSyncReplica): boolean {
+  const isSame =
+    brokerEpoch === UNKNOWN_EPOCH || brokerEpoch === image.brokers.get(brokerId)?.epoch;
+  return isSame && isActive(image, brokerId);
 }
 
 function changeOf(
@@ -143,8 +146,7 @@ function answer(
   record: PartitionChange | undefined,
 ): PartitionAnswer {
   const partition = record === undefined ? before : changedPartition(before, record.value);
-  const namesOther = record !== undefined && record.value.leader !== NO_LEADER_CHANGE;
-  if (namesOther && partition.leader !== leader) {
+  if (partition.leader !== leader) {
     // The change is made all the same: it has completed a reassignment.
     return refuse(wanted, ErrorCode.NEW_LEADER_ELECTED);
   }

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorName } from "../../protocol/error-code.ts";
+import { ErrorCode, errorName } from "../../protocol/error-code.ts";
+import type { BrokerHeartbeatRequest } from "../../protocol/messages/broker-heartbeat.ts";
+import { answerIn, stateWith, type Cluster } from "../cluster-state.fixture.ts";
 import { directoryOf, Machine } from "../machine.fixture.ts";
+import { apiError } from "../rules/decision.ts";
+import { brokerHeartbeat } from "./broker-heartbeat.ts";
 
 const leaders = (machine: Machine): number[] =>
   machine.image.topic("orders")!.partitions.map(({ leader }) => leader);
@@ -52,4 +56,66 @@ test("a broker that loses a directory stops leading what is in it, also after it
   machine.heartbeat(1, { wantFence: true });
   machine.heartbeat(1, { offlineLogDirs: [other] });
   assert.deepEqual(leaders(machine), [1, -1, 1]);
+});
+
+/** Broker 1 was registered at offset 100, and has applied that record. */
+const heartbeat: BrokerHeartbeatRequest = {
+  brokerId: 1,
+  brokerEpoch: 100,
+  currentMetadataOffset: 100,
+  wantFence: false,
+  wantShutDown: false,
+  offlineLogDirs: [],
+  cordonedLogDirs: null,
+};
+const fenced = { brokers: { 1: { fenced: true } } };
+const stopping = { brokers: { 1: { inControlledShutdown: true } } };
+const twoDirectories = { logDirs: [directoryOf(1), directoryOf(7)] };
+const waiting = { leader: -1, isr: [], eligibleLeaderReplicas: [1], lastKnownElr: [1] };
+const lost = { offlineLogDirs: [directoryOf(1)] };
+const FENCED = "broker 1@100 v0 fenced=1";
+const UNFENCED = "broker 1@100 v0 fenced=-1";
+const LOST = "broker 1@100 v2 logDirs=[d7]";
+
+// prettier-ignore
+const rows: readonly [string, Cluster, Partial<BrokerHeartbeatRequest>, answer: object, readonly string[]][] = [
+  ["a fenced broker that has its registration is unfenced", fenced, {}, {}, [UNFENCED]],
+  ["a fenced broker one record before it stays fenced", fenced, { currentMetadataOffset: 99 }, { isCaughtUp: false, isFenced: true }, []],
+  ["a fenced broker stays fenced while it wants to", fenced, { wantFence: true }, { isFenced: true }, []],
+  ["a fenced broker may shut down at once", fenced, { wantShutDown: true }, { isFenced: true, shouldShutDown: true }, []],
+  ["an active broker stays active", {}, {}, {}, []],
+  ["an active broker that is behind stays active", {}, { currentMetadataOffset: 99 }, { isCaughtUp: false }, []],
+  ["an active broker is fenced if it wants to be", { orders: [{}] }, { wantFence: true }, { isFenced: true }, ["orders-0 isr=[2,3] leader=2", FENCED]],
+  ["a broker that wants both is fenced, and may shut down", {}, { wantFence: true, wantShutDown: true }, { isFenced: true, shouldShutDown: true }, [FENCED]],
+  ["a controlled shutdown begins with the move of its partitions", { orders: [{}] }, { wantShutDown: true }, { shouldShutDown: true }, ["broker 1@100 v1 inControlledShutdown=1", "orders-0 isr=[2,3] leader=2"]],
+  ["a controlled shutdown writes its records once", stopping, { wantShutDown: true }, { shouldShutDown: true }, []],
+  ["cordoned directories are noted", {}, { cordonedLogDirs: [directoryOf(1)] }, {}, ["broker 1@100 v3 cordonedLogDirs=[d1]"]],
+  ["a partition in a failed directory moves once if the broker is fenced too", { brokers: { 1: twoDirectories }, orders: [{}] }, { ...lost, wantFence: true }, { isFenced: true }, [LOST, "orders-0 isr=[2,3] leader=2", FENCED]],
+  ["a broker is not elected in a directory that the same heartbeat reports as failed", { brokers: { 1: { ...twoDirectories, fenced: true } }, orders: [waiting] }, lost, {}, [LOST, UNFENCED]],
+];
+for (const [behaviour, cluster, change, answer, records] of rows) {
+  test(`BrokerHeartbeat: ${behaviour}`, async () => {
+    const usual = { isCaughtUp: true, isFenced: false, shouldShutDown: false };
+    const request = { ...heartbeat, ...change };
+    assert.deepEqual(await answerIn(stateWith(cluster), brokerHeartbeat, request), {
+      reply: { throttleTimeMs: 0, errorCode: 0, ...usual, ...answer },
+      records,
+      options: { inParts: true },
+      heardFrom: ["1@100"],
+    });
+  });
+}
+
+test("a refused heartbeat changes nothing, and tells the broker that it is fenced", async () => {
+  const state = { isCaughtUp: false, isFenced: true, shouldShutDown: false };
+  const refused = { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, ...state };
+  for (const change of [{ brokerEpoch: 99 }, { brokerEpoch: 101 }, { brokerId: 9 }]) {
+    const request = { ...heartbeat, wantShutDown: true, ...change };
+    const { reply, records } = await answerIn(stateWith(), brokerHeartbeat, request);
+    assert.deepEqual([reply, records], [refused, []]);
+  }
+  assert.deepEqual(
+    brokerHeartbeat.refuse(heartbeat, apiError("STALE_BROKER_EPOCH", null)),
+    refused,
+  );
 });

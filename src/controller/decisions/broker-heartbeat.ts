@@ -37,10 +37,7 @@ export function decideBrokerHeartbeat(
 ): Decision<BrokerHeartbeatResponse> {
   const { brokerId, brokerEpoch, cordonedLogDirs, wantFence, wantShutDown } = request;
   const registered = state.image.brokers.get(brokerId);
-  if (registered === undefined) {
-    return { records: [], reply: refuse(ErrorCode.STALE_BROKER_EPOCH) };
-  }
-  if (registered.epoch !== brokerEpoch) {
+  if (registered?.epoch !== brokerEpoch) {
     return { records: [], reply: refuse(ErrorCode.STALE_BROKER_EPOCH) };
   }
   const isCaughtUp = request.currentMetadataOffset >= brokerEpoch;

@@ -61,6 +61,10 @@ export function decideBrokerRegistration(
   return { records, reply: response(ErrorCode.NONE, broker.epoch) };
 }
 
+/**
+ * After an unclean shutdown the end of a log may be missing. If that broker stayed eligible, its election would count as clean,
+ * and the other replicas would cut committed records.
+ */
 function leftByIncarnation(
   state: ControllerState,
   before: BrokerImage,

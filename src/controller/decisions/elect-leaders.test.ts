@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ElectionType } from "../../protocol/constants.ts";
-import { errorName } from "../../protocol/error-code.ts";
-import { Machine } from "../machine.fixture.ts";
-import { decideElectLeaders } from "./elect-leaders.ts";
-import { decidePreferredElections, decideUncleanElections } from "./periodic-elections.ts";
+import { ErrorCode, errorName } from "../../protocol/error-code.ts";
+import { answerIn, stateWith, type Cluster } from "../cluster-state.fixture.ts";
+import { directoryOf, Machine } from "../machine.fixture.ts";
+import { apiError } from "../rules/decision.ts";
+import { decideElectLeaders, electLeaders } from "./elect-leaders.ts";
+import { decideUncleanElections } from "./periodic-elections.ts";
 
 const { PREFERRED, UNCLEAN } = ElectionType;
 
@@ -93,24 +95,6 @@ test("unknown partitions and types of election are refused", () => {
   assert.deepEqual(elect(machine, 2, asked), ["7 INVALID_REQUEST", "0 INVALID_REQUEST"]);
 });
 
-test("the periodic balance elects preferred leaders that can lead, at most 1000 in a run", () => {
-  const machine = machineWithPartitions(1500);
-  machine.heartbeat(1, { wantFence: true });
-  assert.equal(machine.decide(decidePreferredElections).records.length, 0);
-  machine.heartbeat(1);
-  assert.equal(machine.decide(decidePreferredElections).records.length, 0);
-  machine.joinInSync(1);
-  const runs = [1, 2, 3].map(() => machine.decide(decidePreferredElections));
-  assert.deepEqual(
-    runs.map(({ records, reply }) => [records.length, reply]),
-    [
-      [1000, true],
-      [500, false],
-      [0, false],
-    ],
-  );
-});
-
 test("periodic unclean elections are held only where the topic allows them", () => {
   const forbidden = withoutLeader();
   assert.equal(forbidden.decide(decideUncleanElections).records.length, 0);
@@ -119,4 +103,86 @@ test("periodic unclean elections are held only where the topic allows them", () 
   assert.deepEqual(leadersOf(allowed), [-1]);
   allowed.run(decideUncleanElections);
   assert.deepEqual(leadersOf(allowed), [2]);
+});
+
+const fenced = { fenced: true };
+const leaderless = { leader: -1, isr: [3] };
+const NOT_NEEDED = [
+  "ELECTION_NOT_NEEDED",
+  "Leader election not needed for topic partition.",
+] as const;
+const NOT_PREFERRED = [
+  "PREFERRED_LEADER_NOT_AVAILABLE",
+  "The preferred leader was not available.",
+] as const;
+const NOT_ELIGIBLE = [
+  "ELIGIBLE_LEADERS_NOT_AVAILABLE",
+  "Eligible topic partition leaders are not available.",
+] as const;
+const UNKNOWN = "UNKNOWN_TOPIC_OR_PARTITION";
+
+type Outcome = string | readonly [keyof typeof ErrorCode, message: string];
+
+// prettier-ignore
+const rows: readonly [string, number, Cluster, Outcome][] = [
+  ["a preferred replica in sync is elected", PREFERRED, { orders: [{}, { leader: 2 }] }, "leader=1"],
+  ["a preferred replica on broker 0 is elected", PREFERRED, { brokers: { 1: { id: 0, logDirs: [directoryOf(0)] } }, orders: [{}, { replicas: [0, 2], leader: 2 }] }, "leader=0"],
+  ["a preferred leader needs no election", PREFERRED, { orders: [{}, {}] }, NOT_NEEDED],
+  ["a preferred replica out of sync is not available", PREFERRED, { orders: [{}, { leader: 2, isr: [2, 3] }] }, NOT_PREFERRED],
+  ["a preferred replica that shuts down is not available", PREFERRED, { brokers: { 1: { inControlledShutdown: true } }, orders: [{}, { leader: 2 }] }, NOT_PREFERRED],
+  ["a change that elects nobody is not made", PREFERRED, { orders: [{}, { leader: 2, isr: [2, 3], lastKnownElr: [3] }] }, NOT_PREFERRED],
+  ["a preferred election is clean, whatever the topic allows", PREFERRED, { brokers: { 3: fenced }, configs: { "unclean.leader.election.enable": "true" }, orders: [{}, leaderless] }, NOT_PREFERRED],
+  ["an unclean election is held although the topic allows none", UNCLEAN, { brokers: { 3: fenced }, orders: [{}, leaderless] }, "isr=[1] leader=1 recovering=1"],
+  ["an unclean election takes an in-sync replica if it can", UNCLEAN, { orders: [{}, leaderless] }, "leader=3"],
+  ["any leader makes an unclean election needless", UNCLEAN, { orders: [{}, { leader: 2 }] }, NOT_NEEDED],
+  ["an unclean election needs an active replica", UNCLEAN, { brokers: { 1: fenced, 2: fenced, 3: fenced }, orders: [{}, leaderless] }, NOT_ELIGIBLE],
+  ["an unknown partition is named", PREFERRED, { orders: [{}] }, [UNKNOWN, "No such partition as orders-1"]],
+  ["an unknown topic is named", PREFERRED, {}, [UNKNOWN, "No such topic as orders"]],
+];
+for (const [behaviour, electionType, cluster, outcome] of rows) {
+  test(`ElectLeaders: ${behaviour}`, async () => {
+    // A partition that is named twice is elected once.
+    const topicPartitions = [{ topic: "orders", partitions: [1, 1] }];
+    const request = { electionType, topicPartitions, timeoutMs: 0 };
+    const { reply, records, options } = await answerIn(stateWith(cluster), electLeaders, request);
+    const isElected = typeof outcome === "string";
+    const [error, errorMessage] = isElected ? (["NONE", null] as const) : outcome;
+    const partitionResult = [{ partitionId: 1, errorCode: ErrorCode[error], errorMessage }];
+    const replicaElectionResults = [{ topic: "orders", partitionResult }];
+    assert.deepEqual(reply, { throttleTimeMs: 0, errorCode: 0, replicaElectionResults });
+    assert.deepEqual(records, isElected ? [`orders-1 ${outcome}`] : []);
+    assert.deepEqual(options, { inParts: true });
+  });
+}
+
+test("an unknown type of election refuses the whole request, as a controller does that is not active", () => {
+  const topicPartitions = [{ topic: "orders", partitions: [0] }];
+  const request = { electionType: 2, topicPartitions, timeoutMs: 0 };
+  const { code: errorCode, message: errorMessage } = apiError(
+    "INVALID_REQUEST",
+    "Unknown election type 2",
+  );
+  const partitionResult = [{ partitionId: 0, errorCode, errorMessage }];
+  const replicaElectionResults = [{ topic: "orders", partitionResult }];
+  const reply = { throttleTimeMs: 0, errorCode, replicaElectionResults };
+  assert.deepEqual(decideElectLeaders(stateWith(), request), { records: [], reply });
+  const refused = electLeaders.refuse(
+    { ...request, topicPartitions: null },
+    apiError("NOT_CONTROLLER", null),
+  );
+  assert.deepEqual(
+    [errorName(refused.errorCode), refused.replicaElectionResults],
+    ["NOT_CONTROLLER", []],
+  );
+});
+
+test("one request elects up to 10,000 partitions, and none if it would elect more", () => {
+  const state = stateWith({ orders: Array(10_000).fill({ leader: 2 }), other: [{ leader: 2 }] });
+  const orders = [{ topic: "orders", partitions: [...Array(10_000).keys()] }];
+  const outcomes = [orders, null].map((topicPartitions) => {
+    const request = { electionType: PREFERRED, topicPartitions, timeoutMs: 0 };
+    const { records, reply } = decideElectLeaders(state, request);
+    return `${records.length} ${errorName(reply.errorCode)}`;
+  });
+  assert.deepEqual(outcomes, ["10000 NONE", "0 POLICY_VIOLATION"]);
 });

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorName } from "../../protocol/error-code.ts";
+import { ErrorCode, errorName } from "../../protocol/error-code.ts";
+import { answerIn, stateWith } from "../cluster-state.fixture.ts";
 import { Machine } from "../machine.fixture.ts";
+import { apiError } from "../rules/decision.ts";
 import { decideControllerRegistration } from "./controller-registration.ts";
-import { decideUnregisterBroker } from "./unregister-broker.ts";
+import { decideUnregisterBroker, unregisterBroker as api } from "./unregister-broker.ts";
 import { decideUnregisterController } from "./unregister-controller.ts";
 
 function unregisterBroker(machine: Machine, brokerId: number): string {
@@ -58,4 +60,22 @@ test("a controller is unregistered, unless it is the active one", () => {
   assert.equal(unregister(7), "NONE");
   assert.equal(machine.image.controllers.has(7), false);
   assert.equal(unregister(machine.config.nodeId), "INVALID_REQUEST");
+});
+
+test("a broker is unregistered with its epoch, after its partitions have moved", async () => {
+  const state = stateWith({ orders: [{}] });
+  const { reply, records, options } = await answerIn(state, api, { brokerId: 1 });
+  assert.deepEqual(reply, { throttleTimeMs: 0, errorCode: 0, errorMessage: null });
+  assert.deepEqual(records, ["orders-0 isr=[2,3] leader=2", "UnregisterBrokerRecord"]);
+  assert.deepEqual(options, { inParts: true });
+  const last = decideUnregisterBroker(state, { brokerId: 1 }).records.at(-1);
+  assert.deepEqual(last?.value, { brokerId: 1, brokerEpoch: 100 });
+});
+
+test("the refusal to unregister an unknown broker names it", () => {
+  const errorMessage = "Broker ID 9 is not currently registered";
+  const reply = { throttleTimeMs: 0, errorCode: ErrorCode.BROKER_ID_NOT_REGISTERED, errorMessage };
+  assert.deepEqual(decideUnregisterBroker(stateWith(), { brokerId: 9 }), { records: [], reply });
+  const error = apiError("BROKER_ID_NOT_REGISTERED", errorMessage);
+  assert.deepEqual(api.refuse({ brokerId: 9 }, error), reply);
 });

@@ -6,7 +6,10 @@ import { emptyChange } from "./partition-change.ts";
 
 /**
  * Clears the eligible leader replicas of one topic, or with an empty name of all: they are only valid for the
- * `min.insync.replicas` under which they were found. Usually one ClearElrRecord does it. A partition without
+ * `min.insync.replicas` under which they were found. With a lower one records are committed without them, and their
+ * election would lose those records.
+ *
+ * Usually one ClearElrRecord does it. A partition without
  * in-sync replicas keeps its eligible ones, or it could never have a leader again; nothing was committed to
  * it meanwhile, so they are still valid.
  */

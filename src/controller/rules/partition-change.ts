@@ -136,6 +136,10 @@ function targetElr(
   );
 }
 
+/**
+ * Only a replica that `canLead` is elected cleanly: one in sync, or an eligible one if none is in sync. Any other may lack
+ * committed records, which the followers would then cut from their logs.
+ */
 function elect(intent: PartitionIntent, { assignment, isr, elr }: Target): Election {
   const { partition, isAcceptableLeader, rules } = intent;
   const { replicas } = assignment;

@@ -41,8 +41,9 @@ export function cancelled({ replicas, addingReplicas }: Assignment): Assignment 
 }
 
 /**
- * The end of a reassignment, `undefined` while it goes on. All added replicas must be in sync. If there are fewer
- * replicas afterwards all of them must be, so that the partition does not lose in-sync replicas.
+ * The end of a reassignment, `undefined` while it goes on. All added replicas must be in sync, because the logs of
+ * the removed ones are deleted, and may have the only copies of committed records. If there are fewer replicas afterwards
+ * all of them must be, so that the partition does not lose in-sync replicas.
  */
 export function completedReassignment(
   assignment: Assignment,
