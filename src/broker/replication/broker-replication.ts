@@ -52,6 +52,7 @@ export class BrokerReplication implements Replication {
     this.#inSyncChanges.remove(partition);
   }
 
+  /** A broker that has registered again since its fetch may have an empty disk, and would lose every record as a leader (KIP-903). */
   isEligible(brokerId: number, brokerEpoch: number): boolean {
     const broker = this.#metadata.image.brokers.get(brokerId);
     if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false;

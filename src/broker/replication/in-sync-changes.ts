@@ -110,6 +110,10 @@ export class InSyncChanges {
     this.#isSending = false;
   }
 
+  /**
+   * A change is taken back only if the controller says that it was not made. After any other error an earlier attempt may have
+   * added a follower, and records that were committed without that follower would be lost if it were elected.
+   */
   #take(partition: Partition, change: InSyncChange, answer: PartitionAnswer | undefined): void {
     if (!partition.isChanging(change)) return;
     switch (answer?.errorCode) {
@@ -130,7 +134,7 @@ export class InSyncChanges {
         // The controller has another state of the partition, which will come with the metadata.
         return;
       default:
-        if (!this.#waiting.has(partition)) this.#waiting.set(partition, change);
+        this.#waiting.set(partition, change);
     }
   }
 

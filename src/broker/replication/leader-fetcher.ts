@@ -292,7 +292,10 @@ export class LeaderFetcher {
     this.#session.reset();
   }
 
-  /** Takes over the answers for partitions that are still followed in the epoch of the fetch. */
+  /**
+   * Takes over the answers for partitions that are still followed in the epoch of the fetch. The late answer of a former leader
+   * could cut records that the next one has committed.
+   */
   *#take(response: FetchResponse, due: ReadonlyMap<string, Followed>): Steps<void> {
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
