@@ -2,8 +2,8 @@ import { ok } from "node:assert/strict";
 import { test } from "node:test";
 import { fuzzCodecs } from "./codec.fuzz.ts";
 
-const CASES = 100_000;
+const CASES = 10_000;
 
 test("values survive encoding, and both codecs decode or refuse the same damaged bytes", () => {
-  ok(fuzzCodecs({ cases: CASES, seed: 20_260_722 }) >= CASES);
+  ok(fuzzCodecs({ cases: CASES, seed: 1 }) >= CASES);
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { promisesSettled } from "../simulator/sim-clock.ts";
 import * as zlib from "node:zlib";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { buildBatch, type NewRecord } from "./build.ts";
@@ -31,7 +32,7 @@ class Turns {
   count = 0;
   readonly pause = (): Promise<void> => {
     this.count++;
-    return new Promise((resolve) => setImmediate(resolve));
+    return promisesSettled();
   };
 }
 

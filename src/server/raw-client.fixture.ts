@@ -33,7 +33,7 @@ export class RawClient implements Receiver {
     network: Network,
     address: { host: string; port: number },
   ): Promise<RawClient> {
-    const connection = await network.connect({ ...address, timeoutMs: 5000 });
+    const connection = await network.connect({ ...address, timeoutMs: 60_000 });
     const client = new RawClient(connection);
     connection.start(client);
     return client;

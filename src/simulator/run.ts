@@ -12,25 +12,41 @@ import { STEPS } from "./run-options.ts";
 import { shrink } from "./shrink.ts";
 import { planFor, runSeed, type RunResult } from "./simulation.ts";
 
+const USAGE = `Run seeds through the simulator
+
+Usage
+  npm run sim -- [options]
+
+Options
+      --seed N         the first seed (default: 1)
+      --seeds N        the number of seeds (default: 1)
+      --nodes N        the nodes of the cluster (default: 1)
+      --steps N        the length of a run (default: ${STEPS})
+      --trace          print every event
+      --log            print the log of the nodes
+      --without PARTS  leave out these parts of the plan, separated by commas
+      --shrink         look for a smaller run that fails in the same way
+      --first          stop at the first failure
+  -h, --help           print this text`;
+
 const { values } = parseArgs({
   options: {
     seed: { type: "string", default: "1" },
     seeds: { type: "string", default: "1" },
-    /** Nodes of the cluster. */
     nodes: { type: "string", default: "1" },
     steps: { type: "string", default: String(STEPS) },
-    /** Prints every event. */
     trace: { type: "boolean", default: false },
-    /** Prints the log of the nodes. */
     log: { type: "boolean", default: false },
-    /** Parts of the plan to leave out, separated by commas. */
     without: { type: "string", default: "" },
-    /** Looks for a smaller run that fails in the same way. */
     shrink: { type: "boolean", default: false },
-    /** Stops at the first failure. */
     first: { type: "boolean", default: false },
+    help: { type: "boolean", short: "h", default: false },
   },
 });
+if (values.help) {
+  process.stdout.write(`${USAGE}\n`);
+  process.exit(0);
+}
 
 const write = (text: string): void => {
   process.stdout.write(`${text}\n`);

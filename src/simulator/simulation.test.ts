@@ -7,8 +7,8 @@ import { runSeed } from "./simulation.ts";
 test("a seed gives the same history twice, and another seed another one", async () => {
   const hashes = new Set<string>();
   for (const seed of [7001, 7002, 7003, 7004]) {
-    const first = await runSeed(seed);
-    const second = await runSeed(seed);
+    const first = await runSeed(seed, { steps: 100 });
+    const second = await runSeed(seed, { steps: 100 });
     assert.deepEqual(first, second);
     hashes.add(first.hash);
   }

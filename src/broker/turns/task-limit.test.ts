@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { promisesSettled } from "../../simulator/sim-clock.ts";
 import { TaskLimit } from "./task-limit.ts";
 
 test("a limited number of tasks runs at a time, and the others follow in their order", async () => {
@@ -10,21 +11,20 @@ test("a limited number of tasks runs at a time, and the others follow in their o
     order.push(name);
     return new Promise<string>((resolve) => ends.set(name, () => resolve(name)));
   };
-  const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   let giveUp = (): void => assert.fail("no task waits");
   const results = ["a", "b", "c", "d", "e"].map((name) =>
     line.run(work(name), (give) => {
       if (name === "d") giveUp = give;
     }),
   );
-  await turn();
+  await promisesSettled();
   assert.deepEqual(order, ["a", "b"]);
   giveUp();
   assert.equal(await results[3], undefined);
   ends.get("b")!();
-  await turn();
+  await promisesSettled();
   ends.get("a")!();
-  await turn();
+  await promisesSettled();
   assert.deepEqual(order, ["a", "b", "c", "e"]);
   assert.equal(line.waitingCount, 0);
   ends.get("c")!();

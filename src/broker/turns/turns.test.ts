@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { promisesSettled } from "../../simulator/sim-clock.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { inOneTurn, inTurns, type Steps } from "./turns.ts";
 
@@ -25,7 +26,7 @@ class Loop {
     this.#deferred = [];
     for (const fire of deferred) {
       fire();
-      await new Promise((resolve) => setImmediate(resolve));
+      await promisesSettled();
     }
     return this.nowMs - beganMs;
   }

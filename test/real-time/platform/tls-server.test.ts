@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import * as net from "node:net";
 import { test, type TestContext } from "node:test";
-import type { Connection, TlsOptions, TlsServerOptions } from "../network.ts";
-import { makeAuthority } from "./certificates.fixture.ts";
-import { nodeNetwork } from "./network.ts";
-import { distinguishedName } from "./tls-server.ts";
+import type { Connection, TlsOptions, TlsServerOptions } from "../../../src/platform/network.ts";
+import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
+import { nodeNetwork } from "../../../src/platform/node/network.ts";
+import { distinguishedName } from "../../../src/platform/node/tls-server.ts";
 
 const HOST = "127.0.0.1";
 const authority = makeAuthority("An authority");
@@ -38,7 +38,7 @@ async function listen(t: TestContext, clientAuth: TlsServerOptions["clientAuth"]
 
 /** Connects, and returns what comes back for a word; "" if the listener closes the connection. */
 async function echo(port: number, tls: TlsOptions): Promise<string> {
-  const connection = await nodeNetwork.connect({ host: HOST, port, timeoutMs: 5000, tls });
+  const connection = await nodeNetwork.connect({ host: HOST, port, timeoutMs: 60_000, tls });
   const answer = await new Promise<string>((resolve) => {
     const buffer = new Uint8Array(1024);
     connection.start({

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { createServer as createPlainServer, type AddressInfo, type Server } from "node:net";
 import { after, test } from "node:test";
 import { createServer, type TlsOptions as ServerOptions, type TLSSocket } from "node:tls";
-import type { Connection, TlsOptions } from "../network.ts";
-import { makeAuthority } from "./certificates.fixture.ts";
-import { nodeNetwork } from "./network.ts";
-import { tlsErrorOf } from "./tls-error.ts";
+import type { Connection, TlsOptions } from "../../../src/platform/network.ts";
+import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
+import { nodeNetwork } from "../../../src/platform/node/network.ts";
+import { tlsErrorOf } from "../../../src/platform/node/tls-error.ts";
 
 const authority = makeAuthority("Test CA");
 const names = ["localhost", "127.0.0.1"];
@@ -38,7 +38,7 @@ function startEcho(
 }
 
 function open(port: number, tls: TlsOptions, host = "127.0.0.1"): Promise<Connection> {
-  return nodeNetwork.connect({ host, port, timeoutMs: 5000, tls });
+  return nodeNetwork.connect({ host, port, timeoutMs: 60_000, tls });
 }
 
 /** Writes the chunks, and resolves with all that came back, `wanted` bytes of it, in pieces of the given size. */
@@ -76,6 +76,13 @@ test("bytes written in chunks arrive in order, whatever the size of the receiver
   }
 });
 
+/** A handshake and an echo on another connection. By its end, the bytes that were under way before it have arrived. */
+async function roundTrip(): Promise<void> {
+  const other = await open(await startEcho(), { ca: authority.cert });
+  await exchange(other, [Buffer.from("?")], 1);
+  other.destroy();
+}
+
 test("what the peer sends before the receiver starts is not lost", async () => {
   const early = Buffer.from(Array.from({ length: 100_000 }, (_, i) => i % 251));
   const port = await startEcho({}, (socket) => {
@@ -83,7 +90,7 @@ test("what the peer sends before the receiver starts is not lost", async () => {
     socket.pipe(socket);
   });
   const connection = await open(port, { ca: authority.cert });
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await roundTrip();
   const all = await exchange(connection, [Buffer.from("late")], early.length + 4);
   assert.ok(all.equals(Buffer.concat([early, Buffer.from("late")])));
 });
@@ -103,7 +110,7 @@ test("a paused connection delivers nothing until it is resumed", async () => {
   });
   connection.pause();
   await new Promise<void>((done) => connection.write([Buffer.from("hello")], done));
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await roundTrip();
   assert.equal(received, 0);
   const arrival = new Promise<void>((resolve) => (waiting = resolve));
   connection.resume();

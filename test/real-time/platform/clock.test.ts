@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clockBy, nodeClock } from "./clock.ts";
+import { clockBy, nodeClock } from "../../../src/platform/node/clock.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** The longest delay of one of Node's timers. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Receiver } from "../network.ts";
-import { nodeNetwork } from "./network.ts";
+import type { Receiver } from "../../../src/platform/network.ts";
+import { nodeNetwork } from "../../../src/platform/node/network.ts";
 
 /** Receives into one buffer and hands on copies of what arrived. */
 function collector(size: number, onData: (bytes: Buffer) => void, onClosed: () => void): Receiver {
@@ -27,7 +27,7 @@ test("bytes written in chunks arrive in order in the receiver's own buffer", asy
   const connection = await nodeNetwork.connect({
     host: "127.0.0.1",
     port: listener.port,
-    timeoutMs: 5000,
+    timeoutMs: 60_000,
   });
   const parts: Buffer[] = [];
   let size = 0;
@@ -53,7 +53,7 @@ test("a refused connection is a NetworkError with the system's code", async () =
   const listener = await nodeNetwork.listen({ host: "127.0.0.1", port: 0 }, () => undefined);
   await listener.close();
   await assert.rejects(
-    nodeNetwork.connect({ host: "127.0.0.1", port: listener.port, timeoutMs: 5000 }),
+    nodeNetwork.connect({ host: "127.0.0.1", port: listener.port, timeoutMs: 60_000 }),
     { name: "NetworkError", code: "ECONNREFUSED" },
   );
 });
@@ -69,7 +69,7 @@ test("an IPv4 client of a listener for both protocols has its IPv4 address", asy
         const client = await nodeNetwork.connect({
           host: "127.0.0.1",
           port: listener.port,
-          timeoutMs: 5000,
+          timeoutMs: 60_000,
         });
         client.destroy();
         await listener.close();

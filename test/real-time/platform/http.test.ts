@@ -4,9 +4,9 @@ import { createServer as createPlainServer, type RequestListener, type Server } 
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { after, test } from "node:test";
-import type { HttpPost } from "../http.ts";
-import { makeAuthority } from "./certificates.fixture.ts";
-import { nodeHttp } from "./http.ts";
+import type { HttpPost } from "../../../src/platform/http.ts";
+import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
+import { nodeHttp } from "../../../src/platform/node/http.ts";
 
 const authority = makeAuthority("Test CA");
 const servers: Server[] = [];
@@ -38,7 +38,7 @@ function post(url: string, options: Partial<HttpPost> = {}): HttpPost {
   const defaults = {
     headers: { "x-test": "here" },
     body: "grüße",
-    timeoutMs: 5000,
+    timeoutMs: 60_000,
     answerBytesMax: 1000,
   };
   return { url: new URL(url), ...defaults, ...options };

@@ -1,3 +1,0 @@
-import { SEEDS, testSeeds } from "./seed-tests.ts";
-
-testSeeds(1, SEEDS / 2);

@@ -1,0 +1,3 @@
+import { testSeeds } from "./seed-tests.fixture.ts";
+
+testSeeds({ nodes: 1, first: 6, last: 100 });

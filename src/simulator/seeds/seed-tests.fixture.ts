@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { STEPS } from "../run-options.ts";
+import { runSeed } from "../simulation.ts";
+
+/** Half of the default: many short runs of a cluster reach more than a few long ones. */
+const CLUSTER_STEPS = 150;
+
+export async function assertInvariants(seed: number, nodes: number): Promise<void> {
+  const steps = nodes > 1 ? CLUSTER_STEPS : STEPS;
+  const { violation, step, recent } = await runSeed(seed, { nodes, steps });
+  const broken = violation === undefined ? "" : `${violation.checker}: ${violation.message}`;
+  const command = `npm run sim -- --seed ${seed} --nodes ${nodes} --steps ${steps}`;
+  assert.equal(
+    broken,
+    "",
+    `at step ${step}; repeat it: ${command}\n${recent.slice(-10).join("\n")}`,
+  );
+}
+
+interface Seeds {
+  readonly nodes: number;
+  readonly first: number;
+  readonly last: number;
+}
+
+/** Declares a test for each seed. The seeds are spread over several files, so that these run side by side. */
+export function testSeeds({ nodes, first, last }: Seeds): void {
+  const cluster = nodes === 1 ? "one node" : `${nodes} nodes`;
+  for (let seed = first; seed <= last; seed++) {
+    test(`every invariant holds with ${cluster} under seed ${seed}`, () =>
+      assertInvariants(seed, nodes));
+  }
+}
