@@ -1,5 +1,5 @@
 /**
- * `npm run check`: every commit must pass it. `--no-tests` leaves out the unit tests, for CI, which runs all tests.
+ * `npm run check`: every commit must pass it. `--no-tests` leaves out `npm test`.
  */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
@@ -12,7 +12,6 @@ const layers: Step = {
 };
 
 const { values } = parseArgs({ options: { "no-tests": { type: "boolean", default: false } } });
-const tests = programStep("tests", process.execPath, ["scripts/test.ts", "src", "scripts"]);
 
 const steps: readonly Step[] = [
   layers,
@@ -21,8 +20,15 @@ const steps: readonly Step[] = [
   programStep("types of the page", binary("tsc"), ["-p", "src/console/page"]),
   programStep("lint", binary("oxlint"), ["--type-aware", ...sourceFolders]),
   programStep("types of the shop's page", binary("tsc"), ["-p", "examples/stream-store/page"]),
-  ...(values["no-tests"] ? [] : [tests]),
+  programStep("dependencies", binary("knip"), []),
+  programStep("dependencies of the package", binary("knip"), ["--production"]),
 ];
 
-const failed = await runSteps(steps, Math.min(2, availableParallelism()));
-printResult(steps.length - failed, failed);
+const tests = values["no-tests"]
+  ? []
+  : [programStep("tests", process.execPath, ["scripts/run.mjs", "test"])];
+
+// The tests use every core themselves.
+const failed =
+  (await runSteps(steps, Math.min(2, availableParallelism()))) + (await runSteps(tests, 1));
+printResult(steps.length + tests.length - failed, failed);

@@ -12,8 +12,8 @@ export interface Service {
   /** Folder for databases. */
   readonly folder: string;
   /** Registers a listener for messages from the supervisor. */
-  onMessage(take: (message: ToService) => void): void;
-  send(message: FromService): void;
+  readonly onMessage: (take: (message: ToService) => void) => void;
+  readonly send: (message: FromService) => void;
 }
 
 /** Connects a service, runs it until it has to stop, and closes its connections. */

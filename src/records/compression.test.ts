@@ -84,7 +84,7 @@ test("compression levels are applied", () => {
 
 test("raw snappy without framing, as some clients write it, is read", () => {
   const { compressSync } = createRequire(import.meta.url)("snappy") as {
-    compressSync(bytes: Buffer): Buffer;
+    readonly compressSync: (bytes: Buffer) => Buffer;
   };
   for (const sample of samples)
     assert.deepEqual(decompress("snappy", compressSync(sample)), sample);
@@ -100,10 +100,10 @@ test("a snappy block with a wrong length allocates no memory", () => {
 
 test("lz4 frames with block and content checksums and a content size are read", () => {
   const { compressFrameSync } = createRequire(import.meta.url)("lz4-napi") as {
-    compressFrameSync(
+    readonly compressFrameSync: (
       bytes: Buffer,
       options: { contentChecksum?: boolean; blockChecksums?: boolean },
-    ): Buffer;
+    ) => Buffer;
   };
   for (const sample of samples) {
     for (const contentChecksum of [false, true]) {

@@ -14,7 +14,7 @@ export interface DiskUnderTest {
   readonly disk: Disk;
   readonly folder: string;
   /** Runs the simulated world until the promise settles. The real disk needs nothing. */
-  wait<T>(promise: Promise<T>): Promise<T>;
+  readonly wait: <T>(promise: Promise<T>) => Promise<T>;
   /** Deletes the folder. */
   done(): void;
 }

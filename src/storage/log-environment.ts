@@ -35,7 +35,7 @@ export interface LogEnvironment {
    * Resolves when the names in a log directory are on the disk. Calls made meanwhile share one
    * sync.
    */
-  syncDirectory(directory: LogDirectory): Promise<void>;
+  readonly syncDirectory: (directory: LogDirectory) => Promise<void>;
   /** The log has `bytes` more that are not flushed. */
   onUnflushed(log: UnflushedLog, bytes: number): void;
   /** A log in the directory is being truncated, and its recovery point has moved back. */

@@ -48,10 +48,10 @@ async function scene(sasl: SaslOptions | undefined) {
   return {
     world,
     broker,
-    offer(errorCode: number, mechanisms: readonly string[] = [sasl?.mechanism ?? "PLAIN"]) {
+    offer: (errorCode: number, mechanisms: readonly string[] = [sasl?.mechanism ?? "PLAIN"]) => {
       broker.serve(saslHandshakeRequest, saslHandshakeResponse, () => ({ errorCode, mechanisms }));
     },
-    authenticate(answer: (token: Buffer, round: number) => Answer) {
+    authenticate: (answer: (token: Buffer, round: number) => Answer) => {
       let round = 0;
       broker.serve(saslAuthenticateRequest, saslAuthenticateResponse, ({ authBytes }) =>
         answer(Buffer.from(authBytes), round++),

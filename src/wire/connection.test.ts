@@ -23,7 +23,7 @@ interface Scene {
   readonly world: SimWorld;
   readonly broker: FakeBroker;
   readonly counts: { writes: number };
-  open(options?: Partial<ConnectOptions>): Promise<BrokerConnection>;
+  readonly open: (options?: Partial<ConnectOptions>) => Promise<BrokerConnection>;
 }
 
 async function scene(seed = 1): Promise<Scene> {

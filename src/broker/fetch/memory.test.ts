@@ -10,7 +10,7 @@ interface Setting {
   readonly clock: SimClock;
   readonly memory: FetchMemory;
   readonly finished: string[];
-  park(name: string): PendingFetch;
+  readonly park: (name: string) => PendingFetch;
 }
 
 function start(): Setting {
