@@ -24,6 +24,7 @@ const commands = {
   test: { file: "scripts/test.ts", startsBundle: true },
   check: { file: "scripts/check.ts" },
   mutate: { file: "scripts/mutate.ts", startsBundle: true },
+  "release-check": { file: "scripts/release-check.ts", startsBundle: true },
   golden: { file: "scripts/golden.ts" },
   interop: { file: "test/interop/run.ts", startsBundle: true },
   bench: { file: "bench/run.ts" },

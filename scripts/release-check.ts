@@ -1,0 +1,109 @@
+/** `npm run release-check [-- PART…]`: everything that is too slow for `.ci/run`, and seeds that no run has had. */
+import { spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { printResult, readArguments, refuseUsage, root, wholeNumberOf } from "./lib.ts";
+
+interface Part {
+  readonly about: string;
+  /** The npm scripts with their arguments. They run side by side. */
+  readonly commands: (seed: number) => readonly (readonly string[])[];
+}
+
+/** The fixed seeds of the tests are far below. */
+const NEW_SEED_MIN = 100_000;
+const NEW_SEED_MAX = 1_000_000_000;
+
+function simulation(seed: number, nodes: number, count: number): string[] {
+  const steps = nodes === 1 ? [] : ["--steps", "150"];
+  return ["sim", "--seed", `${seed}`, "--seeds", `${count}`, "--nodes", `${nodes}`, ...steps];
+}
+
+const parts: ReadonlyMap<string, Part> = new Map(
+  Object.entries<Part>({
+    "long-tests": {
+      about: "the test files named NAME.release.test.ts, such as those of the Stream Store",
+      commands: () => [["test", "--suite", "release"]],
+    },
+    properties: {
+      about: "npm test with a new seed for its property tests",
+      commands: (seed) => [["test", "--seed", `${seed}`]],
+    },
+    seeds: {
+      about: "new seeds of the simulator, with 1, 3 and 5 nodes",
+      commands: (seed) => [
+        simulation(seed, 1, 100),
+        simulation(seed, 3, 100),
+        simulation(seed, 5, 20),
+      ],
+    },
+    interop: {
+      about:
+        "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
+      commands: () => [["interop", "--rest"]],
+    },
+    scenarios: {
+      about: "the simulator must find each known bug",
+      commands: () => [["scenarios"]],
+    },
+    package: {
+      about: "the packed package on the oldest, the pinned and the newest Node",
+      commands: () => [["package"]],
+    },
+  }),
+);
+
+const USAGE = `Run the checks that a release needs besides .ci/run
+
+Usage
+  npm run release-check [-- [PART]… [options]]
+
+Parts (default: all)
+${[...parts].map(([name, { about }]) => `  ${name.padEnd(11)} ${about}`).join("\n")}
+
+The name of a part of the interop suite runs that part alone; "npm run interop -- --list" prints them.
+
+Options
+      --seed N  repeat a run with its seed (default: a new one)
+  -h, --help    print this text`;
+
+async function partNamed(name: string): Promise<Part> {
+  const own = parts.get(name);
+  if (own !== undefined) return own;
+  const interop = await import("../test/interop/parts.ts");
+  const { about } =
+    interop.parts.find((part) => part.name === name) ??
+    refuseUsage(`there is no part ${name}`, USAGE);
+  return { about, commands: () => [["interop", name]] };
+}
+
+function succeeds(command: readonly string[]): Promise<boolean> {
+  const child = spawn(process.execPath, ["scripts/run.mjs", ...command], {
+    cwd: root,
+    stdio: "inherit",
+  });
+  return new Promise((resolve, reject) => {
+    child.on("error", reject).on("exit", (code) => resolve(code === 0));
+  });
+}
+
+const { positionals, values } = readArguments(USAGE, {
+  seed: { type: "string", default: String(randomInt(NEW_SEED_MIN, NEW_SEED_MAX)) },
+});
+const seed = wholeNumberOf("--seed", values.seed, USAGE);
+const chosen = new Map<string, Part>();
+for (const name of positionals.length === 0 ? parts.keys() : positionals) {
+  chosen.set(name, await partNamed(name));
+}
+
+const lines: string[] = [];
+let failed = 0;
+for (const [name, { about, commands }] of chosen) {
+  console.log(`\n== ${name}: ${about}`);
+  const beganMs = performance.now();
+  const isOk = (await Promise.all(commands(seed).map(succeeds))).every(Boolean);
+  const seconds = Math.round((performance.now() - beganMs) / 1000);
+  lines.push(`${isOk ? "ok    " : "FAILED"} ${String(seconds).padStart(5)} s  ${name}`);
+  if (!isOk) failed++;
+}
+console.log(`\n== the release check, with --seed ${seed}\n${lines.join("\n")}`);
+printResult(chosen.size - failed, failed);
