@@ -64,16 +64,13 @@ async function runParsed(terminal: Terminal, parsed: Parsed): Promise<ExitCode> 
       return ExitCode.ok;
     }
     case "run": {
-      const { spec, args, options } = parsed;
-      if (options.has("schema") && spec.shape !== undefined) {
-        const { printShape } = await import("./output/shape-text.ts");
-        const { OUTPUT_FORMATS } = await import("./parsing/choices.ts");
-        const format = options.choice("output", OUTPUT_FORMATS);
-        await printShape(terminal, await spec.shape(), format);
-        return ExitCode.ok;
-      }
-      const { run } = await spec.load();
-      return run(terminal, args, options);
+      const { spec, args, given } = parsed;
+      if (!given.has("schema") || spec.shape === undefined) return spec.run(terminal, args, given);
+      const { printShape } = await import("./output/shape-text.ts");
+      const { outputOptions } = await import("./specs/common.ts");
+      const format = outputOptions.output.read(given.get("output"), "output");
+      await printShape(terminal, await spec.shape(), format);
+      return ExitCode.ok;
     }
   }
 }

@@ -7,7 +7,8 @@ import { buildConsolePage } from "../../scripts/console-page.ts";
 import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { freePorts } from "../real-time/free-ports.fixture.ts";
 import { clustersOfProfiles, profilesOf } from "../../src/cli/console/profile-clusters.ts";
-import { Options } from "../../src/cli/parsing/options.ts";
+import { readOptions } from "../../src/cli/specs/option.ts";
+import { consoleCommand } from "../../src/cli/specs/tools.ts";
 import type { AuditList } from "../../src/console/shared/audit-api.ts";
 import { connect } from "../../src/client/connect.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
@@ -61,7 +62,7 @@ before(async () => {
     );
     assert.equal(code, 0, stderr);
   }
-  const options = new Options(new Map<string, unknown>([["profile", ["test", "prod", "away"]]]));
+  const options = { ...readOptions(consoleCommand.options), profile: ["test", "prod", "away"] };
   const names = profilesOf(terminal, options) ?? [];
   const clusters = await clustersOfProfiles(terminal, options, names, "127.0.0.1");
   const listen = { host: "127.0.0.1", port: 0, mayMove: false, logger: silentLogger };

@@ -10,7 +10,6 @@ import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
 import { consoleAccess, type ConsoleAccess } from "../../src/host/console/console-access.ts";
 import { consoleMasks } from "../../src/cli/console/console-masks.ts";
-import { Options } from "../../src/cli/parsing/options.ts";
 import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import type { ConsoleHostOptions } from "../../src/host/console/console-options.ts";
 import { addressesOfNode } from "../../src/host/console/node-addresses.ts";
@@ -207,14 +206,7 @@ test("hidden fields are shown to the users that may see them", async () => {
     { resourceType: "topic", resourceName: "people", principal: "User:bob", operation: "read" },
   ]);
   await kafka.producer().send("people", { value: "+49 30 1234" });
-  const hidden = consoleMasks(
-    new Options(
-      new Map([
-        ["mask", "value"],
-        ["unmask-for", "ada"],
-      ]),
-    ),
-  );
+  const hidden = consoleMasks({ mask: ["value"], "unmask-for": ["ada"] });
   const masked = await startConsole({ hidden });
   try {
     for (const [user, password, isShown] of [

@@ -6,7 +6,6 @@ import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { buildConsolePage } from "../../scripts/console-page.ts";
 import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { consoleMasks } from "../../src/cli/console/console-masks.ts";
-import { Options } from "../../src/cli/parsing/options.ts";
 import { avro, connect, topic, type Kafka } from "../../src/client/index.ts";
 import { nodeHttp } from "../../src/platform/node/http.ts";
 import { RegistryClient } from "../../src/schemas/registry-client.ts";
@@ -28,7 +27,7 @@ before(async () => {
   target = await startTarget();
   registry = await startTestRegistry(target.bootstrap);
   kafka = await connect(target.bootstrap);
-  const given = new Map([["mask", ["orders:value.*.email,orders:key", "people:value.email"]]]);
+  const mask = ["orders:value.*.email,orders:key", "people:value.email"];
   host = await hostConsole({
     platform: nodeHostPlatform,
     host: "127.0.0.1",
@@ -39,7 +38,7 @@ before(async () => {
     bootstrap: target.bootstrap,
     insight: undefined,
     registry: new RegistryClient({ url: registry.url }, nodeHttp),
-    hidden: consoleMasks(new Options(given)),
+    hidden: consoleMasks({ mask }),
   });
   const schema = avroRecord("Person", [
     ["id", "int"],

@@ -16,19 +16,19 @@ export interface CatalogEntry {
   readonly load: () => Promise<readonly CommandSpec[]>;
 }
 
-const node = async () => (await import("../specs/node.ts")).nodeCommands;
-const record = async () => (await import("../specs/record.ts")).recordCommands;
-const topic = async () => (await import("../specs/topic.ts")).topicCommands;
-const group = async () => (await import("../specs/group.ts")).groupCommands;
-const streams = async () => (await import("../specs/streams.ts")).streamsCommands;
-const config = async () => (await import("../specs/config.ts")).configCommands;
-const cluster = async () => (await import("../specs/cluster.ts")).clusterCommands;
-const security = async () => (await import("../specs/security.ts")).securityCommands;
-const transaction = async () => (await import("../specs/transaction.ts")).transactionCommands;
-const schema = async () => (await import("../specs/schema.ts")).schemaCommands;
-const profile = async () => (await import("../specs/profile.ts")).profileCommands;
-const tools = async () => (await import("../specs/tools.ts")).toolCommands;
-const kafka = async () => (await import("../specs/kafka.ts")).kafkaCommands;
+const node = async () => (await import("../loaders/node.ts")).nodeCommands;
+const record = async () => (await import("../loaders/record.ts")).recordCommands;
+const topic = async () => (await import("../loaders/topic.ts")).topicCommands;
+const group = async () => (await import("../loaders/group.ts")).groupCommands;
+const streams = async () => (await import("../loaders/streams.ts")).streamsCommands;
+const config = async () => (await import("../loaders/config.ts")).configCommands;
+const cluster = async () => (await import("../loaders/cluster.ts")).clusterCommands;
+const security = async () => (await import("../loaders/security.ts")).securityCommands;
+const transaction = async () => (await import("../loaders/transaction.ts")).transactionCommands;
+const schema = async () => (await import("../loaders/schema.ts")).schemaCommands;
+const profile = async () => (await import("../loaders/profile.ts")).profileCommands;
+const tools = async () => (await import("../loaders/tools.ts")).toolCommands;
+const kafka = async () => (await import("../loaders/kafka.ts")).kafkaCommands;
 
 interface Row {
   readonly words: string;
@@ -198,7 +198,7 @@ export function entryOf(word: string): CatalogEntry | undefined {
   return catalog.find((entry) => entry.word === plain || entry.also?.includes(plain) === true);
 }
 
-/** All commands, hidden ones included. */
+/** All commands with their flags, hidden ones included. */
 export async function allCommands(): Promise<readonly CommandSpec[]> {
   const loaded = await Promise.all(catalog.map((entry) => entry.load()));
   return loaded.flat();

@@ -1,11 +1,6 @@
 import { catalog, entryOf } from "./catalog.ts";
-import {
-  parseFlags,
-  type CommandSpec,
-  type Completes,
-  type OptionSpec,
-} from "../specs/command-spec.ts";
-import { Options } from "../parsing/options.ts";
+import { parseFlags, type CommandSpec, type OptionSpec } from "../specs/command-spec.ts";
+import type { Completes, Given } from "../specs/option.ts";
 import { firstWord, parseFor, verbsOf } from "./parse.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Candidate } from "./completion-values.ts";
@@ -130,12 +125,12 @@ function argumentsIn(spec: CommandSpec, before: readonly string[]): readonly str
   }
 }
 
-function optionsIn(spec: CommandSpec, before: readonly string[]): Options {
+function optionsIn(spec: CommandSpec, before: readonly string[]): ReadonlyMap<string, Given> {
   try {
     const parsed = parseFor({ ...spec, args: [{ name: "[any...]", about: "" }] }, before);
-    return parsed.kind === "run" ? parsed.options : new Options(new Map());
+    return parsed.kind === "run" ? parsed.given : new Map();
   } catch {
-    return new Options(new Map());
+    return new Map();
   }
 }
 

@@ -5,9 +5,9 @@ import { listGroups } from "../../client/admin/groups.ts";
 import { listTransactions } from "../../client/admin/transactions.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { MoldauError } from "../../core/errors.ts";
-import type { Completes } from "../specs/command-spec.ts";
-import type { Options } from "../parsing/options.ts";
-import { timeoutMsOf, withCluster } from "../connection/with-cluster.ts";
+import { connectionOptions } from "../specs/common.ts";
+import { readOptions, type Completes, type Given } from "../specs/option.ts";
+import { withCluster } from "../connection/with-cluster.ts";
 import { Problem } from "../terminal/problem.ts";
 import { ProfileStore } from "../connection/profile-store.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -19,14 +19,14 @@ export interface Candidate {
 }
 
 /** Pressing the tab key must not block the shell for longer. */
-const TIMEOUT = "1500ms";
+const TIMEOUT_MS = 1500;
 
 type Named = Extract<Completes, string>;
 
 /** Asks the cluster for names. If it does not answer, there are no completions and no error. */
 export async function valuesOf(
   terminal: Terminal,
-  options: Options,
+  given: ReadonlyMap<string, Given>,
   completes: Named,
 ): Promise<Candidate[]> {
   if (completes === "profiles") {
@@ -39,12 +39,10 @@ export async function valuesOf(
   const ask = questions[completes];
   if (ask === undefined) return [];
   // No password prompt while the user is typing.
-
   const quiet = { ...terminal, stdin: Readable.from([]) };
   try {
-    const bounded = options.with("timeout", TIMEOUT);
-    const call = { timeoutMs: timeoutMsOf(bounded), patienceMs: 0 };
-    return await withCluster(quiet, bounded, ask, call);
+    const options = { ...readOptions(connectionOptions, given), timeout: TIMEOUT_MS };
+    return await withCluster(quiet, options, ask, { timeoutMs: TIMEOUT_MS, patienceMs: 0 });
   } catch (thrown) {
     if (thrown instanceof MoldauError || thrown instanceof Problem) return [];
     throw thrown;

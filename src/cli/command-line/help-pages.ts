@@ -2,6 +2,7 @@ import { parseFlags, type Example } from "../specs/command-spec.ts";
 import { connectionProperties, recordProperties } from "../connection/properties.ts";
 import type { HelpPage } from "./parse.ts";
 import { connectionOptions } from "../specs/common.ts";
+import { specsOf } from "../specs/command-spec.ts";
 
 interface Block {
   readonly title?: string;
@@ -26,7 +27,7 @@ const connection: Page = {
     },
     {
       title: "Options",
-      terms: connectionOptions
+      terms: specsOf(connectionOptions)
         .filter(({ flags }) => parseFlags(flags).name !== "key")
         .map(({ flags, about }) => [flags, about]),
     },

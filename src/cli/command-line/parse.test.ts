@@ -3,6 +3,9 @@ import { test } from "node:test";
 import { allCommands } from "./catalog.ts";
 import { parseFlags } from "../specs/command-spec.ts";
 import { parseCommandLine, type Parsed } from "./parse.ts";
+import { propertiesOfOptions } from "../connection/settings.ts";
+import { connectionOptions } from "../specs/common.ts";
+import { readOptions } from "../specs/option.ts";
 
 /** The command, arguments and options of a command line. */
 async function read(line: string | readonly string[]) {
@@ -20,23 +23,23 @@ test("verbs, options and arguments can have any order", async () => {
     "topic --bootstrap=here:1 --dry-run create orders --partitions 3",
     "topics create orders --partitions=3 --bootstrap here:1 --dry-run",
   ]) {
-    const { spec, args, options } = await read(line);
+    const { spec, args, given } = await read(line);
     assert.equal(spec.name, "topic create", line);
     assert.deepEqual(args, ["orders"], line);
-    assert.equal(options.integer("partitions", { min: 1 }), 3, line);
-    assert.equal(options.text("bootstrap"), "here:1", line);
-    assert.ok(options.has("dry-run"), line);
+    assert.equal(given.get("partitions"), "3", line);
+    assert.equal(given.get("bootstrap"), "here:1", line);
+    assert.ok(given.has("dry-run"), line);
   }
 });
 
 test("negative numbers are values, and short flags can be combined", async () => {
-  const { options } = await read("consume orders --from -10 -en5 -p 0,1");
-  assert.equal(options.text("from"), "-10");
-  assert.ok(options.has("until-end"));
-  assert.equal(options.integer("count", { min: 1 }), 5);
+  const { given } = await read("consume orders --from -10 -en5 -p 0,1");
+  assert.equal(given.get("from"), "-10");
+  assert.ok(given.has("until-end"));
+  assert.equal(given.get("count"), "5");
   const reset = await read("group reset billing --shift -100 -t orders:0,1 -t users");
-  assert.equal(reset.options.text("shift"), "-100");
-  assert.deepEqual(reset.options.list("topic"), ["orders:0,1", "users"]);
+  assert.equal(reset.given.get("shift"), "-100");
+  assert.deepEqual(reset.given.get("topic"), ["orders:0,1", "users"]);
   const rest = await read("produce orders -- -5 --not-an-option");
   assert.deepEqual(rest.args, ["orders", "-5", "--not-an-option"]);
 });
@@ -44,16 +47,15 @@ test("negative numbers are values, and short flags can be combined", async () =>
 test("Kafka's tools accept their flags in any order", async () => {
   const features = await read("kafka-features --bootstrap-server here:1 describe");
   assert.equal(features.spec.name, "kafka-features describe");
-  assert.equal(features.options.text("bootstrap-server"), "here:1");
+  assert.equal(features.given.get("bootstrap-server"), "here:1");
   const script = await read("kafka-topics.sh --bootstrap-server here:1 --list");
   assert.equal(script.spec.name, "kafka-topics");
   const codec = await read("kafka-console-producer --topic t --compression-codec --sync");
-  assert.equal(codec.options.text("compression-codec"), undefined);
-  assert.ok(codec.options.has("compression-codec"));
+  assert.equal(codec.given.get("compression-codec"), true);
   const states = await read("kafka-consumer-groups --list --state");
-  assert.ok(states.options.has("state"));
+  assert.ok(states.given.has("state"));
   const some = await read("kafka-consumer-groups --list --state Stable,Empty");
-  assert.equal(some.options.text("state"), "Stable,Empty");
+  assert.equal(some.given.get("state"), "Stable,Empty");
 });
 
 test("verbs of other tools are accepted", async () => {
@@ -159,21 +161,21 @@ test("flags of Kafka's scripts, kcat and rpk set the corresponding options", asy
     "consume --topic orders --brokers here:1 --offset earliest --num 5",
     "consume -b here:1 --from-beginning -c 5 -C -q orders",
   ]) {
-    const { args, options } = await read(line);
+    const { args, given } = await read(line);
     assert.deepEqual(args, ["orders"], line);
-    assert.equal(options.text("bootstrap"), "here:1", line);
-    assert.equal(options.text("from"), "earliest", line);
-    assert.equal(options.integer("count", { min: 1 }), 5, line);
+    assert.equal(given.get("bootstrap"), "here:1", line);
+    assert.equal(given.get("from"), "earliest", line);
+    assert.equal(given.get("count"), "5", line);
   }
-  assert.equal((await read("consume orders -J")).options.text("output"), "ndjson");
+  assert.equal((await read("consume orders -J")).given.get("output"), "ndjson");
   assert.deepEqual((await read("produce -P -t orders hello")).args, ["orders", "hello"]);
   const create = await read(
     "topic --bootstrap-server here:1 create --topic a --replication-factor 3",
   );
-  assert.deepEqual([create.args, create.options.text("replicas")], [["a"], "3"]);
+  assert.deepEqual([create.args, create.given.get("replicas")], [["a"], "3"]);
   const reset = await read("group reset --group billing --to-earliest --execute");
-  assert.deepEqual([reset.args, reset.options.text("to")], [["billing"], "earliest"]);
-  assert.ok(reset.options.has("yes"));
+  assert.deepEqual([reset.args, reset.given.get("to")], [["billing"], "earliest"]);
+  assert.ok(reset.given.has("yes"));
 });
 
 test("a value for another tool's flag is refused with the right flag", async () => {
@@ -188,5 +190,19 @@ test("a value for another tool's flag is refused with the right flag", async () 
       remedy.test(error.remedy ?? ""),
     );
   }
-  assert.equal((await read("consume orders -t %k")).options.text("template"), "%k");
+  assert.equal((await read("consume orders -t %k")).given.get("template"), "%k");
+});
+
+test("--key is the key of a certificate, except where it is the key of a record", async () => {
+  const keys = "--cert me.pem --cert-key me.key --key other";
+  for (const [command, file] of [
+    ["topic list", "other"],
+    ["consume orders", "other"],
+    ["produce orders", "me.key"],
+    ["record produce orders", "me.key"],
+  ]) {
+    const { given } = await read(`${command} ${keys}`);
+    const properties = propertiesOfOptions(readOptions(connectionOptions, given));
+    assert.equal(properties.get("ssl.key.location"), file, command);
+  }
 });

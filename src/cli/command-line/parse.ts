@@ -6,7 +6,7 @@ import {
   type Flags,
   type OptionSpec,
 } from "../specs/command-spec.ts";
-import { Options } from "../parsing/options.ts";
+import type { Given } from "../specs/option.ts";
 import { elsewhere, withoutRunClass } from "../kafka/names.ts";
 import { adviceFor, everywhere, foreignFlagsOf } from "./foreign-flags.ts";
 import { usageProblem, type Problem } from "../terminal/problem.ts";
@@ -18,7 +18,8 @@ export type Parsed =
       readonly kind: "run";
       readonly spec: CommandSpec;
       readonly args: readonly string[];
-      readonly options: Options;
+      /** The options by their long names, before their values are checked. */
+      readonly given: ReadonlyMap<string, Given>;
     }
   | { readonly kind: "help"; readonly topic: HelpTopic }
   | { readonly kind: "version" };
@@ -194,10 +195,9 @@ export function parseFor(spec: CommandSpec, argv: readonly string[]): Parsed {
   const reading = new Reading(spec, argv);
   if (reading.wants === "help") return { kind: "help", topic: { kind: "command", spec } };
   if (reading.wants === "version") return { kind: "version" };
-  const { args } = reading;
-  const options = new Options(reading.values);
-  if (!options.has("schema")) checkArguments(spec, args);
-  return { kind: "run", spec, args, options };
+  const { args, values: given } = reading;
+  if (!given.has("schema")) checkArguments(spec, args);
+  return { kind: "run", spec, args, given };
 }
 
 /** An option as the parser knows it. */
@@ -212,7 +212,7 @@ interface KnownOption {
 
 /** One pass over the arguments of a command. */
 class Reading {
-  readonly values = new Map<string, unknown>();
+  readonly values = new Map<string, Given>();
   readonly args: string[] = [];
   wants: "help" | "version" | undefined;
   readonly #spec: CommandSpec;
@@ -307,7 +307,7 @@ class Reading {
     return isFlag(arg) && this.#byFlag.has(arg.startsWith("--") ? arg.replace(/=.*/s, "") : arg);
   }
 
-  #put(option: KnownOption, given: unknown): void {
+  #put(option: KnownOption, given: string | true): void {
     const { spec, means } = option;
     const advice =
       spec === undefined || typeof given !== "string"
@@ -321,14 +321,14 @@ class Reading {
       this.args.unshift(String(given));
       return;
     }
-    const name = means ?? option.flags.name;
+    const name = means ?? spec?.sameAs ?? option.flags.name;
     const value = option.value ?? given;
-    if (!option.repeatable) {
+    if (!option.repeatable || value === true) {
       this.values.set(name, value);
       return;
     }
     const before = this.values.get(name);
-    this.values.set(name, Array.isArray(before) ? [...before, value] : [value]);
+    this.values.set(name, typeof before === "object" ? [...before, value] : [value]);
   }
 
   #unknown(flag: string): Problem {

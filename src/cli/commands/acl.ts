@@ -19,7 +19,8 @@ import {
   resourceText,
 } from "../resources/acls.ts";
 import { carryOut, type Change } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { aclCreate, aclDelete, aclList } from "../specs/security.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { countText, printItems } from "../output/listing.ts";
@@ -31,7 +32,7 @@ import type { Terminal } from "../terminal/terminal.ts";
 export function runList(
   terminal: Terminal,
   resources: readonly string[],
-  options: Options,
+  options: Options<typeof aclList>,
 ): Promise<ExitCode> {
   const filters = filtersOf(resources, options);
   return withCluster(terminal, options, async (cluster) => {
@@ -64,19 +65,21 @@ function rowResource({ resourceType, resourceName, patternType }: AclRow): strin
   return `${resourceType}:${resourceName}${patternType === "prefixed" ? "*" : ""}`;
 }
 
-function filtersOf(resources: readonly string[], options: Options): AclFilter[] {
-  const principal = options.text("principal");
-  const operation = options.text("operation");
-  if (options.has("deny") && options.has("allow"))
-    throw usageProblem("only one of --allow and --deny");
-  const permission = options.has("deny") ? "deny" : options.has("allow") ? "allow" : undefined;
+function filtersOf(
+  resources: readonly string[],
+  options: Options<typeof aclDelete | typeof aclList>,
+): AclFilter[] {
+  const principal = options.principal;
+  const operation = options.operation;
+  if (options.deny && options.allow) throw usageProblem("only one of --allow and --deny");
+  const permission = options.deny ? "deny" : options.allow ? "allow" : undefined;
   const narrow = {
     principal: principal === undefined ? undefined : principalOf(principal),
-    host: options.text("host"),
+    host: options.host,
     operation: operation === undefined ? undefined : aclOperation(operation),
     permission,
   } as const;
-  const match = options.has("match");
+  const match = options.match;
   if (resources.length === 0) return [filterFor(undefined, narrow, match)];
   return resources.map((text) => filterFor(aclResource(text), narrow, match));
 }
@@ -108,11 +111,11 @@ interface Creation extends Change {
 export function runCreate(
   terminal: Terminal,
   [who = "", operations = "", ...resources]: readonly string[],
-  options: Options,
+  options: Options<typeof aclCreate>,
 ): Promise<ExitCode> {
   const principal = principalOf(who);
-  const host = options.text("host") ?? "*";
-  const permission = options.has("deny") ? "deny" : "allow";
+  const host = options.host ?? "*";
+  const permission = options.deny ? "deny" : "allow";
   const wanted = resources.flatMap((text) => {
     const { resourceType, resourceName = CLUSTER_NAME, patternType } = aclResource(text);
     return operationsFor(operations, resourceType).map(
@@ -157,7 +160,7 @@ interface Deletion extends Change {
 export function runDelete(
   terminal: Terminal,
   resources: readonly string[],
-  options: Options,
+  options: Options<typeof aclDelete>,
 ): Promise<ExitCode> {
   const filters = filtersOf(resources, options);
   const isAll =

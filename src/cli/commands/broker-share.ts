@@ -3,7 +3,8 @@ import { planMoves } from "../../client/admin/placement/partition-moves.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { notFound } from "../parsing/name-patterns.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { brokerAdd, brokerRemove } from "../specs/cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
@@ -29,7 +30,7 @@ async function find(cluster: Cluster, args: readonly string[]) {
 export function runAdd(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof brokerAdd>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const brokers = (await find(cluster, args)).map(({ id }) => id);
@@ -45,7 +46,7 @@ export function runAdd(
 export function runRemove(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof brokerRemove>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const named = await find(cluster, args);
@@ -55,7 +56,7 @@ export function runRemove(
       apply: (moves) => moveReplicas(terminal, options, cluster, moves),
       empty: `No partition has a replica on ${args.join(", ")}.`,
     });
-    if (code !== ExitCode.ok || options.has("dry-run") || options.has("no-wait")) return code;
+    if (code !== ExitCode.ok || options["dry-run"] || options["no-wait"]) return code;
     for (const { id, isFenced } of named) {
       if (isFenced) await unregisterBroker(cluster, id);
       const next = isFenced

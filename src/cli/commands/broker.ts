@@ -5,7 +5,8 @@ import { listTopics, type TopicDescription } from "../../client/admin/describe-t
 import { describeLogDirs, type BrokerLogDirs } from "../../client/admin/log-dirs.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { brokerDescribe, brokerList } from "../specs/cluster.ts";
 import { sourceText } from "../resources/configs.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { activeController } from "../resources/active-controller.ts";
@@ -66,7 +67,7 @@ function rowOf(
 export function runList(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof brokerList>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const facts = await factsOf(cluster);
@@ -121,7 +122,7 @@ function brokerListing(items: readonly BrokerRow[]): Listing<BrokerRow> {
 export function runDescribe(
   terminal: Terminal,
   [idText = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof brokerDescribe>,
 ): Promise<ExitCode> {
   if (!/^\d+$/.test(idText))
     throw usageProblem(`"${idText}" is not a broker id`, "see: moldau broker list");

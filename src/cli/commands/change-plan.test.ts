@@ -3,7 +3,7 @@ import { Readable, Writable } from "node:stream";
 import { test } from "node:test";
 import { clientError } from "../../client/errors.ts";
 import { carryOut, difference, type Change, type Outcome, type Plan } from "./change-plan.ts";
-import { Options } from "../parsing/options.ts";
+import type { ChangeOptions } from "../specs/common.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
 import { offlinePlatform } from "../terminal/terminal.fixture.ts";
@@ -44,7 +44,7 @@ const impossible: Change = {
 
 async function run(
   changes: readonly Change[],
-  options: Record<string, unknown> = {},
+  options: Partial<ChangeOptions> = {},
   plan: Partial<Plan> & { readonly outcomes?: readonly Outcome[] } = {},
 ): Promise<Run> {
   const stdout = new Collected();
@@ -57,14 +57,18 @@ async function run(
     platform: offlinePlatform,
   };
   let applied: string[] | undefined;
-  const code = await carryOut(terminal, new Options(new Map(Object.entries(options))), {
-    changes,
-    apply: (open) => {
-      applied = open.map(({ name }) => name);
-      return Promise.resolve(plan.outcomes ?? open.map(() => ({})));
+  const code = await carryOut(
+    terminal,
+    { "dry-run": false, yes: false, ...options },
+    {
+      changes,
+      apply: (open) => {
+        applied = open.map(({ name }) => name);
+        return Promise.resolve(plan.outcomes ?? open.map(() => ({})));
+      },
+      ...plan,
     },
-    ...plan,
-  });
+  );
   return { code, stdout: stdout.text, stderr: stderr.text, applied };
 }
 

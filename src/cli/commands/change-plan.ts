@@ -1,5 +1,5 @@
 import { canAsk, confirm } from "../terminal/prompt.ts";
-import type { Options } from "../parsing/options.ts";
+import type { ChangeOptions } from "../specs/common.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { countText, printItems, readByPeople, type Listing } from "../output/listing.ts";
 import { printProblem, problemOf, usageProblem, type Problem } from "../terminal/problem.ts";
@@ -56,12 +56,12 @@ export function difference(
  */
 export async function carryOut<C extends Change>(
   terminal: Terminal,
-  options: Options,
+  options: ChangeOptions,
   plan: Plan<C>,
 ): Promise<ExitCode> {
   const open = plan.changes.filter(({ settled }) => settled === undefined);
   const forPeople = readByPeople(terminal, options);
-  if (options.has("dry-run")) {
+  if (options["dry-run"]) {
     const items = plan.changes.map((change) => itemOf(change, "planned", {}));
     await showItems(terminal, options, { items, empty: plan.empty }, (wide) =>
       planText(terminal, plan, items, wide),
@@ -74,7 +74,7 @@ export async function carryOut<C extends Change>(
     }
     return conclude(terminal, options, plan.changes, []);
   }
-  if (open.length > 0 && plan.question !== undefined && !options.has("yes")) {
+  if (open.length > 0 && plan.question !== undefined && !options.yes) {
     if (!canAsk(terminal)) {
       throw usageProblem(
         `confirmation needed: ${plan.question}`,
@@ -138,7 +138,7 @@ interface ShownItems {
 
 async function showItems(
   terminal: Terminal,
-  options: Options,
+  options: ChangeOptions,
   { items, empty = NOTHING_TO_CHANGE }: ShownItems,
   inWords: (wide: boolean) => string,
 ): Promise<void> {
@@ -227,11 +227,11 @@ function doneText(paint: Paint, { kind, name, action, result, differences }: Cha
 /** Prints the failures; returns the exit code. */
 function conclude(
   terminal: Terminal,
-  options: Options,
+  options: ChangeOptions,
   changes: readonly Change[],
   outcomes: readonly Outcome[],
 ): ExitCode {
-  const output = options.text("output");
+  const output = options.output;
   const asJson = output === "json" || output === "ndjson";
   const errors = [
     ...changes.map(({ settled }) => settled?.error),

@@ -5,7 +5,8 @@ import { listTopics, type TopicDescription } from "../../client/admin/describe-t
 import { describeLogDirs } from "../../client/admin/log-dirs.ts";
 import { describeMetadataQuorum } from "../../client/admin/quorum.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { clusterHealth } from "../specs/cluster.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { durationText } from "../parsing/duration.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -26,9 +27,9 @@ const FETCH_AGE_MAX_MS = 30_000;
 export function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof clusterHealth>,
 ): Promise<ExitCode> {
-  const waitMs = options.duration("wait") ?? 0;
+  const waitMs = options.wait ?? 0;
   const { clock } = terminal.platform;
   return withCluster(terminal, options, async (cluster) => {
     const untilMs = clock.monotonicMs() + waitMs;

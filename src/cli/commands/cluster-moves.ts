@@ -7,7 +7,8 @@ import { clearThrottle } from "../../client/admin/placement/replication-throttle
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { bytesText, printItems } from "../output/listing.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { clusterCancel, clusterMoves } from "../specs/cluster.ts";
 import type { PartitionMoveRow } from "../shapes/cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -17,7 +18,7 @@ import { carryOut, difference, type Change } from "./change-plan.ts";
 export function runMoves(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof clusterMoves>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const items = (await movesUnderWay(cluster)).map((move): PartitionMoveRow => ({
@@ -62,7 +63,7 @@ interface Cancellation extends Change {
 export function runCancel(
   terminal: Terminal,
   topics: readonly string[],
-  options: Options,
+  options: Options<typeof clusterCancel>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const ongoing = await movesUnderWay(cluster);

@@ -1,7 +1,8 @@
 import { describeNodes } from "../../client/admin/placement/nodes.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { bytesText, printItems, type Listing } from "../output/listing.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { clusterNodes } from "../specs/cluster.ts";
 import type { ClusterNodeRow } from "../shapes/cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -10,7 +11,7 @@ import type { Terminal } from "../terminal/terminal.ts";
 export function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof clusterNodes>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const { nodes } = await describeNodes(cluster);

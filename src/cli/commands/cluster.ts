@@ -4,7 +4,8 @@ import { describeFeatures, type FeatureDescription } from "../../client/admin/fe
 import { listGroups } from "../../client/admin/groups.ts";
 import { replicaSizes } from "../../client/admin/log-dirs.ts";
 import { apiOf } from "../../protocol/apis.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { clusterApiVersions, clusterDescribe, clusterFeatures } from "../specs/cluster.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { activeController } from "../resources/active-controller.ts";
@@ -24,7 +25,7 @@ function releaseOf(level: number): string | null {
 export function runDescribe(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof clusterDescribe>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const describing = describeCluster(cluster);
@@ -106,7 +107,7 @@ function inWords(terminal: Terminal, item: ClusterItem, wide: boolean): string {
 export function runFeatures(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof clusterFeatures>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const { features } = await describeFeatures(cluster);
@@ -164,9 +165,9 @@ interface ApiRow {
 export function runApiVersions(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof clusterApiVersions>,
 ): Promise<ExitCode> {
-  const only = options.integer("broker", { min: 0 });
+  const only = options.broker;
   return withCluster(terminal, options, async (cluster) => {
     const ids = only === undefined ? [...cluster.brokers.keys()].sort((a, b) => a - b) : [only];
     const items: ApiRow[] = [];

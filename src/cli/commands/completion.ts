@@ -1,4 +1,5 @@
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { completion } from "../specs/tools.ts";
 import { completionScripts } from "./completion-scripts.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -10,7 +11,7 @@ const SHELLS = ["bash", "zsh", "fish"] as const;
 export async function run(
   terminal: Terminal,
   [name = ""]: readonly string[],
-  _options: Options,
+  _options: Options<typeof completion>,
 ): Promise<ExitCode> {
   const shell = SHELLS.find((one) => one === name);
   if (shell === undefined) {

@@ -9,7 +9,10 @@ import type { ConfigEntry } from "../../client/admin/config-values.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { carryOut, difference, type Change } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { ChangeOptions, ConnectionOptions } from "../specs/common.ts";
+import type { brokerConfigs } from "../specs/cluster.ts";
+import type { configDescribe, configSet, configUnset } from "../specs/config.ts";
 import {
   configResource,
   configRows,
@@ -34,7 +37,7 @@ import { paintFor, type Terminal } from "../terminal/terminal.ts";
 export function runDescribe(
   terminal: Terminal,
   [typeText = "", name, ...patterns]: readonly string[],
-  options: Options,
+  options: Options<typeof configDescribe>,
 ): Promise<ExitCode> {
   const type = configType(typeText);
   return withCluster(terminal, options, async (cluster) => {
@@ -48,7 +51,7 @@ export function runDescribe(
 export function runBroker(
   terminal: Terminal,
   [id = "", ...patterns]: readonly string[],
-  options: Options,
+  options: Options<typeof brokerConfigs>,
 ): Promise<ExitCode> {
   return runDescribe(terminal, ["broker", id, ...patterns], options);
 }
@@ -61,7 +64,7 @@ interface Described {
 
 async function describeOne(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof configDescribe>,
   cluster: Cluster,
   { type, resource, patterns }: Described,
 ): Promise<ExitCode> {
@@ -75,7 +78,7 @@ async function describeOne(
       rows.map(({ setting }) => setting),
     );
   }
-  const shown = options.has("set") ? wanted.filter(isSet) : wanted;
+  const shown = options.set ? wanted.filter(isSet) : wanted;
   await printRows(terminal, options, shown, "All settings have their defaults.");
   return ExitCode.ok;
 }
@@ -83,7 +86,7 @@ async function describeOne(
 /** Shows the changed settings of all resources with one type. */
 async function describeAll(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof configDescribe>,
   cluster: Cluster,
   type: ConfigTypeWord,
 ): Promise<ExitCode> {
@@ -106,7 +109,7 @@ function isSet({ source }: ConfigRow): boolean {
 
 async function printRows(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof configDescribe>,
   rows: readonly ConfigRow[],
   empty: string,
 ): Promise<void> {
@@ -117,7 +120,7 @@ async function printRows(
     empty,
     columns: columnsFor(names.size > 1),
   };
-  const withDocs = options.has("doc") && isForPeople(outputFormat(terminal, options));
+  const withDocs = options.doc && isForPeople(outputFormat(terminal, options));
   await printItems(
     terminal,
     options,
@@ -180,7 +183,7 @@ function inWords(terminal: Terminal, row: ConfigRow): string {
 export function runSet(
   terminal: Terminal,
   [type = "", name = "", ...assignments]: readonly string[],
-  options: Options,
+  options: Options<typeof configSet>,
 ): Promise<ExitCode> {
   return change(terminal, options, type, name, assignments.map(parseAssignment));
 }
@@ -189,7 +192,7 @@ export function runSet(
 export function runUnset(
   terminal: Terminal,
   [type = "", name = "", ...settings]: readonly string[],
-  options: Options,
+  options: Options<typeof configUnset>,
 ): Promise<ExitCode> {
   return change(
     terminal,
@@ -216,7 +219,7 @@ export function parseAssignment(text: string): ConfigChange {
 
 function change(
   terminal: Terminal,
-  options: Options,
+  options: ChangeOptions & ConnectionOptions,
   typeText: string,
   name: string,
   changes: readonly ConfigChange[],
@@ -241,7 +244,7 @@ function change(
       const names = changes.map(({ name: setting }) => setting);
       return outcomes.map(({ error }) => ({ error: explainSetting(error, names, entries.keys()) }));
     };
-    const [checked] = options.has("dry-run") ? await alter(true) : [];
+    const [checked] = options["dry-run"] ? await alter(true) : [];
     const settled =
       differences.length === 0
         ? ({ result: "unchanged" } as const)

@@ -2,7 +2,8 @@ import { join } from "node:path";
 import { Kafka } from "../../client/kafka.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
 import { silentLogger } from "../../telemetry/logger.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { consoleCommand } from "../specs/tools.ts";
 import { configFolder } from "../connection/profile-store.ts";
 import { registryOf } from "../connection/registry.ts";
 import { connectionSettings } from "../connection/settings.ts";
@@ -27,16 +28,16 @@ import { AUDIT_FILE, parseConsoleAddress } from "../console/start-console.ts";
 export async function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof consoleCommand>,
 ): Promise<ExitCode> {
   const byDefault = { host: CONSOLE_HOST, port: CONSOLE_PORT, mayMove: true };
-  const address = parseConsoleAddress(options.text("listen") ?? "on", byDefault) ?? byDefault;
+  const address = parseConsoleAddress(options.listen ?? "on", byDefault) ?? byDefault;
   const listen = {
     platform: terminal.platform,
     ...address,
-    isReadOnly: options.has("read-only"),
+    isReadOnly: options["read-only"],
     hidden: consoleMasks(options),
-    lagLimits: new LagLimits(options.text("lag-limit")),
+    lagLimits: new LagLimits(options["lag-limit"]),
     auditFile: join(configFolder(terminal), AUDIT_FILE),
     logger: silentLogger,
   };
@@ -54,13 +55,13 @@ export async function run(
 /** The cluster that options, environment or profile name. */
 async function oneCluster(
   terminal: Terminal,
-  given: Options,
+  given: Options<typeof consoleCommand>,
   host: string,
 ): Promise<ClusterAccess & { readonly kafka: Kafka | undefined }> {
-  const options = given.with("profile", given.list("profile")[0]);
+  const options = { ...given, profile: given.profile[0] };
   const settings = connectionSettings(terminal, options);
   const client = await clusterOptions(terminal, options, settings);
-  const file = options.text("oidc");
+  const file = options.oidc;
   const provider = file === undefined ? undefined : readIdentityProvider(file);
   const connect = (): Promise<Kafka> => Kafka.connect(client, connectCall(options));
   // Connect now, so that a wrong address is reported before the page is opened. With a provider only users can connect.
@@ -77,7 +78,7 @@ async function oneCluster(
     bootstrap: client.bootstrap.join(","),
     insight: undefined,
     registry: await registryOf(terminal, options),
-    connectCluster: connectClusterOf(terminal.platform, options),
+    connectCluster: connectClusterOf(terminal.platform, options.connect.at(-1)),
   };
 }
 

@@ -2,7 +2,10 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { ConsumeOptions } from "../../client/consumer/consumer-options.ts";
 import { Consumer } from "../../client/consumer/consumer.ts";
 import { KafkaError } from "../../client/errors.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { ConnectionOptions } from "../specs/common.ts";
+import { givenOf } from "../specs/option.ts";
+import type { consume as consumeCommand, tail } from "../specs/record.ts";
 import { hasRegistry } from "../connection/settings.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -19,7 +22,6 @@ import { makePrinter, type RecordPrinter } from "../records/record-printer.ts";
 import { decoderOf, typesOf } from "../records/types.ts";
 import type { SchemaDecoder } from "../records/schema-decoder.ts";
 import { readerGone } from "../records/pipe-reader.ts";
-import { RECORD_FORMATS } from "../parsing/choices.ts";
 import { withStop } from "../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 import { allTopicNames, partitionNumbersOf } from "../resources/topics.ts";
@@ -29,6 +31,24 @@ const WRITE_BYTES = 64 * 1024;
 /** Time between two commits of a group. */
 const COMMIT_INTERVAL_MS = 1_000;
 const FETCH_WAIT_NEAR_END_MS = 20;
+
+/** The options that select records. Each command that reads has some of them. */
+type ReadingOptions = Partial<
+  Pick<
+    Options<typeof consumeCommand>,
+    | "from"
+    | "until"
+    | "until-end"
+    | "count"
+    | "idle"
+    | "group"
+    | "partition"
+    | "regex"
+    | "uncommitted"
+    | "grep"
+    | "key-is"
+  >
+>;
 
 /** The records to read, as options describe them. */
 export interface Reading {
@@ -49,7 +69,7 @@ export interface Reading {
 export async function run(
   terminal: Terminal,
   topics: readonly string[],
-  options: Options,
+  options: Options<typeof consumeCommand>,
 ): Promise<ExitCode> {
   const schemas = await schemaDecoderOf(terminal, options);
   const reading = readingOf(terminal, topics, options, "earliest", schemas);
@@ -62,7 +82,7 @@ export async function run(
 export async function runTail(
   terminal: Terminal,
   topics: readonly string[],
-  options: Options,
+  options: Options<typeof tail>,
 ): Promise<ExitCode> {
   const schemas = await schemaDecoderOf(terminal, options);
   const reading = tailOf(terminal, topics, options, schemas);
@@ -76,11 +96,11 @@ export async function runTail(
 function tailOf(
   terminal: Terminal,
   topics: readonly string[],
-  options: Options,
+  options: Options<typeof tail>,
   schemas: SchemaDecoder | undefined,
 ): Reading {
-  const count = options.integer("count", { min: 1 });
-  const isCountedFromEnd = !["from", "grep", "key-is", "until"].some((name) => options.has(name));
+  const count = options.count;
+  const isCountedFromEnd = givenOf(options, ["from", "grep", "key-is", "until"]).length === 0;
   if (count === undefined || !isCountedFromEnd) {
     return readingOf(terminal, topics, options, "-10", schemas);
   }
@@ -92,12 +112,12 @@ function tailOf(
 export function readingOf(
   terminal: Terminal,
   topics: readonly string[],
-  options: Options,
+  options: ReadingOptions,
   from: string,
   schemas?: SchemaDecoder,
 ): Reading {
-  const group = options.text("group");
-  const partition = options.text("partition");
+  const group = options.group;
+  const partition = options.partition;
   if (group !== undefined && partition !== undefined) {
     throw usageProblem(
       "--partition cannot be used with --group",
@@ -105,22 +125,22 @@ export function readingOf(
     );
   }
   const nowMs = terminal.platform.clock.nowMs();
-  const until = options.text("until");
+  const until = options.until;
   const reading = {
     topics,
-    regex: options.has("regex"),
+    regex: options.regex === true,
     group,
     partitions: partition === undefined ? undefined : parseNumbers(partition),
-    from: parsePosition(options.text("from") ?? from, nowMs, "from"),
+    from: parsePosition(options.from ?? from, nowMs, "from"),
     until: until === undefined ? undefined : parsePosition(until, nowMs, "until"),
     limits: {
-      count: options.integer("count", { min: 1 }) ?? Infinity,
-      untilEnd: options.has("until-end"),
-      idleMs: options.duration("idle") ?? Infinity,
+      count: options.count ?? Infinity,
+      untilEnd: options["until-end"] === true,
+      idleMs: options.idle ?? Infinity,
     },
-    uncommitted: options.has("uncommitted"),
+    uncommitted: options.uncommitted === true,
     matches: filterOf(options, schemas?.decoder),
-    prepare: options.has("grep") ? schemas?.prepare : undefined,
+    prepare: options.grep !== undefined ? schemas?.prepare : undefined,
   };
   const isEnd = reading.from.kind === "earliest" || reading.from.kind === "latest";
   if (group !== undefined && !isEnd) {
@@ -135,17 +155,17 @@ export function readingOf(
 function printerOf(
   terminal: Terminal,
   topics: readonly string[],
-  options: Options,
+  options: Options<typeof consumeCommand | typeof tail>,
   schemas: SchemaDecoder | undefined,
 ): RecordPrinter {
-  const asked = options.choice("output", RECORD_FORMATS);
-  const types = typesOf([...options.list("decode"), ...options.list("serdes")], decoderOf);
+  const asked = options.output;
+  const types = typesOf([...options.decode, ...options.serdes], decoderOf);
   const { key = schemas?.decoder, value = schemas?.decoder } = types;
   const printer = makePrinter(terminal, {
     format: asked ?? (terminal.stdout.isTTY === true ? "table" : "ndjson"),
-    template: options.text("template") ?? options.text("format"),
+    template: options.template ?? options.format,
     decoders: { key, value },
-    withTopic: topics.length > 1 || options.has("regex"),
+    withTopic: topics.length > 1 || options.regex,
     highlight: highlightOf(options),
   });
   return schemas === undefined ? printer : { ...printer, prepare: schemas.prepare };
@@ -154,7 +174,7 @@ function printerOf(
 /** Decodes messages with the schema registry, if there is one. */
 export async function schemaDecoderOf(
   terminal: Terminal,
-  options: Options,
+  options: ConnectionOptions,
 ): Promise<SchemaDecoder | undefined> {
   if (!hasRegistry(terminal, options)) return undefined;
   const { registryOf } = await import("../connection/registry.ts");
@@ -164,7 +184,7 @@ export async function schemaDecoderOf(
   return new Loaded(client);
 }
 
-function highlightOf(options: Options): RegExp | undefined {
+function highlightOf(options: Options<typeof consumeCommand | typeof tail>): RegExp | undefined {
   const grep = grepOf(options);
   return grep === undefined ? undefined : new RegExp(grep.source, "gu");
 }
@@ -175,7 +195,7 @@ function highlightOf(options: Options): RegExp | undefined {
  */
 export async function consume(
   terminal: Terminal,
-  options: Options,
+  options: ConnectionOptions,
   reading: Reading,
   printer: RecordPrinter,
   newest?: number,

@@ -4,7 +4,8 @@ import {
   type BrokerMetadata,
   type ClusterOptions,
 } from "../../client/cluster/cluster.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { doctor } from "../specs/tools.ts";
 import { connectionSettings, type ConnectionSettings } from "../connection/settings.ts";
 import { bootstrapOf, clusterOptions } from "../connection/with-cluster.ts";
 import { adviceOnAddress, adviceOnFailure, type Situation } from "../doctor/advice.ts";
@@ -24,10 +25,10 @@ const DEFAULT_TIMEOUT_MS = 5_000;
 export async function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof doctor>,
 ): Promise<ExitCode> {
   const settings = connectionSettings(terminal, options);
-  const timeoutMs = options.duration("timeout") ?? DEFAULT_TIMEOUT_MS;
+  const timeoutMs = options.timeout ?? DEFAULT_TIMEOUT_MS;
   const client = await clusterOptions(terminal, options, settings);
   const { checks, answer } = await examine(settings, client, timeoutMs);
   const listing: Listing<Check> = {

@@ -11,7 +11,9 @@ import { parseScramArgument } from "../../controller/scram-argument.ts";
 import { isReservedUuid, uuidBytes } from "../../core/uuid.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { randomUuid } from "../../platform/random.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { format } from "../specs/node.ts";
+import type { kafkaStorageFormat } from "../specs/kafka.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { missingClusterId } from "../start/cluster-id.ts";
 import { readNodeConfiguration } from "../start/node-configuration.ts";
@@ -19,20 +21,23 @@ import { isForPeople, outputFormat, stringifyJson } from "../output/listing.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 
+/** `moldau format` has only some of the options of Kafka's tool. */
+type FormatOptions = Partial<Options<typeof kafkaStorageFormat>>;
+
 /** `moldau format`. */
 export async function run(
   terminal: Terminal,
   [file]: readonly string[],
-  options: Options,
+  options: Options<typeof format>,
 ): Promise<ExitCode> {
   const { loaded, environment } = readNodeConfiguration(terminal, file, options);
   const { config } = loaded;
-  const givenId = options.text("cluster-id") ?? environment.clusterId;
+  const givenId = options["cluster-id"] ?? environment.clusterId;
   const problem =
     givenId === undefined ? missingClusterId(config, terminal.platform.random) : undefined;
   if (problem !== undefined) throw problem;
   const clusterId = givenId ?? randomUuid(terminal.platform.random);
-  if (options.has("dry-run")) {
+  if (options["dry-run"]) {
     await write(terminal.stdout, `would format ${foldersOf(config).join(", ")} as ${clusterId}\n`);
     return ExitCode.ok;
   }
@@ -46,10 +51,10 @@ export async function run(
 export async function runKafkaStorage(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaStorageFormat>,
 ): Promise<ExitCode> {
-  const file = options.text("config");
-  const clusterId = options.text("cluster-id");
+  const file = options.config;
+  const clusterId = options["cluster-id"];
   if (file === undefined)
     throw usageProblem("kafka-storage format needs --config, a properties file");
   if (clusterId === undefined) {
@@ -58,7 +63,7 @@ export async function runKafkaStorage(
       "create one: moldau kafka-storage random-uuid",
     );
   }
-  const { loaded } = readNodeConfiguration({ ...terminal, env: {} }, file, options);
+  const { loaded } = readNodeConfiguration({ ...terminal, env: {} }, file, {});
   const result = formatNode(terminal.platform, loaded.config, clusterId, options);
   const lines = [
     ...(result.alreadyFormatted.length > 0 && result.formatted.size === 0
@@ -87,7 +92,7 @@ function formatNode(
   platform: Platform,
   config: BrokerConfig,
   clusterId: string,
-  options: Options,
+  options: FormatOptions,
 ): FormatResult {
   if (uuidBytes(clusterId) === undefined || isReservedUuid(clusterId)) {
     throw usageProblem(
@@ -97,8 +102,8 @@ function formatNode(
   }
   const isController = config.get("process.roles").includes("controller");
   const featureLevels = new Map<string, number>();
-  for (const [name, level] of options.pairs("feature")) featureLevels.set(name, Number(level));
-  const releaseVersion = options.text("release-version");
+  for (const [name, level] of options.feature ?? []) featureLevels.set(name, Number(level));
+  const releaseVersion = options["release-version"];
   return formatStorage({
     platform,
     logDirs: logDirsOf(config),
@@ -107,24 +112,24 @@ function formatNode(
     clusterId,
     isController,
     quorum: quorumOf(config, options),
-    ignoreFormatted: options.has("ignore-formatted"),
+    ignoreFormatted: options["ignore-formatted"] === true,
     featureLevels,
-    scramRecords: options
-      .list("add-scram")
-      .map((argument) => parseScramArgument(argument, platform.random)),
+    scramRecords: (options["add-scram"] ?? []).map((argument) =>
+      parseScramArgument(argument, platform.random),
+    ),
     ...(releaseVersion === undefined ? {} : { releaseVersion }),
   });
 }
 
-function quorumOf(config: BrokerConfig, options: Options): InitialQuorum {
-  const initial = options.text("initial-controllers");
+function quorumOf(config: BrokerConfig, options: FormatOptions): InitialQuorum {
+  const initial = options["initial-controllers"];
   const { advertisedControllers: controllers } = nodeListeners(config);
   const [listener] = controllers;
   if (initial !== undefined) {
     const parsed = parseInitialControllers(initial, listener?.name ?? "CONTROLLER");
     return { kind: "initial-controllers", controllers: parsed };
   }
-  if (options.has("standalone")) {
+  if (options.standalone) {
     const endpoints = controllers.map(({ name, host, port }) => ({
       name,
       host: host === "" ? "localhost" : host,
@@ -132,7 +137,7 @@ function quorumOf(config: BrokerConfig, options: Options): InitialQuorum {
     }));
     return { kind: "standalone", endpoints };
   }
-  return { kind: options.has("no-initial-controllers") ? "none" : "static" };
+  return { kind: options["no-initial-controllers"] ? "none" : "static" };
 }
 
 function inWords(

@@ -10,7 +10,8 @@ import {
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import { carryOut, difference, type Change } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { groupDelete, groupDeleteOffsets } from "../specs/group.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { groupNames, missingGroup, refuseOtherTypes } from "../resources/groups.ts";
@@ -23,7 +24,7 @@ import type { Terminal } from "../terminal/terminal.ts";
 export function runDelete(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof groupDelete>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const names = await groupNames(cluster, args, options);
@@ -45,14 +46,14 @@ export function runDelete(
 export async function groupDeletions(
   cluster: Cluster,
   names: readonly string[],
-  options: Options,
+  options: Pick<Options<typeof groupDelete>, "if-exists">,
   type?: GroupType,
 ): Promise<Change[]> {
   const changes: Change[] = [];
   for (const { name, value, error } of await describeGroups(cluster, names)) {
     const base = { kind: "group", name, action: "delete", differences: [] } as const;
     if (error?.code === "GROUP_ID_NOT_FOUND") {
-      const settled = options.has("if-exists")
+      const settled = options["if-exists"]
         ? ({ result: "unchanged" } as const)
         : ({ result: "failed", error: await missingGroup(cluster, name) } as const);
       changes.push({ ...base, settled });
@@ -77,7 +78,7 @@ interface OffsetDeletion extends Change, TopicPartition {}
 export function runDeleteOffsets(
   terminal: Terminal,
   [group = "", ...texts]: readonly string[],
-  options: Options,
+  options: Options<typeof groupDeleteOffsets>,
 ): Promise<ExitCode> {
   const wanted = texts.map(parsePartitions);
   return withCluster(terminal, options, async (cluster) => {
@@ -115,7 +116,7 @@ interface TopicDeletion extends Change {
 /** Share groups can only delete the offsets of whole topics. */
 async function deleteTopics(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof groupDeleteOffsets>,
   cluster: Cluster,
   group: string,
   wanted: readonly ReturnType<typeof parsePartitions>[],

@@ -3,7 +3,8 @@ import type { GroupType } from "../../client/admin/names/group-types.ts";
 import type { GroupPartitionLag } from "../../client/admin/lag.ts";
 import { tasksBySubtopology } from "../../client/admin/streams-groups.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { groupDescribe } from "../specs/group.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { stateColor } from "../resources/group-filter.ts";
@@ -27,10 +28,10 @@ type Subtopology = NonNullable<GroupDescriptionItem["subtopologies"]>[number];
 export function run(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof groupDescribe>,
   type?: GroupType,
 ): Promise<ExitCode> {
-  const wanted = options.list("topic").map(parsePartitions);
+  const wanted = options.topic.map(parsePartitions);
   return withCluster(terminal, options, async (cluster) => {
     const groups = await groupsWithLag(cluster, await groupNames(cluster, args, options, type));
     if (type !== undefined)
@@ -39,14 +40,14 @@ export function run(
         type,
       );
     const items = groups.map((group) => itemOf(group, wanted));
-    if (options.has("state")) {
+    if (options.state) {
       await printItems(terminal, options, stateListing(items));
-    } else if (options.text("output") === "csv") {
+    } else if (options.output === "csv") {
       await printCsv(terminal, options, items);
     } else {
       const listing = { ...stateListing(items), items };
       await printItems(terminal, options, listing, (wide) =>
-        items.map((item) => inWords(terminal, item, options.has("members"), wide)).join("\n"),
+        items.map((item) => inWords(terminal, item, options.members, wide)).join("\n"),
       );
     }
     return ExitCode.ok;
@@ -126,7 +127,7 @@ const groupFacts: readonly Column<GroupDescriptionItem>[] = [
 /** Prints one row per partition, or per member with `--members`. */
 function printCsv(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof groupDescribe>,
   items: readonly GroupDescriptionItem[],
 ): Promise<void> {
   const groups = {
@@ -134,7 +135,7 @@ function printCsv(
     name: { title: "group", of: ({ group }: GroupDescriptionItem) => group },
     facts: groupFacts,
   };
-  if (options.has("members")) {
+  if (options.members) {
     const rowsOf = ({ members }: GroupDescriptionItem) => members;
     const listing = nestedListing({ ...groups, rowsOf, columns: memberColumns });
     return printItems(terminal, options, listing);

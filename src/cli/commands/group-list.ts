@@ -1,7 +1,8 @@
 import { listGroups } from "../../client/admin/groups.ts";
 import type { GroupType } from "../../client/admin/names/group-types.ts";
 import { groupLagOf, type GroupLag } from "../../client/admin/lag.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { groupList } from "../specs/group.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { groupFilter, stateColor } from "../resources/group-filter.ts";
@@ -14,13 +15,13 @@ import type { Terminal } from "../terminal/terminal.ts";
 export function run(
   terminal: Terminal,
   patterns: readonly string[],
-  options: Options,
+  options: Options<typeof groupList>,
   type?: GroupType,
 ): Promise<ExitCode> {
   const filter = { ...groupFilter(options), ...(type === undefined ? {} : { types: [type] }) };
   // Members and lag need requests for each group, which takes long with thousands of groups.
   const format = outputFormat(terminal, options);
-  const withDetails = options.has("template") || (format !== "table" && format !== "id");
+  const withDetails = options.template !== undefined || (format !== "table" && format !== "id");
   return withCluster(terminal, options, async (cluster) => {
     const listed = matching(await listGroups(cluster, filter), patterns, ({ group }) => group);
     const details = new Map<string, GroupLag>();
@@ -44,8 +45,8 @@ export function run(
   });
 }
 
-function isNarrowed(options: Options): boolean {
-  return options.has("state") || options.has("type");
+function isNarrowed(options: Options<typeof groupList>): boolean {
+  return options.state !== undefined || options.type !== undefined;
 }
 
 function groupListing(

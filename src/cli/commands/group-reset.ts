@@ -6,7 +6,9 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { carryOut, difference, type Change } from "./change-plan.ts";
 import { deleteInternalTopics, internalTopicsByGroup, topicDeletion } from "./internal-topics.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { ChangeOptions } from "../specs/common.ts";
+import type { groupReset, groupSeek } from "../specs/group.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { readInput } from "../files/read-file.ts";
@@ -31,11 +33,11 @@ import { partitionsOf } from "../resources/topics.ts";
 export function runReset(
   terminal: Terminal,
   [group = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof groupReset>,
   type?: "Streams",
 ): Promise<ExitCode> {
   const target = targetOf(options, terminal.platform.clock.nowMs());
-  const file = options.text("from-file");
+  const file = options["from-file"];
   if ((target === undefined) === (file === undefined)) {
     throw usageProblem("use one of --to, --shift and --from-file");
   }
@@ -46,7 +48,7 @@ export function runReset(
         : await streamsOffsetsOf(cluster, group);
     const wanted =
       file === undefined
-        ? await targetsFor(cluster, group, offsets, options.list("topic"), target)
+        ? await targetsFor(cluster, group, offsets, options.topic, target)
         : wantedIn(await readInput(terminal, file), file, group);
     if (wanted.length === 0 && file !== undefined) throw noOffsets(file, group);
     return moveGroup(terminal, options, cluster, group, wanted, "reset", offsets);
@@ -66,7 +68,7 @@ export function wantedIn(text: string, file: string, group: string): WantedOffse
 export function runSeek(
   terminal: Terminal,
   [group = "", ...texts]: readonly string[],
-  options: Options,
+  options: Options<typeof groupSeek>,
 ): Promise<ExitCode> {
   const nowMs = terminal.platform.clock.nowMs();
   const seeks = texts.map((text) => {
@@ -89,9 +91,9 @@ export function runSeek(
   });
 }
 
-function targetOf(options: Options, nowMs: number): OffsetTarget | undefined {
-  const to = options.text("to");
-  const shift = options.integer("shift", { min: -Number.MAX_SAFE_INTEGER });
+function targetOf(options: Options<typeof groupReset>, nowMs: number): OffsetTarget | undefined {
+  const to = options.to;
+  const shift = options.shift;
   if (to !== undefined && shift !== undefined)
     throw usageProblem("use only one of --to and --shift");
   if (shift !== undefined) return { kind: "shift", count: shift };
@@ -182,7 +184,7 @@ interface GroupMove extends Change, OffsetMove {}
 
 async function moveGroup(
   terminal: Terminal,
-  options: Options,
+  options: ChangeOptions & Partial<Pick<Options<typeof groupReset>, "to-file">>,
   cluster: Cluster,
   group: string,
   wanted: readonly WantedOffset[],
@@ -190,7 +192,7 @@ async function moveGroup(
   offsets: GroupOffsets,
 ): Promise<ExitCode> {
   const moves = await planOffsetMoves(cluster, offsets.committed, wanted);
-  const file = options.text("to-file");
+  const file = options["to-file"];
   if (file !== undefined) {
     if (!(await mayWriteTo(terminal, options, file))) return ExitCode.failed;
     writeText(file, offsetsCsv(moves));
@@ -206,7 +208,7 @@ async function moveGroup(
       ...(isSame ? { settled: { result: "unchanged" } } : {}),
     };
   });
-  if (!options.has("dry-run")) await refuseMembers(cluster, group);
+  if (!options["dry-run"]) await refuseMembers(cluster, group);
   const count = changes.filter(({ settled }) => settled === undefined).length;
   const topics = offsets.internalTopics ?? [];
   const andDelete =

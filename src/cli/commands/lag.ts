@@ -4,7 +4,8 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import { groupBy } from "../../client/partitions.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { lag } from "../specs/tools.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { stateColor } from "../resources/group-filter.ts";
@@ -26,15 +27,15 @@ type By = "group" | "topic" | "partition";
 export async function run(
   terminal: Terminal,
   patterns: readonly string[],
-  options: Options,
+  options: Options<typeof lag>,
 ): Promise<ExitCode> {
-  const by = options.choice("by", ["group", "topic", "partition"]) ?? "topic";
-  const everyMs = options.duration("every") ?? DEFAULT_EVERY_MS;
+  const by = options.by ?? "topic";
+  const everyMs = options.every ?? DEFAULT_EVERY_MS;
   const isLive = readByPeople(terminal, options) && terminal.stdout.isTTY === true;
-  const watches = options.has("watch") || (isLive && !options.has("once"));
+  const watches = options.watch || (isLive && !options.once);
   const screen = watches && isLive ? new Screen(terminal) : undefined;
   const show = async (cluster: Cluster, stop: AbortSignal): Promise<ExitCode> => {
-    const watch = new LagWatch(cluster, patterns, by, options.has("behind"));
+    const watch = new LagWatch(cluster, patterns, by, options.behind);
     for (;;) {
       const rows = await watch.sample();
       if (rows.length === 0 && patterns.length > 0 && !watches && watch.groupCount === 0) {

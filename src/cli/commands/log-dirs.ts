@@ -1,7 +1,8 @@
 import { describeLogDirs, type BrokerLogDirs } from "../../client/admin/log-dirs.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import { groupBy } from "../../client/partitions.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { logDirs } from "../specs/cluster.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { bytesText, freeText, printItems } from "../output/listing.ts";
@@ -14,11 +15,11 @@ import type { Terminal } from "../terminal/terminal.ts";
 export function run(
   terminal: Terminal,
   patterns: readonly string[],
-  options: Options,
+  options: Options<typeof logDirs>,
 ): Promise<ExitCode> {
-  const only = options.text("broker");
+  const only = options.broker;
   const brokers = only === undefined ? undefined : parseNumbers(only);
-  const asked = options.choice("by", ["directory", "topic", "replica"]);
+  const asked = options.by;
   const by = asked ?? (patterns.length > 0 ? "topic" : "directory");
   return withCluster(terminal, options, async (cluster) => {
     const outcomes = await describeLogDirs(cluster, brokers ?? null);

@@ -1,7 +1,8 @@
 import { basename, resolve } from "node:path";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Disk } from "../../platform/disk.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { logDump } from "../specs/node.ts";
 import type { BatchEntry, DumpOptions, Entry, RecordEntry } from "../dump/entry.ts";
 import { entriesOf, kindOfFile } from "../dump/files.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -13,15 +14,15 @@ import { paintFor, write, type Paint, type Terminal } from "../terminal/terminal
 export async function run(
   terminal: Terminal,
   paths: readonly string[],
-  options: Options,
+  options: Options<typeof logDump>,
 ): Promise<ExitCode> {
-  const asked = options.choice("output", ["table", "ndjson"]);
+  const asked = options.output;
   const inWords = (asked ?? (terminal.stdout.isTTY === true ? "table" : "ndjson")) === "table";
   const dump = {
-    withRecords: options.has("records"),
-    fromOffset: options.integer("from", { min: 0 }) ?? 0,
+    withRecords: options.records,
+    fromOffset: options.from ?? 0,
   };
-  const count = options.integer("count", { min: 1 }) ?? Infinity;
+  const count = options.count ?? Infinity;
   const files = paths.flatMap((path) => filesAt(terminal.platform.disk, resolve(path)));
   let failed = 0;
   for (const [index, file] of files.entries()) {

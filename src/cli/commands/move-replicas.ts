@@ -9,7 +9,8 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { bytesText } from "../output/listing.ts";
 import { parseBytes } from "../../core/byte-units.ts";
-import type { Options } from "../parsing/options.ts";
+import type { ChangeOptions, waitOptions } from "../specs/common.ts";
+import type { Values } from "../specs/option.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { difference, type Change, type Outcome } from "./change-plan.ts";
@@ -38,7 +39,7 @@ export function movesOf(moves: readonly PartitionMove[]): Move[] {
  */
 export async function moveReplicas(
   terminal: Terminal,
-  options: Options,
+  options: ChangeOptions & Partial<Values<typeof waitOptions>>,
   cluster: Cluster,
   moves: readonly Move[],
 ): Promise<readonly Outcome[]> {
@@ -46,16 +47,16 @@ export async function moveReplicas(
   const wanted = moves.map(({ partition }) => partition);
   const outcomes = await startMoves(cluster, wanted, { bytesPerSecond });
   const started = wanted.filter((_, index) => outcomes[index]?.error === undefined);
-  if (started.length > 0 && !options.has("no-wait")) await moved(terminal, cluster, started);
-  if (bytesPerSecond !== undefined && !options.has("no-wait")) {
+  if (started.length > 0 && !options["no-wait"]) await moved(terminal, cluster, started);
+  if (bytesPerSecond !== undefined && !options["no-wait"]) {
     await clearThrottle(cluster, [...new Set(wanted.map(({ topic }) => topic))]);
   }
   return outcomes.map(({ error }) => ({ error }));
 }
 
 /** Bytes per second of `--throttle`. */
-function throttleIn(options: Options): number | undefined {
-  const text = options.text("throttle");
+function throttleIn(options: Partial<Values<typeof waitOptions>>): number | undefined {
+  const text = options.throttle;
   if (text === undefined) return undefined;
   const bytes = parseBytes(text);
   if (bytes !== undefined && bytes >= 1) return Math.round(bytes);

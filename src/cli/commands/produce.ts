@@ -1,7 +1,10 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { RawRecord, RecordMetadata } from "../../client/producer/records/producer-record.ts";
 import { Producer } from "../../client/producer/producer.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { ConnectionOptions, OutputOptions } from "../specs/common.ts";
+import { givenOf } from "../specs/option.ts";
+import type { produce as produceCommand } from "../specs/record.ts";
 import { hasRegistry } from "../connection/settings.ts";
 import { timeoutMsOf, withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -34,8 +37,23 @@ import type { Encoders } from "../records/schema-encoder.ts";
 import { unlessStopped } from "../records/stoppable.ts";
 import { acksOf, sendingOf } from "../records/client-properties.ts";
 import { withStop } from "../terminal/stop-signal.ts";
-import { COMPRESSIONS } from "../parsing/choices.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
+
+/** How to send records. `replay` and Kafka's console producer have only some of these options. */
+export type SendingOptions = ConnectionOptions &
+  OutputOptions &
+  Partial<
+    Pick<
+      Options<typeof produceCommand>,
+      | "acks"
+      | "compression"
+      | "create"
+      | "dry-run"
+      | "tee"
+      | "transactional-id"
+      | "transaction-timeout"
+    >
+  > & { readonly lingerMs?: number | undefined };
 
 /** The records to send, and their source. */
 export interface Input {
@@ -53,10 +71,10 @@ export interface Input {
 export async function run(
   terminal: Terminal,
   [topic = "", ...values]: readonly string[],
-  options: Options,
+  options: Options<typeof produceCommand>,
 ): Promise<ExitCode> {
-  let encoders: Encoders = typesOf(options.list("encode"), encoderOf);
-  const usesSchemas = ["key-schema", "value-schema"].some((name) => options.has(name));
+  let encoders: Encoders = typesOf(options.encode, encoderOf);
+  const usesSchemas = givenOf(options, ["key-schema", "value-schema"]).length > 0;
   if (usesSchemas || hasRegistry(terminal, options)) {
     const { withSchemas } = await import("../records/schema-encoder.ts");
     encoders = await withSchemas(terminal, topic, options, encoders);
@@ -64,9 +82,9 @@ export async function run(
   const input = inputOptions(options, encoders);
   refuseUseless(options, input.format, values.length > 0);
   const position = new InputPosition();
-  const count = options.integer("count", { min: 1 }) ?? Infinity;
+  const count = options.count ?? Infinity;
   const given = givenRecords(values, options, input);
-  const files = options.list("file");
+  const files = options.file;
   return produce(terminal, topic, options, {
     runs: given ?? recordRunsIn(terminal, files, input, position),
     position,
@@ -79,9 +97,13 @@ export async function run(
 }
 
 /** Refuses options that have no effect together with others. */
-function refuseUseless(options: Options, format: InputOptions["format"], hasValues: boolean): void {
-  const refuse = (flags: readonly string[], other: string): void => {
-    const flag = flags.find((one) => options.has(one));
+function refuseUseless(
+  options: Options<typeof produceCommand>,
+  format: InputOptions["format"],
+  hasValues: boolean,
+): void {
+  const refuse = (flags: readonly (keyof typeof options)[], other: string): void => {
+    const [flag] = givenOf(options, flags);
     if (flag !== undefined) throw usageProblem(`--${flag} has no effect with ${other}`);
   };
   if (format === "ndjson") refuse(["key-separator"], "--format ndjson");
@@ -93,7 +115,7 @@ function refuseUseless(options: Options, format: InputOptions["format"], hasValu
 export async function produce(
   terminal: Terminal,
   topic: string,
-  options: Options,
+  options: SendingOptions,
   input: Input,
 ): Promise<ExitCode> {
   const { clock } = terminal.platform;
@@ -101,16 +123,16 @@ export async function produce(
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
       // Before any input is read, so that a missing topic is reported before the user has typed lines.
-      const create = options.has("create") && !options.has("dry-run");
+      const create = options.create === true && !options["dry-run"];
       const { partitions } = await cluster.topic(topic, { create });
       const check = partitionCheck(topic, partitions.length);
-      if (options.has("dry-run")) return dryRun(terminal, topic, input, check);
+      if (options["dry-run"]) return dryRun(terminal, topic, input, check);
       await input.check?.(stoppable(check, stop)).catch((thrown: unknown) => {
         throw nothingWritten(thrown);
       });
       const how = producerOptions(options, properties);
       const sending = { terminal, cluster, topic, options, how, input, check, stop };
-      const tally = await (options.has("transactional-id")
+      const tally = await (options["transactional-id"] !== undefined
         ? sendInOneTransaction(sending)
         : send(sending));
       return conclude(terminal, topic, tally, clock.monotonicMs() - startedMs);
@@ -129,7 +151,7 @@ interface Sending {
   readonly terminal: Terminal;
   readonly cluster: Cluster;
   readonly topic: string;
-  readonly options: Options;
+  readonly options: SendingOptions;
   readonly how: ReturnType<typeof producerOptions>;
   readonly input: Input;
   readonly check: RecordCheck;
@@ -147,13 +169,13 @@ async function sendInOneTransaction(sending: Sending): Promise<Tally> {
   const { sendInTransaction } = await import("../records/transaction.ts");
   const records = checkedRecords(input, check, teeOf(terminal, options));
   const sent = await sendInTransaction(cluster, {
-    transactionalId: options.text("transactional-id") ?? "",
+    transactionalId: options["transactional-id"] ?? "",
     topic,
     records: unlessStopped(terminal, records, stop),
     timeoutMs: timeoutMsOf(options),
     options: rest,
   });
-  if (options.has("output")) sent.forEach(makeReport(terminal, options));
+  if (options.output !== undefined) sent.forEach(makeReport(terminal, options));
   return { sent: sent.length, failed: 0, problems: new Map(), stopped: undefined };
 }
 
@@ -167,7 +189,7 @@ async function send(sending: Sending): Promise<Tally> {
     check,
     howToContinue: input.howToContinue,
     before: teeOf(terminal, options),
-    after: options.has("output") ? makeReport(terminal, options) : undefined,
+    after: options.output !== undefined ? makeReport(terminal, options) : undefined,
   });
   await importing.run(terminal, new Producer(cluster, rest), input.runs, stop);
   return importing;
@@ -175,38 +197,28 @@ async function send(sending: Sending): Promise<Tally> {
 
 function teeOf(
   terminal: Terminal,
-  options: Options,
+  options: SendingOptions,
 ): ((record: RawRecord) => Promise<void>) | undefined {
-  if (!options.has("tee")) return undefined;
+  if (!options.tee) return undefined;
   return ({ value }) => write(terminal.stdout, Buffer.concat([Buffer.from(value ?? ""), NEWLINE]));
 }
 
 const NEWLINE = Buffer.from("\n");
 
 /** The options of the producer: flags take precedence over properties. */
-export function producerOptions(options: Options, properties: ReadonlyMap<string, string>) {
+export function producerOptions(options: SendingOptions, properties: ReadonlyMap<string, string>) {
   const configured = sendingOf(properties);
-  const acks = options.text("acks");
+  const { acks, lingerMs, timeout, "transaction-timeout": transactionTimeoutMs } = options;
   return {
     deliveryTimeoutMs: timeoutMsOf(options),
     ...configured,
     acks: acks === undefined ? (configured.acks ?? -1) : acksOf(acks),
-    compression: options.choice("compression", COMPRESSIONS) ?? configured.compression ?? "none",
-    createTopics: options.has("create"),
-    ...durations(options, { linger: "lingerMs", timeout: "deliveryTimeoutMs" }),
-    ...durations(options, { "transaction-timeout": "transactionTimeoutMs" }),
+    compression: options.compression ?? configured.compression ?? "none",
+    createTopics: options.create === true,
+    ...(lingerMs === undefined ? {} : { lingerMs }),
+    ...(timeout === undefined ? {} : { deliveryTimeoutMs: timeout }),
+    ...(transactionTimeoutMs === undefined ? {} : { transactionTimeoutMs }),
   } as const;
-}
-
-/** The durations of the given flags, under the names of the producer's options. */
-function durations<K extends string>(
-  options: Options,
-  names: Readonly<Record<string, K>>,
-): { [P in K]?: number } {
-  const given = Object.entries(names).filter(([flag]) => options.has(flag));
-  return Object.fromEntries(given.map(([flag, name]) => [name, options.duration(flag)])) as {
-    [P in K]?: number;
-  };
 }
 
 /** Reads all records without sending them. */
@@ -230,7 +242,10 @@ async function dryRun(
 }
 
 /** Creates the function that prints each acknowledged record. */
-function makeReport(terminal: Terminal, options: Options): (metadata: RecordMetadata) => void {
+function makeReport(
+  terminal: Terminal,
+  options: OutputOptions,
+): (metadata: RecordMetadata) => void {
   const format = outputFormat(terminal, options);
   if (isForPeople(format)) {
     return ({ partition, offset }) => terminal.stdout.write(`${partition}@${offset}\n`);
@@ -277,10 +292,10 @@ async function conclude(
 /** The records from arguments, or the tombstone; undefined if the records come from input. */
 function givenRecords(
   values: readonly string[],
-  options: Options,
+  options: Options<typeof produceCommand>,
   input: InputOptions,
 ): RecordRuns | undefined {
-  if (options.has("tombstone")) {
+  if (options.tombstone) {
     const { key } = input.fixed;
     if (key === undefined || key === null)
       throw usageProblem("--tombstone needs the --key to delete");
@@ -306,25 +321,28 @@ function* recordsOf(values: readonly string[], input: InputOptions): Generator<R
   }
 }
 
-function inputOptions(options: Options, encoders: Encoders): InputOptions {
+function inputOptions(options: Options<typeof produceCommand>, encoders: Encoders): InputOptions {
   return {
-    format: options.choice("format", ["lines", "ndjson", "whole"]) ?? "lines",
-    delimiter: options.text("delimiter"),
-    keySeparator: options.text("key-separator"),
+    format: options.format ?? "lines",
+    delimiter: options.delimiter,
+    keySeparator: options["key-separator"],
     headers: undefined,
     fixed: fixedParts(options, encoders.key),
     encodeKey: encoders.key,
     encodeValue: encoders.value,
-    emptyIsNull: options.has("empty-is-null"),
-    nullMarker: options.text("null"),
+    emptyIsNull: options["empty-is-null"],
+    nullMarker: options.null,
     lenient: false,
-    fromLine: options.integer("from-line", { min: 1 }),
+    fromLine: options["from-line"],
   };
 }
 
-function fixedParts(options: Options, encodeKey: InputOptions["encodeKey"]): FixedParts {
-  const key = options.text("key");
-  const headers = options.list("header").map((entry) => {
+function fixedParts(
+  options: Options<typeof produceCommand>,
+  encodeKey: InputOptions["encodeKey"],
+): FixedParts {
+  const key = options.key;
+  const headers = options.header.map((entry) => {
     const equals = entry.indexOf("=");
     if (equals <= 0) throw usageProblem(`--header takes name=value, not "${entry}"`);
     return [entry.slice(0, equals), entry.slice(equals + 1)] as const;
@@ -332,7 +350,7 @@ function fixedParts(options: Options, encodeKey: InputOptions["encodeKey"]): Fix
   return {
     key: key === undefined ? undefined : (encodeKey ?? Buffer.from)(key),
     headers,
-    partition: options.integer("partition", { min: 0 }),
-    timestamp: timestampOf(options.text("timestamp")),
+    partition: options.partition,
+    timestamp: timestampOf(options.timestamp),
   };
 }

@@ -1,7 +1,16 @@
 import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { carryOut, difference, type Change } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type {
+  profileCreate,
+  profileDelete,
+  profileEdit,
+  profileList,
+  profileRename,
+  profileShow,
+  profileUse,
+} from "../specs/profile.ts";
 import { knownNames, shownValue } from "../connection/properties.ts";
 import { readClientProperties } from "../connection/property-file.ts";
 import { jaasText } from "../../config/jaas.ts";
@@ -23,12 +32,12 @@ type Properties = ReadonlyMap<string, string>;
 export async function runCreate(
   terminal: Terminal,
   [name = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof profileCreate>,
 ): Promise<ExitCode> {
   checkProfileName(name);
   const store = new ProfileStore(terminal);
   const exists = store.has(name);
-  if (exists && !options.has("replace")) {
+  if (exists && !options.replace) {
     throw new Problem("MLD3015", `the profile ${name} already exists`, {
       remedy: "change it with moldau profile edit, or pass --replace",
     });
@@ -45,28 +54,31 @@ export async function runCreate(
     changes: [change],
     apply: () => {
       store.write(name, after);
-      if (options.has("use")) store.use(name);
+      if (options.use) store.use(name);
       return Promise.resolve([{}]);
     },
   });
 }
 
 /** The properties from options alone: of the environment, only the password of `--user` is used. */
-async function propertiesOf(terminal: Terminal, options: Options): Promise<Properties> {
+async function propertiesOf(
+  terminal: Terminal,
+  options: Options<typeof profileCreate>,
+): Promise<Properties> {
   const kept = propertiesOfOptions(options);
   if (!kept.has("bootstrap.servers")) {
     throw usageProblem("a profile needs an address", "add -b host:9092");
   }
   bootstrapOf(kept);
-  const file = options.text("password-file");
+  const file = options["password-file"];
   const fromEnvironment = terminal.env["MOLDAU_PASSWORD"];
   if (file !== undefined) kept.set("sasl.password", await passwordIn(terminal, file));
-  else if (options.has("user") && fromEnvironment !== undefined && fromEnvironment !== "") {
+  else if (options.user !== undefined && fromEnvironment !== undefined && fromEnvironment !== "") {
     kept.set("sasl.password", fromEnvironment);
   }
   checkSecurity(kept);
   // Without a type, Java would read the file as a JKS store.
-  if (options.has("ca")) kept.set("ssl.truststore.type", "PEM");
+  if (options.ca !== undefined) kept.set("ssl.truststore.type", "PEM");
   const login = await completeLogin(terminal, options, loginOf(kept));
   if (login !== undefined && login.mechanism !== "OAUTHBEARER") {
     kept.set("sasl.mechanism", login.mechanism);
@@ -103,7 +115,7 @@ function differencesOf(before: Properties, after: Properties) {
 export function runUse(
   terminal: Terminal,
   [name = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof profileUse>,
 ): Promise<ExitCode> {
   const store = new ProfileStore(terminal);
   const before = store.inUse();
@@ -127,7 +139,7 @@ export function runUse(
 export async function runList(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof profileList>,
 ): Promise<ExitCode> {
   const store = new ProfileStore(terminal);
   const inUse = terminal.env["MOLDAU_PROFILE"] ?? store.inUse();
@@ -181,7 +193,7 @@ function nameOrInUse(terminal: Terminal, store: ProfileStore, name: string | und
 export async function runShow(
   terminal: Terminal,
   [name]: readonly string[],
-  options: Options,
+  options: Options<typeof profileShow>,
 ): Promise<ExitCode> {
   const store = new ProfileStore(terminal);
   const shown = store.read(nameOrInUse(terminal, store, name));
@@ -214,7 +226,7 @@ export async function runShow(
 export async function runEdit(
   terminal: Terminal,
   [name]: readonly string[],
-  options: Options,
+  options: Options<typeof profileEdit>,
 ): Promise<ExitCode> {
   const store = new ProfileStore(terminal);
   const profile = store.read(nameOrInUse(terminal, store, name));
@@ -270,7 +282,7 @@ function edit(editor: string, file: string): Promise<void> {
 export function runDelete(
   terminal: Terminal,
   names: readonly string[],
-  options: Options,
+  options: Options<typeof profileDelete>,
 ): Promise<ExitCode> {
   const store = new ProfileStore(terminal);
   const changes = names.map((name): Change => {
@@ -295,7 +307,7 @@ export function runDelete(
 export function runRename(
   terminal: Terminal,
   [name = "", to = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof profileRename>,
 ): Promise<ExitCode> {
   const store = new ProfileStore(terminal);
   store.read(name);

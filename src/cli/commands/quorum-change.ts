@@ -6,7 +6,8 @@ import {
 } from "../../client/admin/quorum.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import { withCluster } from "../connection/with-cluster.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { quorumAdd, quorumRemove } from "../specs/cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -20,7 +21,7 @@ interface VoterChange extends Change {
 export function runAdd(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof quorumAdd>,
 ): Promise<ExitCode> {
   const added = args.map(addressOf);
   return withCluster(terminal, options, async (cluster) => {
@@ -61,7 +62,7 @@ function addressOf(text: string): { id: number; host: string; port: number } {
 export function runRemove(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof quorumRemove>,
 ): Promise<ExitCode> {
   const ids = idsOf(args);
   return withCluster(terminal, options, async (cluster) => {

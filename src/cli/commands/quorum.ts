@@ -3,7 +3,8 @@ import {
   type QuorumDescription,
   type QuorumReplica,
 } from "../../client/admin/quorum.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { quorumDescribe, quorumReplication } from "../specs/cluster.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { durationText } from "../parsing/duration.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -56,7 +57,7 @@ export function quorumItem(quorum: QuorumDescription, clusterId: string | null):
 export function runDescribe(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof quorumDescribe>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const item = quorumItem(await describeMetadataQuorum(cluster), cluster.clusterId);
@@ -97,7 +98,7 @@ export function runDescribe(
 export function runReplication(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof quorumReplication>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const items = rowsOf(await describeMetadataQuorum(cluster));

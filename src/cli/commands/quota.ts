@@ -8,7 +8,8 @@ import {
 } from "../../client/admin/quotas.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { carryOut, difference } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { quotaList, quotaSet, quotaUnset } from "../specs/security.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { bytesText, printItems, readByPeople } from "../output/listing.ts";
@@ -63,7 +64,7 @@ function entityText(entity: QuotaEntity): string {
 export function runList(
   terminal: Terminal,
   words: readonly string[],
-  options: Options,
+  options: Options<typeof quotaList>,
 ): Promise<ExitCode> {
   const { entity, rest } = splitEntity(words);
   if (rest[0] !== undefined) throw notAnEntity(rest[0]);
@@ -121,7 +122,7 @@ function notAnEntity(word: string): Error {
 export function runSet(
   terminal: Terminal,
   words: readonly string[],
-  options: Options,
+  options: Options<typeof quotaSet>,
 ): Promise<ExitCode> {
   const { entity, rest } = splitEntity(words);
   if (Object.keys(entity).length === 0) throw notAnEntity(words[0] ?? "");
@@ -157,7 +158,7 @@ export function parseQuota(text: string): [name: string, value: number] {
 export function runUnset(
   terminal: Terminal,
   words: readonly string[],
-  options: Options,
+  options: Options<typeof quotaUnset>,
 ): Promise<ExitCode> {
   const { entity, rest } = splitEntity(words);
   if (Object.keys(entity).length === 0) throw notAnEntity(words[0] ?? "");
@@ -176,7 +177,7 @@ async function quotasOf(cluster: Cluster, entity: QuotaEntity): Promise<ClientQu
 
 async function alter(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof quotaSet | typeof quotaUnset>,
   cluster: Cluster,
   entity: QuotaEntity,
   quotas: Readonly<Record<string, number | null>>,

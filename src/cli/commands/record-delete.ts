@@ -1,7 +1,8 @@
 import { deleteRecords } from "../../client/admin/offsets.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import { carryOut, difference, type Change } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { recordDelete } from "../specs/record.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { readInput } from "../files/read-file.ts";
@@ -25,10 +26,10 @@ interface Deletion extends Change, TopicPartition {
 export function run(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof recordDelete>,
 ): Promise<ExitCode> {
-  const file = options.text("offset-json-file");
-  const before = options.text("before");
+  const file = options["offset-json-file"];
+  const before = options.before;
   if ((file === undefined) === (before === undefined)) {
     throw usageProblem("use one of --before and --offset-json-file");
   }

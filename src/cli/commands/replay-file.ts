@@ -3,7 +3,8 @@ import { Producer } from "../../client/producer/producer.ts";
 import { RateLimit } from "../../client/producer/copying/rate-limit.ts";
 import { headersToWrite } from "../../client/topics/headers.ts";
 import { carryOut, difference, type Change, type Outcome } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { replay } from "../specs/record.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { filterOf } from "../records/filter.ts";
@@ -20,21 +21,21 @@ export function fromFile(
   terminal: Terminal,
   file: string,
   target: string,
-  options: Options,
+  options: Options<typeof replay>,
 ): Promise<ExitCode> {
   const input: InputOptions = {
     ...PLAIN_INPUT,
     format: "ndjson",
-    keepPartitions: options.has("keep-partitions"),
-    fromLine: options.integer("from-line", { min: 1 }),
+    keepPartitions: options["keep-partitions"],
+    fromLine: options["from-line"],
   };
-  const count = options.integer("count", { min: 1 }) ?? Infinity;
+  const count = options.count ?? Infinity;
   const position = new InputPosition();
   const runs = selected(recordRunsIn(terminal, [file], input, position), selectionOf(options));
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
-      const isDry = options.has("dry-run");
-      const create = options.has("create") && !isDry;
+      const isDry = options["dry-run"];
+      const create = options.create && !isDry;
       const { partitions } = await cluster.topic(target, { create });
       const check = partitionCheck(target, partitions.length);
       if (isDry) {
@@ -46,7 +47,7 @@ export function fromFile(
         throw nothingWritten(thrown);
       });
       const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
-      const perSecond = options.integer("rate", { min: 1 }) ?? Infinity;
+      const perSecond = options.rate ?? Infinity;
       const rate = new RateLimit(cluster.platform.clock, perSecond);
       const importing = new Import({
         topic: target,
@@ -82,7 +83,7 @@ export function changeOf(topic: string, differences: Change["differences"]): Cha
 /** Prints the number of records for `--dry-run`. */
 export function printPlan(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof replay>,
   topic: string,
   count: number,
 ): Promise<ExitCode> {
@@ -93,9 +94,9 @@ export function printPlan(
 /** Returns the record to send, or `undefined` to skip it. */
 type Selection = (record: RawRecord) => RawRecord | undefined;
 
-function selectionOf(options: Options): Selection {
+function selectionOf(options: Options<typeof replay>): Selection {
   const matches = filterOf(options);
-  const fresh = options.has("new-timestamps");
+  const fresh = options["new-timestamps"];
   return (record) => {
     if (matches !== undefined && !matches(printableOf(record))) return undefined;
     return fresh ? { ...record, timestamp: undefined } : record;

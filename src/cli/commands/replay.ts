@@ -5,7 +5,9 @@ import { RateLimit } from "../../client/producer/copying/rate-limit.ts";
 import { copyOfRecord } from "../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import { carryOut, difference, type Outcome } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import { givenOf } from "../specs/option.ts";
+import type { replay } from "../specs/record.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { countText, stringifyJson } from "../output/listing.ts";
@@ -26,23 +28,24 @@ const TOPIC_FLAGS = ["from", "until", "partition", "uncommitted", "follow"] as c
 export function run(
   terminal: Terminal,
   [source = "", target]: readonly string[],
-  options: Options,
+  options: Options<typeof replay>,
 ): Promise<ExitCode> {
-  const file = options.text("to-file");
+  const file = options["to-file"];
   if ((target === undefined) === (file === undefined)) {
     throw usageProblem("name a target: a topic, or --to-file");
   }
-  if (options.has("from-file")) {
-    const wrong = file === undefined ? TOPIC_FLAGS.find((flag) => options.has(flag)) : "to-file";
+  if (options["from-file"]) {
+    const wrong = file === undefined ? givenOf(options, TOPIC_FLAGS)[0] : "to-file";
     if (wrong !== undefined) throw usageProblem(`--${wrong} cannot be used with --from-file`);
     return fromFile(terminal, source, target ?? "", options);
   }
-  if (options.has("from-line")) throw usageProblem("--from-line needs --from-file");
+  if (options["from-line"] !== undefined) throw usageProblem("--from-line needs --from-file");
   return withStop((signal) =>
     withCluster(terminal, options, async (cluster, properties) => {
-      const schemas = options.has("grep") ? await schemaDecoderOf(terminal, options) : undefined;
+      const schemas =
+        options.grep !== undefined ? await schemaDecoderOf(terminal, options) : undefined;
       const reading = boundedReading(terminal, source, options, schemas);
-      const perSecond = options.integer("rate", { min: 1 });
+      const perSecond = options.rate;
       const replay = { terminal, options, properties, cluster, source, reading, perSecond, signal };
       return target === undefined ? toFile(replay, file ?? "") : toTopic(replay, target);
     }),
@@ -51,7 +54,7 @@ export function run(
 
 interface Replay {
   readonly terminal: Terminal;
-  readonly options: Options;
+  readonly options: Options<typeof replay>;
   readonly properties: ReadonlyMap<string, string>;
   readonly cluster: Cluster;
   readonly source: string;
@@ -64,17 +67,17 @@ interface Replay {
 function boundedReading(
   terminal: Terminal,
   source: string,
-  options: Options,
+  options: Options<typeof replay>,
   schemas: SchemaDecoder | undefined,
 ): Reading {
   const reading = readingOf(terminal, [source], options, "earliest", schemas);
-  if (options.has("follow") || reading.until !== undefined) return reading;
+  if (options.follow || reading.until !== undefined) return reading;
   return { ...reading, until: { kind: "latest" } };
 }
 
 async function toFile(replay: Replay, file: string): Promise<ExitCode> {
   const { terminal, options, cluster, properties, reading, signal, perSecond = Infinity } = replay;
-  const isDry = options.has("dry-run");
+  const isDry = options["dry-run"];
   const rate = new RateLimit(cluster.platform.clock, isDry ? Infinity : perSecond);
   const isStdout = file === "-";
   if (!isStdout && !isDry && !(await mayWriteTo(terminal, options, file))) return ExitCode.failed;
@@ -105,7 +108,7 @@ async function toFile(replay: Replay, file: string): Promise<ExitCode> {
 /** Copies the records, and reports the target topic as a change. */
 async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   const { terminal, options, properties, cluster, source, reading, perSecond, signal } = replay;
-  if (options.has("dry-run")) {
+  if (options["dry-run"]) {
     let count = 0;
     await read(
       { cluster, properties, reading, signal },
@@ -113,7 +116,7 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
     );
     return printPlan(terminal, options, target, count);
   }
-  if (options.has("create")) await createTopicLike(cluster, { source, target });
+  if (options.create) await createTopicLike(cluster, { source, target });
   await cluster.topic(target);
   const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
   const producer = new Producer(cluster, { ...how, createTopics: false });
@@ -135,8 +138,8 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
 async function copy(replay: Replay, writer: TopicWriter): Promise<void> {
   const { options, properties, cluster, reading, signal } = replay;
   const how = {
-    keepPartition: options.has("keep-partitions"),
-    newTimestamp: options.has("new-timestamps"),
+    keepPartition: options["keep-partitions"],
+    newTimestamp: options["new-timestamps"],
   };
   await read(
     { cluster, properties, reading, signal },

@@ -3,15 +3,20 @@ import {
   orMissing,
   type RegistryClient,
 } from "../../schemas/registry-client.ts";
-import {
-  SCHEMA_TYPES,
-  type SchemaReference,
-  type SchemaText,
-} from "../../schemas/schema-format.ts";
+import { type SchemaReference, type SchemaText } from "../../schemas/schema-format.ts";
 import { neededRegistry } from "../connection/registry.ts";
 import { printItems } from "../output/listing.ts";
 import { wholeName } from "../parsing/name-patterns.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type {
+  schemaCheck,
+  schemaCompatibility,
+  schemaDelete,
+  schemaList,
+  schemaRegister,
+  schemaShow,
+  schemaTypes,
+} from "../specs/schema.ts";
 import { schemaInFile } from "../records/schema-encoder.ts";
 import type { LevelRow, SchemaProblemRow, SchemaRow, SubjectRow } from "../shapes/schema.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -26,7 +31,7 @@ const REQUESTS_MAX = 20;
 export async function runList(
   terminal: Terminal,
   patterns: readonly string[],
-  options: Options,
+  options: Options<typeof schemaList>,
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
   const wanted = patterns.map((pattern) => wholeName(pattern));
@@ -60,7 +65,7 @@ export async function runList(
 export async function runShow(
   terminal: Terminal,
   [subject = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof schemaShow>,
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
   const { schemaType: type, ...found } = await client.version(subject, versionOf(options));
@@ -87,15 +92,15 @@ function readable({ type, schema }: SchemaRow): string {
   return type === "PROTOBUF" ? schema.trimEnd() : JSON.stringify(JSON.parse(schema), null, 2);
 }
 
-function versionOf(options: Options): number | "latest" {
-  return options.integer("version", { min: 1 }) ?? "latest";
+function versionOf(options: Options<typeof schemaShow | typeof schemaTypes>): number | "latest" {
+  return options.version ?? "latest";
 }
 
 /** `moldau schema register`. */
 export async function runRegister(
   terminal: Terminal,
   [subject = "", file = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof schemaRegister>,
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
   const schema = schemaOf(file, options);
@@ -133,9 +138,12 @@ async function versionWith(
   return orMissing(async () => (await client.lookup(subject, schema)).version);
 }
 
-function schemaOf(file: string, options: Options): SchemaText {
-  const type = options.choice("type", SCHEMA_TYPES);
-  const references = options.list("reference").map((text): SchemaReference => {
+function schemaOf(
+  file: string,
+  options: Options<typeof schemaCheck | typeof schemaRegister>,
+): SchemaText {
+  const type = options.type;
+  const references = options.reference.map((text): SchemaReference => {
     const [, name, subject, version] = /^([^=]+)=(.+):(\d+)$/.exec(text) ?? [];
     if (name === undefined || subject === undefined) {
       throw usageProblem(`--reference takes name=subject:version, not "${text}"`);
@@ -149,7 +157,7 @@ function schemaOf(file: string, options: Options): SchemaText {
 export async function runCheck(
   terminal: Terminal,
   [subject = "", file = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof schemaCheck>,
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
   const problems = await client.incompatibilities(subject, schemaOf(file, options));
@@ -169,11 +177,11 @@ export async function runCheck(
 export async function runDelete(
   terminal: Terminal,
   subjects: readonly string[],
-  options: Options,
+  options: Options<typeof schemaDelete>,
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
-  const version = options.integer("version", { min: 1 });
-  const permanent = options.has("permanent");
+  const version = options.version;
+  const permanent = options.permanent;
   if (version !== undefined && subjects.length > 1)
     throw usageProblem("--version takes one subject");
   const which = version === undefined ? "" : ` version ${version}`;
@@ -201,7 +209,7 @@ export async function runDelete(
 export async function runCompatibility(
   terminal: Terminal,
   [name = "-", asked]: readonly string[],
-  options: Options,
+  options: Options<typeof schemaCompatibility>,
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
   const subject = name === "-" ? undefined : name;
@@ -233,7 +241,7 @@ export async function runCompatibility(
 export async function runTypes(
   terminal: Terminal,
   [subject = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof schemaTypes>,
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
   const [{ SchemaSerde }, { typescriptTypes }] = await Promise.all([

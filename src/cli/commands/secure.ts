@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { issueCertificate } from "../../security/certificates.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { secure } from "../specs/node.ts";
 import { NODE_DAYS, renewAuthority } from "../secure/authority.ts";
 import { ADMIN, bootstrapOf, newPassword, writeClientFiles } from "../secure/client-files.ts";
 import { machinesIn, parseHosts } from "../secure/machine-folders.ts";
@@ -14,25 +15,24 @@ import { usageProblem } from "../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 
 const PORT = 9092;
-const PORT_MAX = 65_535;
 const LOCAL_NAMES = ["localhost", "127.0.0.1", "::1"];
 
 /** `moldau secure`: everything that TLS and logins need, for the nodes of one data folder. */
 export async function run(
   terminal: Terminal,
   users: readonly string[],
-  options: Options,
+  options: Options<typeof secure>,
 ): Promise<ExitCode> {
   const wrong = users.find((user) => !/^[\w.-]{1,100}$/.test(user));
   if (wrong !== undefined) {
     throw usageProblem(`"${wrong}" is not a user name`, "use letters, digits, dots and dashes");
   }
-  const hosts = options.list("host");
-  const port = options.integer("port", { min: 1, max: PORT_MAX }) ?? PORT;
-  const folder = SecureFolder.of(options.text("data") ?? DATA_FOLDER);
+  const hosts = options.host;
+  const port = options.port ?? PORT;
+  const folder = SecureFolder.of(options.data ?? DATA_FOLDER);
   const isNew = !folder.exists;
   folder.create();
-  const nodes = options.text("nodes");
+  const nodes = options.nodes;
   const known = machinesIn(folder);
   if (nodes !== undefined || known.length > 0) {
     if (hosts.length > 0) throw usageProblem("--host is for one machine, --nodes for several");
@@ -56,7 +56,7 @@ export async function run(
     writeClientFiles(folder, { user, password: newPassword(terminal.platform.random), bootstrap });
   }
   folder.newUsers = [...new Set([...folder.newUsers, ...added])];
-  const data = options.text("data");
+  const data = options.data;
   const start = data === undefined ? "start" : `start --data ${data}`;
   await write(terminal.stdout, summary(terminal, folder, { isNew, added, hosts, start }));
   return ExitCode.ok;

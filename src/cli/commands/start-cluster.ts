@@ -4,7 +4,8 @@ import type { BrokerSettingName } from "../../config/broker-settings.ts";
 import { addressText } from "../../host/console/node-addresses.ts";
 import { ClusterInsight } from "../../host/console/insight/cluster-insight.ts";
 import type { Logger } from "../../telemetry/logger.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { start as startCommand } from "../specs/start.ts";
 import { announce } from "../start/announcement.ts";
 import { banner, type NodeFacts } from "../start/banner.ts";
 import { openClusterFolder, type ClusterFolder } from "../../host/cluster/cluster-folder.ts";
@@ -47,12 +48,12 @@ export interface ClusterStart {
 /** `moldau start --brokers`: a cluster of processes on this machine, which start and stop together. */
 export async function startCluster(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof startCommand>,
   start: ClusterStart,
 ): Promise<ExitCode> {
   const { platform } = terminal;
   const { brokers, isTemporary, file } = start;
-  if (/:\/\/|:\d+$/.test(options.text("advertised") ?? "")) {
+  if (/:\/\/|:\d+$/.test(options.advertised ?? "")) {
     throw usageProblem("--advertised takes only a host name with --brokers; --port sets the ports");
   }
   const { loaded, environment } = readNodeConfiguration(terminal, file, options, start.folder);
@@ -63,7 +64,7 @@ export async function startCluster(
   for (const notice of loaded.notices) logger.warn(notice.message, { settings: notice.settings });
   const folder = openClusterFolder(platform, start.folder, brokers, environment.clusterId);
   const listeners = await listenersOfNodes(loaded.config, folder.nodes, new FreePorts(platform));
-  const readyFile = new ClusterReadyFile(options.text("ready-file"));
+  const readyFile = new ClusterReadyFile(options["ready-file"]);
   const plans = plansOf(terminal, options, start, folder, { config: loaded.config, listeners });
   const { cluster, insight } = processesOf(terminal, plans, { logger, isJson, readyFile });
   const ending = new Ending(platform.clock);
@@ -170,7 +171,7 @@ function refuseOwnSettings(config: BrokerConfig): void {
 
 function plansOf(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof startCommand>,
   { folder, file }: ClusterStart,
   { clusterId, nodes }: ClusterFolder,
   { config, listeners }: { readonly config: BrokerConfig; readonly listeners: NodesListeners },
@@ -180,7 +181,7 @@ function plansOf(
   return nodes.map((node, index): ProcessPlan => {
     const set = [
       ...defaultsOf(config, nodes.length, index),
-      ...options.list("set"),
+      ...options.set,
       `process.roles=${node.isController ? "broker,controller" : "broker"}`,
       `node.id=${node.id}`,
       ...(listeners.settings[index] ?? []),
@@ -192,7 +193,7 @@ function plansOf(
       "--log-format",
       logFormat(options, forPeople),
       "--log-level",
-      options.text("log-level") ?? (forPeople ? "warn" : "info"),
+      options["log-level"] ?? (forPeople ? "warn" : "info"),
     ];
     return { id: node.id, isController: node.isController, args, env };
   });

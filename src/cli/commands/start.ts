@@ -9,7 +9,8 @@ import { addressesOfNode } from "../../host/console/node-addresses.ts";
 import type { HostedNode } from "../../host/hosted-node.ts";
 import type { Disk } from "../../platform/disk.ts";
 import type { Logger } from "../../telemetry/logger.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { dev, start } from "../specs/start.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { DATA_FOLDER, readNodeConfiguration } from "../start/node-configuration.ts";
 import { checkConsoleOptions } from "../console/start-console.ts";
@@ -27,7 +28,7 @@ import { openHttpServers, type HttpServers } from "../start/http-servers.ts";
 export function run(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof start>,
 ): Promise<ExitCode> {
   return startAndServe(terminal, args[0], options, undefined);
 }
@@ -36,21 +37,19 @@ export function run(
 export async function runDev(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof dev>,
 ): Promise<ExitCode> {
   const folder = fs.mkdtempSync(join(tmpdir(), "moldau-dev-"));
   const remove = (): void => fs.rmSync(folder, { recursive: true, force: true });
   process.on("exit", remove);
   try {
-    const set = [...DEV_SETTINGS, ...options.list("set")];
-    return await startAndServe(terminal, undefined, options.with("set", set), folder);
+    const set = [...DEV_SETTINGS, ...options.set];
+    return await startAndServe(terminal, undefined, { ...options, set, data: folder }, folder);
   } finally {
     remove();
     process.off("exit", remove);
   }
 }
-
-const BROKERS_MAX = 99;
 
 /** As in Kafka's example configuration: the first member of a group does not wait for others. */
 const DEV_SETTINGS = ["group.initial.rebalance.delay.ms=0"];
@@ -58,12 +57,12 @@ const DEV_SETTINGS = ["group.initial.rebalance.delay.ms=0"];
 async function startAndServe(
   terminal: Terminal,
   given: string | undefined,
-  options: Options,
+  options: Options<typeof start>,
   temporary: string | undefined,
 ): Promise<ExitCode> {
   checkConsoleOptions(terminal.platform, options);
   const forPeople = terminal.stdout.isTTY === true;
-  const dataFolder = temporary ?? options.text("data");
+  const dataFolder = temporary ?? options.data;
   const secured =
     given === undefined && temporary === undefined ? securedBy(terminal, dataFolder) : undefined;
   const file = given ?? secured?.settings;
@@ -91,7 +90,7 @@ async function startAndServe(
   await hosted.serveUntil(ending.signal.then((name) => logger.info("stopping", { signal: name })));
   logger.info("stopped");
   endSoon();
-  const readyFile = options.text("ready-file");
+  const readyFile = options["ready-file"];
   if (readyFile !== undefined) fs.rmSync(readyFile, { force: true });
   return ExitCode.ok;
 }
@@ -99,7 +98,7 @@ async function startAndServe(
 /** The console and the schema registry of a single node. */
 function serversOf(
   { platform }: Terminal,
-  options: Options,
+  options: Options<typeof start>,
   { node, config, bootstrap: [first] }: HostedNode,
   logger: Logger,
 ): Promise<HttpServers> {
@@ -113,12 +112,17 @@ function serversOf(
 }
 
 /** Says in all places that the node is ready. */
-function announceAll(terminal: Terminal, options: Options, facts: NodeFacts, logger: Logger): void {
+function announceAll(
+  terminal: Terminal,
+  options: Options<typeof start>,
+  facts: NodeFacts,
+  logger: Logger,
+): void {
   const forPeople = terminal.stdout.isTTY === true;
   const isJson = logFormat(options, forPeople) === "json";
   if (forPeople && !isJson) terminal.stdout.write(banner(terminal, facts));
   else announce(facts, logger, isJson);
-  const readyFile = options.text("ready-file");
+  const readyFile = options["ready-file"];
   if (readyFile !== undefined) writeReadyFile(readyFile, facts);
 }
 
@@ -138,9 +142,9 @@ function adminConfig(folder: SecureFolder): string {
 function clusterToStart(
   disk: Disk,
   config: BrokerConfig,
-  options: Options,
+  options: Options<typeof start>,
 ): { readonly brokers: number; readonly folder: string } | undefined {
-  const asked = options.integer("brokers", { min: 1, max: BROKERS_MAX });
+  const asked = options.brokers;
   const [folder = "", ...others] = logDirsOf(config);
   if (asked === undefined && (others.length > 0 || config.isExplicit("process.roles"))) return;
   if (others.length > 0) throw usageProblem("--brokers keeps all data in one folder: give --data");

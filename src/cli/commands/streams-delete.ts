@@ -2,7 +2,8 @@ import { deleteGroups } from "../../client/admin/groups.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { countText } from "../output/listing.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { streamsDelete } from "../specs/streams.ts";
 import { groupNames } from "../resources/groups.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -16,7 +17,7 @@ const TYPE = "Streams";
 export function runDelete(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof streamsDelete>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const names = await groupNames(cluster, args, options, TYPE);

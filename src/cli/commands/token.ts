@@ -9,7 +9,8 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { printItems } from "../output/listing.ts";
 import { notFound } from "../parsing/name-patterns.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { tokenCreate, tokenDelete, tokenList, tokenRenew } from "../specs/security.ts";
 import type { TokenRow } from "../shapes/security.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -28,7 +29,7 @@ function timeText(timestampMs: number): string {
 export function runList(
   terminal: Terminal,
   owners: readonly string[],
-  options: Options,
+  options: Options<typeof tokenList>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const wanted = owners.length === 0 ? {} : { owners: owners.map(principalOf) };
@@ -71,11 +72,11 @@ function rowOf({
 export function runCreate(
   terminal: Terminal,
   _words: readonly string[],
-  options: Options,
+  options: Options<typeof tokenCreate>,
 ): Promise<ExitCode> {
-  const owner = options.text("owner");
-  const renewers = options.list("renewer").map(principalOf);
-  const maxLifetimeMs = options.duration("lifetime");
+  const owner = options.owner;
+  const renewers = options.renewer.map(principalOf);
+  const maxLifetimeMs = options.lifetime;
   return withCluster(terminal, options, (cluster) =>
     carryOut(terminal, options, {
       changes: [
@@ -128,9 +129,9 @@ async function tokensNamed(cluster: Cluster, ids: readonly string[]): Promise<De
 export function runRenew(
   terminal: Terminal,
   ids: readonly string[],
-  options: Options,
+  options: Options<typeof tokenRenew>,
 ): Promise<ExitCode> {
-  const renewPeriodMs = options.duration("for");
+  const renewPeriodMs = options.for;
   return withCluster(terminal, options, async (cluster) => {
     const changes = (await tokensNamed(cluster, ids)).map((token): TokenChange => {
       return { kind: "token", name: token.tokenId, action: "alter", differences: [], token };
@@ -152,7 +153,7 @@ export function runRenew(
 export function runDelete(
   terminal: Terminal,
   ids: readonly string[],
-  options: Options,
+  options: Options<typeof tokenDelete>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const changes = (await tokensNamed(cluster, ids)).map((token): TokenChange => {

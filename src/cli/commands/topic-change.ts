@@ -12,7 +12,8 @@ import {
 } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { carryOut, difference, type Change, type Outcome } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { topicAlter, topicCreate, topicDelete, topicEmpty } from "../specs/topic.ts";
 import { explainSetting, valueWithout } from "../resources/configs.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
@@ -27,13 +28,13 @@ import { missingTopic, topicNames } from "../resources/topics.ts";
 export async function runCreate(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof topicCreate>,
 ): Promise<ExitCode> {
-  const configs = Object.fromEntries(options.pairs("config"));
-  const assign = options.text("assign");
+  const configs = Object.fromEntries(options.config);
+  const assign = options.assign;
   const wanted = {
-    partitions: options.integer("partitions", { min: 1, max: 1_000_000 }),
-    replicationFactor: options.integer("replicas", { min: 1, max: 32_767 }),
+    partitions: options.partitions,
+    replicationFactor: options.replicas,
   };
   if (assign !== undefined && (wanted.partitions ?? wanted.replicationFactor) !== undefined) {
     throw usageProblem("--assign cannot be used with --partitions or --replicas");
@@ -51,7 +52,7 @@ export async function runCreate(
         error: explainSetting(error, Object.keys(configs), names),
       }));
     };
-    const isDry = options.has("dry-run");
+    const isDry = options["dry-run"];
     const checked = isDry ? await create(true) : [];
     const changes = topics.map((topic, index): Change => {
       const base = { kind: "topic", name: topic.name, action: "create" } as const;
@@ -72,7 +73,7 @@ export async function runCreate(
         return created.map(({ error, code, value }, index): Outcome => {
           if (error === undefined)
             return { differences: createdDifferences(topics[index]!, value) };
-          const isAccepted = code === "TOPIC_ALREADY_EXISTS" && options.has("if-not-exists");
+          const isAccepted = code === "TOPIC_ALREADY_EXISTS" && options["if-not-exists"];
           return isAccepted ? { unchanged: true } : { error };
         });
       },
@@ -83,9 +84,9 @@ export async function runCreate(
 /** The result of a dry run: an existing topic is no error with `--if-not-exists`. */
 function settledBy(
   { code, error }: { readonly code: string | undefined; readonly error?: unknown },
-  options: Options,
+  options: Options<typeof topicCreate>,
 ): NonNullable<Change["settled"]> {
-  const isAccepted = code === "TOPIC_ALREADY_EXISTS" && options.has("if-not-exists");
+  const isAccepted = code === "TOPIC_ALREADY_EXISTS" && options["if-not-exists"];
   return isAccepted ? { result: "unchanged" } : { result: "failed", error };
 }
 
@@ -125,7 +126,7 @@ interface Found {
 async function findTopics(
   cluster: Cluster,
   names: readonly string[],
-  options: Options,
+  options: Options<typeof topicAlter | typeof topicDelete | typeof topicEmpty>,
   action: Change["action"],
 ): Promise<Found> {
   const topics: TopicDescription[] = [];
@@ -137,7 +138,7 @@ async function findTopics(
       continue;
     }
     if (error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
-    const settled = options.has("if-exists")
+    const settled = options["if-exists"]
       ? ({ result: "unchanged" } as const)
       : ({ result: "failed", error: await missingTopic(cluster, name) } as const);
     missing.push({ kind: "topic", name, action, differences: [], settled });
@@ -154,13 +155,13 @@ interface Alteration extends Change {
 export async function runAlter(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof topicAlter>,
 ): Promise<ExitCode> {
-  const partitions = options.integer("partitions", { min: 1 });
-  const replicas = options.integer("replicas", { min: 1, max: 32_767 });
+  const partitions = options.partitions;
+  const replicas = options.replicas;
   const configs: ConfigChange[] = [
-    ...[...options.pairs("config")].map(([name, value]) => ({ name, value })),
-    ...options.list("unset").map((name) => ({ name, value: null })),
+    ...[...options.config].map(([name, value]) => ({ name, value })),
+    ...options.unset.map((name) => ({ name, value: null })),
   ];
   if (replicas !== undefined) {
     if (partitions !== undefined || configs.length > 0) {
@@ -181,7 +182,7 @@ export async function runAlter(
     const changes = await Promise.all(
       topics.map((topic) => alterationOf(cluster, topic, partitions, configs)),
     );
-    const isDry = options.has("dry-run");
+    const isDry = options["dry-run"];
     const checked = isDry ? await alter(cluster, changes, true) : [];
     const planned = changes.map((change, index): Alteration => {
       const { error } = checked[index] ?? {};
@@ -266,7 +267,7 @@ async function alter(
 export function runDelete(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof topicDelete>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const names = await topicNames(cluster, args, options);
@@ -318,9 +319,9 @@ interface Emptying extends Change {
 export function runEmpty(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof topicEmpty>,
 ): Promise<ExitCode> {
-  const only = options.text("partition");
+  const only = options.partition;
   const numbers = only === undefined ? undefined : parseNumbers(only);
   return withCluster(terminal, options, async (cluster) => {
     const names = await topicNames(cluster, args, options);

@@ -5,7 +5,8 @@ import { replicaSizes } from "../../client/admin/log-dirs.ts";
 import { listLogBounds } from "../../client/admin/log-positions.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { topicDescribe } from "../specs/topic.ts";
 import { sourceText } from "../resources/configs.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -21,7 +22,7 @@ import { missingTopic, topicNames } from "../resources/topics.ts";
 export function run(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof topicDescribe>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const names = await topicNames(cluster, args, options);
@@ -33,7 +34,7 @@ export function run(
       }
       items.push(await itemOf(cluster, valueOf(outcome)));
     }
-    if (options.text("output") === "csv") {
+    if (options.output === "csv") {
       await printItems(terminal, options, csvListing(items));
       return ExitCode.ok;
     }

@@ -1,7 +1,8 @@
 import { listTopics, type TopicDescription } from "../../client/admin/describe-topics.ts";
 import { replicaSizes } from "../../client/admin/log-dirs.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { topicList } from "../specs/topic.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { bytesText, outputFormat, printItems, type Listing } from "../output/listing.ts";
@@ -14,11 +15,11 @@ import type { Terminal } from "../terminal/terminal.ts";
 export function run(
   terminal: Terminal,
   patterns: readonly string[],
-  options: Options,
+  options: Options<typeof topicList>,
 ): Promise<ExitCode> {
-  const sort = options.choice("sort", ["name", "size", "partitions"]) ?? "name";
+  const sort = options.sort ?? "name";
   return withCluster(terminal, options, async (cluster) => {
-    const includeInternal = options.has("internal") || patterns.length > 0;
+    const includeInternal = options.internal || patterns.length > 0;
     const needsSizes = outputFormat(terminal, options) !== "id" || sort === "size";
     const [topics, sizes] = await Promise.all([
       listTopics(cluster, { includeInternal }),
@@ -26,7 +27,7 @@ export function run(
     ]);
     const rows = matching(topics, patterns, ({ name }) => name)
       .map((topic) => rowOf(topic, sizes))
-      .filter((row) => !options.has("unhealthy") || row.underReplicated + row.leaderless > 0)
+      .filter((row) => !options.unhealthy || row.underReplicated + row.leaderless > 0)
       .sort(orders[sort]);
     await printItems(terminal, options, topicListing(rows, patterns));
     return ExitCode.ok;

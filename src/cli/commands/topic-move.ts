@@ -1,7 +1,8 @@
 import { planMoves, type MoveRequest } from "../../client/admin/placement/partition-moves.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { parseNumbers } from "../parsing/name-patterns.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { topicAlter, topicMove } from "../specs/topic.ts";
 import { allTopicNames, missingTopic, topicNames } from "../resources/topics.ts";
 import type { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -13,9 +14,9 @@ import { moveReplicas, movesOf } from "./move-replicas.ts";
 export function runMove(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof topicMove>,
 ): Promise<ExitCode> {
-  const text = options.text("to");
+  const text = options.to;
   if (text === undefined)
     throw usageProblem("name the brokers: --to 1,2,3", "see: moldau broker list");
   const to = parseNumbers(text, text);
@@ -26,7 +27,7 @@ export function runMove(
 export function runResize(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof topicAlter>,
   replicas: number,
 ): Promise<ExitCode> {
   return move(terminal, args, options, (topics) => ({ kind: "resize", topics, replicas }));
@@ -35,7 +36,7 @@ export function runResize(
 function move(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof topicAlter | typeof topicMove>,
   requestOf: (topics: readonly string[]) => MoveRequest,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {

@@ -1,4 +1,5 @@
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { topicOffsets } from "../specs/topic.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { printItems } from "../output/listing.ts";
@@ -13,12 +14,12 @@ import { partitionsOf } from "../resources/topics.ts";
 export function run(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof topicOffsets>,
 ): Promise<ExitCode> {
-  const text = options.text("at");
+  const text = options.at;
   const at =
     text === undefined ? undefined : parsePosition(text, terminal.platform.clock.nowMs(), "at");
-  const readCommitted = options.has("committed");
+  const readCommitted = options.committed;
   return withCluster(terminal, options, async (cluster) => {
     const partitions = await partitionsOf(cluster, args);
     const bounds = await logBounds(cluster, partitions, { readCommitted });

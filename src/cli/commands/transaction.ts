@@ -13,7 +13,14 @@ import {
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { carryOut, difference } from "./change-plan.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type {
+  txnAbort,
+  txnDescribe,
+  txnHanging,
+  txnList,
+  txnProducers,
+} from "../specs/transaction.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { durationText } from "../parsing/duration.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -46,10 +53,10 @@ const STATES: NonNullable<ListTransactionsOptions["states"]> = [
 export function runList(
   terminal: Terminal,
   patterns: readonly string[],
-  options: Options,
+  options: Options<typeof txnList>,
 ): Promise<ExitCode> {
-  const states = wordsOf(options.text("state"), STATES, "state");
-  const runningLongerThanMs = options.duration("longer-than");
+  const states = wordsOf(options.state, STATES, "state");
+  const runningLongerThanMs = options["longer-than"];
   return withCluster(terminal, options, async (cluster) => {
     const listed = await listTransactions(cluster, { states, runningLongerThanMs });
     const items = matching(listed, patterns, ({ transactionalId }) => transactionalId);
@@ -88,7 +95,7 @@ function stateColor(state: string): keyof Paint | undefined {
 export function runDescribe(
   terminal: Terminal,
   ids: readonly string[],
-  options: Options,
+  options: Options<typeof txnDescribe>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const items: TransactionItem[] = [];
@@ -160,7 +167,7 @@ async function missingTransaction(cluster: Cluster, id: string): Promise<Problem
 export function runProducers(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof txnProducers>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const partitions = await partitionsOf(cluster, args);
@@ -221,9 +228,9 @@ export function runProducers(
 export function runHanging(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof txnHanging>,
 ): Promise<ExitCode> {
-  const olderThanMs = options.duration("older-than") ?? TRANSACTION_TIMEOUT_MAX_MS;
+  const olderThanMs = options["older-than"] ?? TRANSACTION_TIMEOUT_MAX_MS;
   return withCluster(terminal, options, async (cluster) => {
     const partitions =
       args.length > 0 ? await partitionsOf(cluster, args) : await everywhere(cluster);
@@ -281,7 +288,7 @@ function startText({ topic, partition, startOffset }: HangingRow): string {
 export function runAbort(
   terminal: Terminal,
   [what = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof txnAbort>,
 ): Promise<ExitCode> {
   const place = /^(.+):(\d+)@(\d+)$/.exec(what);
   return withCluster(terminal, options, (cluster) =>
@@ -297,7 +304,7 @@ export function runAbort(
 
 async function abortById(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof txnAbort>,
   cluster: Cluster,
   id: string,
 ): Promise<ExitCode> {
@@ -319,7 +326,7 @@ async function abortById(
 
 async function abortAt(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof txnAbort>,
   cluster: Cluster,
   place: TopicPartition & { readonly startOffset: number },
 ): Promise<ExitCode> {

@@ -6,7 +6,8 @@ import {
 import { askSecret } from "../terminal/prompt.ts";
 import { carryOut, difference, type Change, type Outcome } from "./change-plan.ts";
 import { alterCredentials } from "../resources/scram-credentials.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { userDelete, userList, userSet } from "../specs/security.ts";
 import { passwordIn } from "../connection/secure.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
@@ -20,14 +21,12 @@ import type { Terminal } from "../terminal/terminal.ts";
 
 /** Twice Kafka's minimum, so that guessing passwords takes twice as long. */
 const DEFAULT_ITERATIONS = 8192;
-const ITERATIONS_MIN = 4096;
-const ITERATIONS_MAX = 16_384;
 
 /** `moldau user list`. */
 export function runList(
   terminal: Terminal,
   names: readonly string[],
-  options: Options,
+  options: Options<typeof userList>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
     const items = await usersOf(cluster, names);
@@ -68,8 +67,10 @@ async function usersOf(cluster: Cluster, names: readonly string[]): Promise<User
   return rows.sort((a, b) => (a.user < b.user ? -1 : 1));
 }
 
-function mechanismsOf(options: Options): readonly ScramMechanism[] {
-  return options.list("mechanism").map((text) => {
+function mechanismsOf(
+  options: Options<typeof userDelete | typeof userSet>,
+): readonly ScramMechanism[] {
+  return options.mechanism.map((text) => {
     const found = SCRAM_MECHANISMS.find((one) => one === text.toUpperCase());
     if (found !== undefined) return found;
     throw usageProblem(`there is no --mechanism "${text}"`, `use ${SCRAM_MECHANISMS.join(", ")}`);
@@ -84,14 +85,12 @@ interface Alteration extends Change {
 export async function runSet(
   terminal: Terminal,
   [user = ""]: readonly string[],
-  options: Options,
+  options: Options<typeof userSet>,
 ): Promise<ExitCode> {
-  const iterations =
-    options.integer("iterations", { min: ITERATIONS_MIN, max: ITERATIONS_MAX }) ??
-    DEFAULT_ITERATIONS;
+  const iterations = options.iterations ?? DEFAULT_ITERATIONS;
   const asked = mechanismsOf(options);
   const mechanisms: readonly ScramMechanism[] = asked.length === 0 ? ["SCRAM-SHA-512"] : asked;
-  const password = options.has("dry-run") ? "" : await newPassword(terminal, options, user);
+  const password = options["dry-run"] ? "" : await newPassword(terminal, options, user);
   return withCluster(terminal, options, async (cluster) => {
     const [before] = (await describeUserScramCredentials(cluster, null)).filter(
       ({ name }) => name === user,
@@ -118,8 +117,12 @@ function alter(cluster: Cluster, changes: readonly Alteration[]): Promise<Outcom
   );
 }
 
-async function newPassword(terminal: Terminal, options: Options, user: string): Promise<string> {
-  const file = options.text("new-password-file");
+async function newPassword(
+  terminal: Terminal,
+  options: Options<typeof userSet>,
+  user: string,
+): Promise<string> {
+  const file = options["new-password-file"];
   const password =
     file === undefined
       ? await askSecret(terminal, `New password of ${user}: `)
@@ -138,7 +141,7 @@ async function newPassword(terminal: Terminal, options: Options, user: string): 
 export function runDelete(
   terminal: Terminal,
   users: readonly string[],
-  options: Options,
+  options: Options<typeof userDelete>,
 ): Promise<ExitCode> {
   const only = mechanismsOf(options);
   return withCluster(terminal, options, async (cluster) => {

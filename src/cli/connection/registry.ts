@@ -1,5 +1,5 @@
 import { RegistryClient, type RegistryOptions } from "../../schemas/registry-client.ts";
-import type { Options } from "../parsing/options.ts";
+import type { ConnectionOptions } from "../specs/common.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { tlsOf } from "./security.ts";
@@ -10,17 +10,17 @@ const PREFIX = "schema.registry.";
 /** The client of the schema registry that options, environment or profile name; `undefined` without one. */
 export async function registryOf(
   terminal: Terminal,
-  options: Options,
+  options: ConnectionOptions,
 ): Promise<RegistryClient | undefined> {
   const { properties } = connectionSettings(terminal, options);
-  const registry = await registryOptionsOf(properties, options.duration("timeout"));
+  const registry = await registryOptionsOf(properties, options.timeout);
   return registry === undefined ? undefined : new RegistryClient(registry, terminal.platform.http);
 }
 
 /** As {@link registryOf}, for commands that need a registry. */
 export async function neededRegistry(
   terminal: Terminal,
-  options: Options,
+  options: ConnectionOptions,
 ): Promise<RegistryClient> {
   const client = await registryOf(terminal, options);
   if (client !== undefined) return client;

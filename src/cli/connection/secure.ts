@@ -1,7 +1,7 @@
 import type { ClusterOptions } from "../../client/cluster/cluster.ts";
 import type { Http } from "../../platform/http.ts";
 import { askSecret } from "../terminal/prompt.ts";
-import type { Options } from "../parsing/options.ts";
+import type { ConnectionOptions } from "../specs/common.ts";
 import { readInput, readText } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -13,7 +13,7 @@ type OAuthTokenSource = Extract<Sasl, { readonly mechanism: "OAUTHBEARER" }>["to
 /** `tls` and `sasl` of the client; loaded only for secured connections. */
 export async function securityOptions(
   terminal: Terminal,
-  options: Options,
+  options: ConnectionOptions,
   properties: ReadonlyMap<string, string>,
 ): Promise<Pick<ClusterOptions, "tls" | "sasl">> {
   const login = await completeLogin(terminal, options, loginOf(properties));
@@ -45,11 +45,11 @@ async function tokenFrom(source: TokenSource, http: Http): Promise<OAuthTokenSou
 /** Adds the password of `--password-file`, or asks for it. */
 export async function completeLogin(
   terminal: Terminal,
-  options: Options,
+  options: ConnectionOptions,
   login: Login | undefined,
 ): Promise<Login | undefined> {
   if (login === undefined || login.mechanism === "OAUTHBEARER") return login;
-  const file = options.text("password-file");
+  const file = options["password-file"];
   if (file !== undefined) return { ...login, password: await passwordIn(terminal, file) };
   if (login.password !== undefined) return login;
   const asked = await askSecret(terminal, `Password of ${login.username}: `);

@@ -1,4 +1,5 @@
-import type { Options } from "../parsing/options.ts";
+import type { ConnectionOptions } from "../specs/common.ts";
+import { givenOf } from "../specs/option.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { ProfileStore } from "./profile-store.ts";
 import { DEFAULT_BOOTSTRAP } from "../parsing/choices.ts";
@@ -21,7 +22,10 @@ export interface ConnectionSettings {
  * environment variables, profile. A profile that is merely in use is ignored when an address is given, so that its
  * password is not sent to another cluster.
  */
-export function connectionSettings(terminal: Terminal, options: Options): ConnectionSettings {
+export function connectionSettings(
+  terminal: Terminal,
+  options: ConnectionOptions,
+): ConnectionSettings {
   const layers = new Layers();
   const store = new ProfileStore(terminal);
   const profile = profileOf(terminal, options, store);
@@ -36,12 +40,12 @@ export function connectionSettings(terminal: Terminal, options: Options): Connec
 }
 
 /** Whether options, environment or profile name a schema registry. */
-export function hasRegistry(terminal: Terminal, options: Options): boolean {
+export function hasRegistry(terminal: Terminal, options: ConnectionOptions): boolean {
   return (connectionSettings(terminal, options).properties.get("schema.registry.url") ?? "") !== "";
 }
 
 /** The properties from options alone, for a new profile. */
-export function propertiesOfOptions(options: Options): Map<string, string> {
+export function propertiesOfOptions(options: ConnectionOptions): Map<string, string> {
   const layers = new Layers();
   layers.addOptions(options);
   return layers.properties;
@@ -54,7 +58,7 @@ const ENVIRONMENT: readonly (readonly [variable: string, property: string])[] = 
   ["MOLDAU_REGISTRY", "schema.registry.url"],
 ];
 
-const FLAGS: readonly (readonly [flag: string, property: string])[] = [
+const FLAGS = [
   ["bootstrap", "bootstrap.servers"],
   ["ca", "ssl.truststore.location"],
   ["cert", "ssl.certificate.location"],
@@ -62,7 +66,7 @@ const FLAGS: readonly (readonly [flag: string, property: string])[] = [
   ["sasl-mechanism", "sasl.mechanism"],
   ["user", "sasl.username"],
   ["registry", "schema.registry.url"],
-];
+] as const;
 
 class Layers {
   readonly properties = new Map<string, string>();
@@ -76,30 +80,28 @@ class Layers {
     }
   }
 
-  addOptions(options: Options): void {
-    for (const file of options.list("command-config")) {
+  addOptions(options: ConnectionOptions): void {
+    for (const file of [options["command-config"] ?? []].flat()) {
       this.add(file, readClientProperties(file));
     }
     // Properties of Kafka's tools; those that are not about the connection are used elsewhere.
-    this.add("the command line", options.pairs("properties"));
+    this.add("the command line", options.properties ?? []);
     this.add("-X", overridesOf(options));
     for (const [flag, name] of FLAGS) {
-      const value = options.text(flag);
+      const value = options[flag];
       if (value !== undefined) this.add(`--${flag}`, [[name, value]]);
     }
-    const key = options.text("key");
-    if (key !== undefined && options.has("cert")) this.add("--key", [["ssl.key.location", key]]);
     this.#addSwitches(options);
   }
 
   /** Derives the security protocol from `--tls` and `--insecure`, and from a user or a certificate. */
-  #addSwitches(options: Options): void {
+  #addSwitches(options: ConnectionOptions): void {
     const was = this.properties.get("security.protocol")?.toUpperCase();
-    if (options.has("insecure")) {
+    if (options.insecure) {
       this.add("--insecure", [["enable.ssl.certificate.verification", "false"]]);
     }
-    const asksTls = ["tls", "insecure", "ca", "cert"].find((flag) => options.has(flag));
-    const asksSasl = ["sasl-mechanism", "user"].find((flag) => options.has(flag));
+    const [asksTls] = givenOf(options, ["tls", "insecure", "ca", "cert"]);
+    const [asksSasl] = givenOf(options, ["sasl-mechanism", "user"]);
     // An explicit protocol is only changed by flags, even if it is wrong.
     if (was !== undefined && asksTls === undefined && asksSasl === undefined) return;
     const hasUser = this.properties.has("sasl.username");
@@ -113,24 +115,27 @@ class Layers {
   }
 }
 
-function profileOf(terminal: Terminal, options: Options, store: ProfileStore): string | undefined {
-  const asked = options.text("profile");
+function profileOf(
+  terminal: Terminal,
+  options: ConnectionOptions,
+  store: ProfileStore,
+): string | undefined {
+  const asked = options.profile;
   if (asked !== undefined) return asked;
   const fromEnvironment = terminal.env["MOLDAU_PROFILE"];
   if (fromEnvironment !== undefined && fromEnvironment !== "") return fromEnvironment;
   const given =
-    options.has("bootstrap") ||
-    options.has("command-config") ||
+    givenOf(options, ["bootstrap", "command-config"]).length > 0 ||
     (terminal.env["MOLDAU_BOOTSTRAP"] ?? "") !== "" ||
     overridesOf(options).has("bootstrap.servers");
   return given ? undefined : store.inUse();
 }
 
 /** The properties of `-X`; throws a usage problem for unknown names. */
-export function overridesOf(options: Options): ReadonlyMap<string, string> {
+export function overridesOf(options: ConnectionOptions): ReadonlyMap<string, string> {
   const properties = new Map<string, string>();
   const known = new Set(knownNames());
-  for (const [name, value] of options.pairs("override")) {
+  for (const [name, value] of options.override ?? []) {
     if (!known.has(name)) {
       const flag = flagFor(name);
       if (flag !== undefined) throw usageProblem(`-X does not accept ${name}`, `use: ${flag}`);

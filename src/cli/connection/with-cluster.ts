@@ -5,7 +5,7 @@ import {
   type ConnectCall,
 } from "../../client/cluster/cluster.ts";
 import { createLogger, type Logger } from "../../telemetry/logger.ts";
-import type { Options } from "../parsing/options.ts";
+import type { ConnectionOptions } from "../specs/common.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
 import { connectionSettings, type ConnectionSettings } from "./settings.ts";
@@ -16,20 +16,20 @@ const PATIENCE_MS = 1_000;
 const CLIENT_ID = "moldau-cli";
 
 /** How long to wait for responses: `--timeout`, or its default. */
-export function timeoutMsOf(options: Options): number {
-  return options.duration("timeout") ?? DEFAULT_TIMEOUT_MS;
+export function timeoutMsOf(options: ConnectionOptions): number {
+  return options.timeout ?? DEFAULT_TIMEOUT_MS;
 }
 
 /** How long to wait for a connection. With `--timeout`, the broker can also start meanwhile. */
-export function connectCall(options: Options): ConnectCall {
+export function connectCall(options: ConnectionOptions): ConnectCall {
   const timeoutMs = timeoutMsOf(options);
-  return options.has("timeout") ? { timeoutMs } : { timeoutMs, patienceMs: PATIENCE_MS };
+  return options.timeout !== undefined ? { timeoutMs } : { timeoutMs, patienceMs: PATIENCE_MS };
 }
 
 /** Connects as the options say, calls `use`, and closes the connections. */
 export async function withCluster<T>(
   terminal: Terminal,
-  options: Options,
+  options: ConnectionOptions,
   use: (cluster: Cluster, properties: ReadonlyMap<string, string>) => Promise<T>,
   call: ConnectCall = connectCall(options),
 ): Promise<T> {
@@ -46,7 +46,7 @@ export async function withCluster<T>(
 /** The options of the client, from the properties of the connection. */
 export async function clusterOptions(
   terminal: Terminal,
-  options: Options,
+  options: ConnectionOptions,
   { properties }: ConnectionSettings,
 ): Promise<ClusterOptions> {
   const bootstrap = bootstrapOf(properties);
@@ -67,8 +67,11 @@ export async function clusterOptions(
   };
 }
 
-function requestTimeoutOf(options: Options, properties: ReadonlyMap<string, string>): number {
-  const text = options.has("timeout") ? undefined : properties.get("request.timeout.ms");
+function requestTimeoutOf(
+  options: ConnectionOptions,
+  properties: ReadonlyMap<string, string>,
+): number {
+  const text = options.timeout !== undefined ? undefined : properties.get("request.timeout.ms");
   if (text === undefined) return timeoutMsOf(options);
   if (/^[1-9]\d*$/.test(text)) return Number(text);
   throw usageProblem(`request.timeout.ms is milliseconds, not "${text}"`);
@@ -88,9 +91,9 @@ export function bootstrapOf(properties: ReadonlyMap<string, string>): string[] {
   return addresses;
 }
 
-export function loggerFor(terminal: Terminal, options: Options): Logger {
+export function loggerFor(terminal: Terminal, options: ConnectionOptions): Logger {
   return createLogger({
-    level: options.has("verbose") ? "trace" : "warn",
+    level: options.verbose ? "trace" : "warn",
     format: "text",
     sink: (line) => terminal.stderr.write(line),
     nowMs: () => terminal.platform.clock.nowMs(),

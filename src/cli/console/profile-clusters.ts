@@ -4,7 +4,9 @@ import { ProfileStore } from "../connection/profile-store.ts";
 import { registryOptionsOf } from "../connection/registry.ts";
 import { connectionSettings } from "../connection/settings.ts";
 import { clusterOptions } from "../connection/with-cluster.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import { givenOf } from "../specs/option.ts";
+import type { consoleCommand } from "../specs/tools.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { clientAccess } from "./client-access.ts";
@@ -24,7 +26,6 @@ const ONE_CONNECTION = [
   "ca",
   "cert",
   "cert-key",
-  "key",
   "insecure",
   "sasl-mechanism",
   "user",
@@ -34,10 +35,13 @@ const ONE_CONNECTION = [
 ] as const;
 
 /** The names of the profiles whose clusters a console shows; `undefined` for one cluster without a name. */
-export function profilesOf(terminal: Terminal, options: Options): readonly string[] | undefined {
+export function profilesOf(
+  terminal: Terminal,
+  options: Options<typeof consoleCommand>,
+): readonly string[] | undefined {
   const store = new ProfileStore(terminal);
-  const given = [...new Set(options.list("profile"))];
-  if (!options.has("all-profiles")) return given.length > 1 ? given : undefined;
+  const given = [...new Set(options.profile)];
+  if (!options["all-profiles"]) return given.length > 1 ? given : undefined;
   // The first one opens first.
   const [first = store.inUse()] = given;
   const all = store.names();
@@ -53,11 +57,11 @@ export function profilesOf(terminal: Terminal, options: Options): readonly strin
 /** How the console reaches the clusters of profiles. It connects to each when a browser opens it. */
 export async function clustersOfProfiles(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof consoleCommand>,
   names: readonly string[],
   host: string,
 ): Promise<NamedCluster[]> {
-  const wrong = ONE_CONNECTION.find((name) => options.has(name));
+  const [wrong] = givenOf(options, ONE_CONNECTION);
   if (wrong !== undefined) {
     throw usageProblem(
       `--${wrong} is for one cluster, not for ${names.length}`,
@@ -68,13 +72,14 @@ export async function clustersOfProfiles(
   const env = Object.fromEntries(
     Object.entries(terminal.env).filter(([name]) => !name.startsWith("MOLDAU_")),
   );
-  const connectClusters = connectClustersOf(terminal.platform, options, names);
+  const connectClusters = connectClustersOf(terminal.platform, options.connect, names);
   const clusters: NamedCluster[] = [];
   // One after the other, since each may ask for a password.
   for (const name of names) {
-    const settings = connectionSettings({ ...terminal, env }, options.with("profile", name));
-    const client = await clusterOptions(terminal, options, settings);
-    const registry = await registryOptionsOf(settings.properties, options.duration("timeout"));
+    const connection = { ...options, profile: name };
+    const settings = connectionSettings({ ...terminal, env }, connection);
+    const client = await clusterOptions(terminal, connection, settings);
+    const registry = await registryOptionsOf(settings.properties, options.timeout);
     const connect = (): Promise<Kafka> =>
       Kafka.connect(client, { timeoutMs: CONNECT_MAX_MS, patienceMs: PATIENCE_MS });
     clusters.push({

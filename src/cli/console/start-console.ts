@@ -5,7 +5,8 @@ import type { HttpCaller } from "../../platform/http.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
 import type { Logger } from "../../telemetry/logger.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { start } from "../specs/start.ts";
 import {
   consoleAccess,
   type AccessDecision,
@@ -52,14 +53,19 @@ export function parseConsoleAddress(
 }
 
 /** Throws for wrong options, before a node is started that would have to be stopped. */
-export function checkConsoleOptions(platform: HostPlatform, options: Options): void {
-  parseConsoleAddress(options.text("console") ?? "off", ANY_PORT);
-  consoleMasks(options, "console-");
-  connectClusterOf(platform, options, "console-connect");
+export function checkConsoleOptions(platform: HostPlatform, options: Options<typeof start>): void {
+  parseConsoleAddress(options.console ?? "off", ANY_PORT);
+  masksOf(options);
+  connectClusterOf(platform, options["console-connect"]);
+}
+
+function masksOf(options: Options<typeof start>): ReturnType<typeof consoleMasks> {
+  const { "console-mask": mask, "console-mask-file": file, "console-unmask-for": users } = options;
+  return consoleMasks({ mask, "mask-file": file, "unmask-for": users }, "console-");
 }
 
 export interface NodeConsole {
-  readonly options: Options;
+  readonly options: Options<typeof start>;
   readonly logger: Logger;
   /** The address that the console shows for clients, `host:port`. */
   readonly bootstrap: string;
@@ -85,19 +91,19 @@ export async function startConsole({
   registry,
 }: NodeConsole): Promise<ConsoleHost | undefined> {
   // With any free port for clients there are most likely several brokers, as in tests.
-  const port = options.text("port") === "0" ? 0 : CONSOLE_PORT;
+  const port = options.port === 0 ? 0 : CONSOLE_PORT;
   const byDefault = { host: CONSOLE_HOST, port, mayMove: true };
-  const address = parseConsoleAddress(options.text("console") ?? "on", byDefault);
+  const address = parseConsoleAddress(options.console ?? "on", byDefault);
   if (address === undefined) return undefined;
-  const hidden = consoleMasks(options, "console-");
-  const decision = accessWith(source, options.text("console-oidc"), address.host);
+  const hidden = masksOf(options);
+  const decision = accessWith(source, options["console-oidc"], address.host);
   if ("refusal" in decision) {
     logger.warn(`starting without a console: ${decision.refusal}`, { remedy: decision.remedy });
     return undefined;
   }
   let lagLimits: LagLimits;
   try {
-    lagLimits = new LagLimits(options.text("console-lag-limit"));
+    lagLimits = new LagLimits(options["console-lag-limit"]);
   } catch (error) {
     logger.warn("starting without a console: --console-lag-limit is not valid", { error });
     return undefined;
@@ -108,14 +114,14 @@ export async function startConsole({
       ...address,
       ...decision.access,
       names: nodeListeners(source.config).advertised.map(({ host }) => host),
-      isReadOnly: options.has("console-read-only"),
+      isReadOnly: options["console-read-only"],
       auditFile: `${folder}/${AUDIT_FILE}`,
       hidden,
       lagLimits,
       logger,
       bootstrap,
       insight,
-      connectCluster: connectClusterOf(source.platform, options, "console-connect"),
+      connectCluster: connectClusterOf(source.platform, options["console-connect"]),
       registry:
         registry === undefined ? undefined : await registryClientOf(registry, source.platform.http),
     });

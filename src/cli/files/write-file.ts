@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { canAsk, confirm } from "../terminal/prompt.ts";
-import type { Options } from "../parsing/options.ts";
+import type { ChangeOptions } from "../specs/common.ts";
 import { messageOf } from "../../core/errors.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
@@ -11,11 +11,11 @@ import { write, type Terminal } from "../terminal/terminal.ts";
  */
 export async function mayWriteTo(
   terminal: Terminal,
-  options: Options,
+  options: Pick<ChangeOptions, "yes">,
   file: string,
 ): Promise<boolean> {
   const status = fs.statSync(file, { throwIfNoEntry: false });
-  if (status === undefined || !status.isFile() || options.has("yes")) return true;
+  if (status === undefined || !status.isFile() || options.yes) return true;
   if (canAsk(terminal)) return confirm(terminal, `Overwrite ${file}?`);
   throw usageProblem(`${file} already exists`, "pass --yes to overwrite it, or name another file");
 }

@@ -10,7 +10,8 @@ import { valueOf } from "../../client/admin/outcome.ts";
 import { groupBy } from "../../client/partitions.ts";
 import { aclOperation, type AclOperationWord, type AclResourceWord } from "../resources/acls.ts";
 import { confirm } from "../terminal/prompt.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaAcls } from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
@@ -27,7 +28,7 @@ interface Resource {
 export function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaAcls>,
 ): Promise<ExitCode> {
   const action = oneAction(options, ["add", "remove", "list"]);
   return withKafkaCluster(terminal, options, async (cluster) => {
@@ -39,7 +40,7 @@ export function run(
     } else if (action === "remove") {
       const filters = removalFilters(options, resources);
       const question = "Are you sure you want to delete these ACLs?";
-      if (!options.has("force") && !(await confirm(terminal, question))) return ExitCode.failed;
+      if (!options.force && !(await confirm(terminal, question))) return ExitCode.failed;
       for (const outcome of await deleteAcls(cluster, filters)) valueOf(outcome);
     }
     const shown = await listed(cluster, options, resources);
@@ -50,7 +51,7 @@ export function run(
 
 async function listed(
   cluster: Parameters<typeof describeAcls>[0],
-  options: Options,
+  options: Options<typeof kafkaAcls>,
   resources: readonly Resource[],
 ): Promise<AclBinding[]> {
   const pattern = patternOf(options);
@@ -58,7 +59,7 @@ async function listed(
     resources.length === 0
       ? [{}]
       : resources.map((resource) => ({ ...resource, patternType: pattern }));
-  const principals = options.list("principal");
+  const principals = options.principal;
   const found: AclBinding[] = [];
   for (const filter of filters) {
     const acls = await describeAcls(cluster, filter);
@@ -69,8 +70,8 @@ async function listed(
   return found;
 }
 
-function patternOf(options: Options): Pattern {
-  const text = (options.text("resource-pattern-type") ?? "LITERAL").toLowerCase();
+function patternOf(options: Options<typeof kafkaAcls>): Pattern {
+  const text = (options["resource-pattern-type"] ?? "LITERAL").toLowerCase();
   if (text === "literal" || text === "prefixed" || text === "any" || text === "match") return text;
   throw usageProblem(
     `there is no --resource-pattern-type "${text}"`,
@@ -78,47 +79,53 @@ function patternOf(options: Options): Pattern {
   );
 }
 
-const RESOURCE_FLAGS: readonly (readonly [flag: string, type: AclResourceWord])[] = [
+const RESOURCE_FLAGS = [
   ["topic", "topic"],
   ["group", "group"],
   ["transactional-id", "transactionalId"],
   ["delegation-token", "delegationToken"],
   ["user-principal", "user"],
-];
+] as const;
 const CLUSTER: Resource = { resourceType: "cluster", resourceName: "kafka-cluster" };
 
-function resourcesOf(options: Options): Resource[] {
+function resourcesOf(options: Options<typeof kafkaAcls>): Resource[] {
   const found = RESOURCE_FLAGS.flatMap(([flag, resourceType]) =>
-    options.list(flag).map((name) => ({ resourceType, resourceName: name.trim() })),
+    options[flag].map((name) => ({ resourceType, resourceName: name.trim() })),
   );
-  return options.has("cluster") ? [...found, CLUSTER] : found;
+  return options.cluster ? [...found, CLUSTER] : found;
 }
 
 /** The operations that `--producer` and `--consumer` stand for, by type of resource. */
-function operationsOf(options: Options, { resourceType }: Resource): readonly AclOperationWord[] {
+function operationsOf(
+  options: Options<typeof kafkaAcls>,
+  { resourceType }: Resource,
+): readonly AclOperationWord[] {
   const operations = new Set<AclOperationWord>();
   const add = (...words: AclOperationWord[]): void => {
     for (const word of words) operations.add(word);
   };
-  if (options.has("producer")) {
+  if (options.producer) {
     if (resourceType === "topic") add("write", "describe", "create");
     if (resourceType === "transactionalId") add("write", "describe");
     if (resourceType === "cluster") add("idempotentWrite");
   }
-  if (options.has("consumer")) {
+  if (options.consumer) {
     if (resourceType === "topic") add("read", "describe");
     if (resourceType === "group") add("read");
   }
-  if (options.has("producer") || options.has("consumer")) return [...operations];
-  const given = options.list("operation").map((text) => aclOperation(text));
+  if (options.producer || options.consumer) return [...operations];
+  const given = options.operation.map((text) => aclOperation(text));
   return given.length === 0 ? ["all"] : given;
 }
 
-function withCluster(options: Options, resources: readonly Resource[]): readonly Resource[] {
-  return options.has("producer") && options.has("idempotent") ? [...resources, CLUSTER] : resources;
+function withCluster(
+  options: Options<typeof kafkaAcls>,
+  resources: readonly Resource[],
+): readonly Resource[] {
+  return options.producer && options.idempotent ? [...resources, CLUSTER] : resources;
 }
 
-function newAcls(options: Options, resources: readonly Resource[]): NewAcl[] {
+function newAcls(options: Options<typeof kafkaAcls>, resources: readonly Resource[]): NewAcl[] {
   const pattern = patternOf(options);
   if (pattern !== "literal" && pattern !== "prefixed") {
     throw usageProblem("--add needs a --resource-pattern-type of LITERAL or PREFIXED");
@@ -126,8 +133,8 @@ function newAcls(options: Options, resources: readonly Resource[]): NewAcl[] {
   if (resources.length === 0)
     throw usageProblem("name a resource: --topic, --cluster, --group, --transactional-id, …");
   const rules = (["allow", "deny"] as const).flatMap((permission) =>
-    options.list(`${permission}-principal`).flatMap((principal) => {
-      const hosts = options.list(`${permission}-host`);
+    options[`${permission}-principal`].flatMap((principal) => {
+      const hosts = options[`${permission}-host`];
       return (hosts.length === 0 ? ["*"] : hosts).map((host) => ({ principal, host, permission }));
     }),
   );
@@ -143,22 +150,18 @@ function newAcls(options: Options, resources: readonly Resource[]): NewAcl[] {
   );
 }
 
-function removalFilters(options: Options, resources: readonly Resource[]): AclFilter[] {
+function removalFilters(
+  options: Options<typeof kafkaAcls>,
+  resources: readonly Resource[],
+): AclFilter[] {
   if (resources.length === 0)
     throw usageProblem("name a resource: --topic, --cluster, --group, --transactional-id, …");
   const patternType = patternOf(options);
-  const hasRules =
-    options.list("allow-principal").length + options.list("deny-principal").length > 0;
+  const hasRules = options["allow-principal"].length + options["deny-principal"].length > 0;
   if (!hasRules) return resources.map((resource) => ({ ...resource, patternType }));
   const literal = patternType === "prefixed" ? "prefixed" : "literal";
-  const asked = new Map([["resource-pattern-type", literal]]);
-  return newAcls(optionsWith(options, asked), resources).map((acl) => ({ ...acl, patternType }));
-}
-
-function optionsWith(options: Options, values: ReadonlyMap<string, string>): Options {
-  let changed = options;
-  for (const [name, value] of values) changed = changed.with(name, value);
-  return changed;
+  const asked = { ...options, "resource-pattern-type": literal };
+  return newAcls(asked, resources).map((acl) => ({ ...acl, patternType }));
 }
 
 function bindingOf(acl: NewAcl): AclBinding {

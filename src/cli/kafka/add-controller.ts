@@ -5,7 +5,8 @@ import { loadNodeConfig } from "../../config/node-config.ts";
 import { readMetaProperties } from "../../storage/meta-properties.ts";
 import { readPropertiesText } from "../files/read-file.ts";
 import { withCluster } from "../connection/with-cluster.ts";
-import { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaMetadataQuorumAddController } from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
@@ -21,7 +22,7 @@ const DEFAULT_DIRECTORY = "/tmp/kafka-logs";
 export function runAddController(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaMetadataQuorumAddController>,
 ): Promise<ExitCode> {
   const file = needed(options, "command-config");
   const { config } = loadNodeConfig({
@@ -41,11 +42,10 @@ export function runAddController(
   const what =
     `controller ${config.nodeId} with directory id ${directoryId} ` +
     `and endpoints: ${addresses.join(", ")}`;
-  const connection = connectionOptions(options);
   // The file is not one of a client.
-  connection.delete("command-config");
-  return withCluster(terminal, new Options(connection), async (cluster) => {
-    if (options.has("dry-run")) {
+  const connection = connectionOptions({ ...options, "command-config": undefined });
+  return withCluster(terminal, connection, async (cluster) => {
+    if (options["dry-run"]) {
       await write(terminal.stdout, `DRY RUN of adding ${what}\n`);
       return ExitCode.ok;
     }

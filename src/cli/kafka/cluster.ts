@@ -4,7 +4,14 @@ import {
   unregisterController,
 } from "../../client/admin/brokers.ts";
 import { apiOf } from "../../protocol/apis.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type {
+  kafkaBrokerApiVersions,
+  kafkaClusterApiVersions,
+  kafkaClusterClusterId,
+  kafkaClusterListEndpoints,
+  kafkaClusterUnregister,
+} from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { kafkaTable, withKafkaCluster } from "./options.ts";
@@ -13,7 +20,7 @@ import { kafkaTable, withKafkaCluster } from "./options.ts";
 export function runClusterId(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaClusterClusterId>,
 ): Promise<ExitCode> {
   return withKafkaCluster(terminal, options, async (cluster) => {
     await write(terminal.stdout, `Cluster ID: ${cluster.clusterId ?? "(none)"}\n`);
@@ -25,10 +32,10 @@ export function runClusterId(
 export function runListEndpoints(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaClusterListEndpoints>,
 ): Promise<ExitCode> {
   return withKafkaCluster(terminal, options, async (cluster) => {
-    const includeFencedBrokers = options.has("include-fenced-brokers");
+    const includeFencedBrokers = options["include-fenced-brokers"];
     const { brokers } = await describeCluster(cluster, { includeFencedBrokers });
     const hostWidth = Math.max("HOST".length, ...brokers.map(({ host }) => host.length));
     const columns = [
@@ -56,11 +63,11 @@ export function runListEndpoints(
 export function runUnregister(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaClusterUnregister>,
 ): Promise<ExitCode> {
-  const id = options.integer("id", { min: 0 }) ?? 0;
+  const id = options.id ?? 0;
   return withKafkaCluster(terminal, options, async (cluster) => {
-    if (options.has("controller")) {
+    if (options.controller) {
       await unregisterController(cluster, id);
       await write(terminal.stdout, `Controller ${id} is no longer registered.\n`);
     } else {
@@ -75,7 +82,7 @@ export function runUnregister(
 export function runApiVersions(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaBrokerApiVersions | typeof kafkaClusterApiVersions>,
 ): Promise<ExitCode> {
   return withKafkaCluster(terminal, options, async (cluster) => {
     for (const [id, { host, port, rack }] of cluster.brokers) {

@@ -24,7 +24,8 @@ import {
 } from "../../client/admin/scram-users.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { alterCredentials } from "../resources/scram-credentials.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaConfigs } from "../specs/kafka.ts";
 import { ownSource } from "../resources/configs.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { readProperties } from "../files/read-file.ts";
@@ -71,7 +72,7 @@ interface Entity {
 export function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaConfigs>,
 ): Promise<ExitCode> {
   const action = oneAction(options, ["describe", "alter"]);
   const entities = entitiesOf(options);
@@ -95,11 +96,11 @@ export function run(
 interface Call {
   readonly terminal: Terminal;
   readonly cluster: Cluster;
-  readonly options: Options;
+  readonly options: Options<typeof kafkaConfigs>;
 }
 
 /** Short flags, with their types. */
-const SHORTHANDS: readonly (readonly [flag: string, type: string])[] = [
+const SHORTHANDS = [
   ["topic", "topics"],
   ["broker", "brokers"],
   ["broker-logger", "broker-loggers"],
@@ -108,18 +109,18 @@ const SHORTHANDS: readonly (readonly [flag: string, type: string])[] = [
   ["user", "users"],
   ["client", "clients"],
   ["ip", "ips"],
-];
-const DEFAULT_SHORTHANDS: readonly (readonly [flag: string, type: string])[] = [
+] as const;
+const DEFAULT_SHORTHANDS = [
   ["broker-defaults", "brokers"],
   ["user-defaults", "users"],
   ["client-defaults", "clients"],
   ["ip-defaults", "ips"],
-];
+] as const;
 
-function entitiesOf(options: Options): Entity[] {
-  const names = [...options.list("entity-name")];
-  let defaults = options.list("entity-default").length || (options.has("entity-default") ? 1 : 0);
-  const entities = options.list("entity-type").map((type): Entity => {
+function entitiesOf(options: Options<typeof kafkaConfigs>): Entity[] {
+  const names = [...options["entity-name"]];
+  let defaults = options["entity-default"] ? 1 : 0;
+  const entities = options["entity-type"].map((type): Entity => {
     if (RESOURCE_TYPES[type] === undefined && QUOTA_TYPES[type] === undefined) {
       const all = [...Object.keys(RESOURCE_TYPES), ...Object.keys(QUOTA_TYPES)].join(", ");
       throw usageProblem(`there is no --entity-type "${type}"`, `use one of ${all}`);
@@ -129,10 +130,10 @@ function entitiesOf(options: Options): Entity[] {
     return { type, name: defaults-- > 0 ? null : undefined };
   });
   for (const [flag, type] of SHORTHANDS) {
-    if (options.has(flag)) entities.push({ type, name: options.text(flag) });
+    if (options[flag] !== undefined) entities.push({ type, name: options[flag] });
   }
   for (const [flag, type] of DEFAULT_SHORTHANDS) {
-    if (options.has(flag)) entities.push({ type, name: null });
+    if (options[flag]) entities.push({ type, name: null });
   }
   const isUserAndClient = entities.every(({ type }) => type === "users" || type === "clients");
   if (entities.length > 1 && !isUserAndClient) {
@@ -169,10 +170,10 @@ async function everyResource(
 function describedText(
   resource: ConfigResource,
   entries: readonly ConfigEntry[],
-  options: Options,
+  options: Options<typeof kafkaConfigs>,
   isNamed: boolean,
 ): string {
-  const all = options.has("all");
+  const all = options.all;
   const own = ownSource(resource);
   const shown = entries
     .filter(({ source }) => all || source === own)
@@ -222,23 +223,25 @@ async function alterResource(
   await write(terminal.stdout, `Completed updating config for ${inWords(resource)}.\n`);
 }
 
-function changesOf(options: Options): ConfigChange[] {
+function changesOf(options: Options<typeof kafkaConfigs>): ConfigChange[] {
   const changes: ConfigChange[] = additionsOf(options).map(([name, value]) => ({ name, value }));
   for (const name of deletionsOf(options)) changes.push({ name, value: null });
   if (changes.length === 0) throw usageProblem("--alter needs --add-config or --delete-config");
   return changes;
 }
 
-function additionsOf(options: Options): (readonly [name: string, value: string])[] {
-  const file = options.text("add-config-file");
+function additionsOf(
+  options: Options<typeof kafkaConfigs>,
+): (readonly [name: string, value: string])[] {
+  const file = options["add-config-file"];
   return [
     ...(file === undefined ? [] : readProperties(file)),
-    ...parseAdditions(options.text("add-config") ?? ""),
+    ...parseAdditions(options["add-config"] ?? ""),
   ];
 }
 
-function deletionsOf(options: Options): string[] {
-  const names = (options.text("delete-config") ?? "").split(",").map((name) => name.trim());
+function deletionsOf(options: Options<typeof kafkaConfigs>): string[] {
+  const names = (options["delete-config"] ?? "").split(",").map((name) => name.trim());
   return names.filter((name) => name !== "");
 }
 

@@ -1,4 +1,8 @@
-import { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import { oneOf } from "../specs/option.ts";
+import type { kafkaConsoleConsumer, kafkaConsoleProducer } from "../specs/kafka.ts";
+import type { SendingOptions } from "../commands/produce.ts";
+import { COMPRESSIONS } from "../parsing/choices.ts";
 import { unescapeText } from "../parsing/escapes.ts";
 import { nearestProperty } from "../connection/property-file.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -13,21 +17,14 @@ import { write, type Terminal } from "../terminal/terminal.ts";
 import { clientProperties, connectionOptions, needed } from "./options.ts";
 
 /** Properties from a file, overridden by those of the command line. */
-function propertiesOf(
-  options: Options,
-  file: string,
-  flags: readonly string[],
-): Map<string, string> {
-  const path = options.text(file);
+function propertiesOf(path: string | undefined, entries: readonly string[]): Map<string, string> {
   const properties = path === undefined ? new Map<string, string>() : readProperties(path);
-  for (const flag of flags) {
-    for (const entry of options.list(flag)) {
-      const equals = entry.indexOf("=");
-      properties.set(
-        equals < 0 ? entry : entry.slice(0, equals),
-        equals < 0 ? "" : entry.slice(equals + 1),
-      );
-    }
+  for (const entry of entries) {
+    const equals = entry.indexOf("=");
+    properties.set(
+      equals < 0 ? entry : entry.slice(0, equals),
+      equals < 0 ? "" : entry.slice(equals + 1),
+    );
   }
   for (const name of properties.keys()) {
     const near = PROPERTIES.has(name) ? undefined : nearestProperty(name, PROPERTIES);
@@ -54,32 +51,33 @@ const PROPERTIES: ReadonlySet<string> = new Set(
 export async function runProducer(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaConsoleProducer>,
 ): Promise<ExitCode> {
   const topic = needed(options, "topic");
-  const lineReader = options.text("line-reader");
+  const lineReader = options["line-reader"];
   if (lineReader !== undefined && !lineReader.endsWith("LineMessageReader")) {
     throw usageProblem(`--line-reader ${lineReader} needs Java`, "use: moldau produce -f ndjson");
   }
-  const flags = ["producer-property", "command-property"];
-  const reader = propertiesOf(options, "reader-config", ["property", "reader-property"]);
-  const values = connectionOptions(options, flags);
-  if (options.has("compression-codec")) {
-    values.set("compression", options.text("compression-codec") ?? "gzip");
-  }
-  const acks = options.text("request-required-acks");
-  if (acks !== undefined) values.set("acks", acks);
-  const lingerMs = options.has("sync") ? 0 : options.integer("timeout", { min: 0 });
-  // On a terminal each line is sent at once; lines from a pipe form batches anyway.
-  if (lingerMs !== undefined && terminal.stdin.isTTY !== true)
-    values.set("linger", `${lingerMs}ms`);
-  // As in Kafka's tool, the broker may create the topic.
-  values.set("create", true);
+  const reader = propertiesOf(options["reader-config"], [
+    ...options.property,
+    ...options["reader-property"],
+  ]);
+  const codec = options["compression-codec"] === true ? "gzip" : options["compression-codec"];
+  const lingerMs = options.sync ? 0 : options.timeout;
+  const sending = {
+    ...connectionOptions(options, options["producer-property"], options["command-property"]),
+    compression: codec === undefined ? undefined : oneOf(COMPRESSIONS, codec, "compression-codec"),
+    acks: options["request-required-acks"],
+    // On a terminal each line is sent at once; lines from a pipe form batches anyway.
+    lingerMs: terminal.stdin.isTTY === true ? undefined : lingerMs,
+    // As in Kafka's tool, the broker may create the topic.
+    create: true,
+  } satisfies SendingOptions;
   const { produce } = await import("../commands/produce.ts");
   const position = new InputPosition();
   const runs = recordRunsIn(terminal, [], readerOptions(reader), position);
   const howToContinue = (line: number): string => `continue with line ${line}: tail -n +${line}`;
-  return produce(terminal, topic, new Options(values), {
+  return produce(terminal, topic, sending, {
     runs,
     position,
     count: Infinity,
@@ -109,43 +107,46 @@ function readerOptions(properties: ReadonlyMap<string, string>): InputOptions {
 export async function runConsumer(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaConsoleConsumer>,
 ): Promise<ExitCode> {
-  const include = options.text("include");
+  const include = options.include;
   const topic = include ?? needed(options, "topic");
-  if (include !== undefined && options.has("topic")) {
+  if (include !== undefined && options.topic !== undefined) {
     throw usageProblem("only one of --topic and --include");
   }
-  const flags = ["consumer-property", "command-property"];
-  const client = clientProperties(options, flags);
-  const values = connectionOptions(options, flags);
-  const partition = options.text("partition");
-  const offset = options.text("offset");
-  if (offset !== undefined && partition === undefined)
+  const single = [options["consumer-property"], options["command-property"]];
+  const client = clientProperties(options, ...single);
+  const connection = connectionOptions(options, ...single);
+  const { partition } = options;
+  if (options.offset !== undefined && partition === undefined)
     throw usageProblem("--offset takes --partition");
-  const group = options.text("group") ?? client.get("group.id");
-  if (group !== undefined && partition === undefined) values.set("group", group);
-  if (partition !== undefined) values.set("partition", partition);
-  if (include !== undefined) values.set("regex", true);
-  values.set("from", startOf(options, client));
-  const count = options.text("max-messages");
-  if (count !== undefined) values.set("count", count);
-  const idleMs = options.integer("timeout-ms", { min: 0 });
-  if (idleMs !== undefined) values.set("idle", `${idleMs}ms`);
-  const isolation = options.text("isolation-level") ?? client.get("isolation.level");
-  if (isolation !== "read_committed") values.set("uncommitted", true);
+  const isolation = options["isolation-level"] ?? client.get("isolation.level");
   const { consume, readingOf } = await import("../commands/consume.ts");
-  const ours = new Options(values);
-  const reading = readingOf(terminal, [topic], ours, "latest");
-  const printed = await consume(terminal, ours, reading, printerOf(options));
+  const reading = readingOf(
+    terminal,
+    [topic],
+    {
+      group: partition === undefined ? (options.group ?? client.get("group.id")) : undefined,
+      partition,
+      regex: include !== undefined,
+      count: options["max-messages"],
+      idle: options["timeout-ms"],
+      uncommitted: isolation !== "read_committed",
+    },
+    startOf(options, client),
+  );
+  const printed = await consume(terminal, connection, reading, printerOf(options));
   await write(terminal.stderr, `Processed a total of ${printed} messages\n`);
   return ExitCode.ok;
 }
 
-function startOf(options: Options, client: ReadonlyMap<string, string>): string {
-  const offset = options.text("offset");
+function startOf(
+  options: Options<typeof kafkaConsoleConsumer>,
+  client: ReadonlyMap<string, string>,
+): string {
+  const offset = options.offset;
   if (offset !== undefined) return offset;
-  return options.has("from-beginning") ? "earliest" : (client.get("auto.offset.reset") ?? "latest");
+  return options["from-beginning"] ? "earliest" : (client.get("auto.offset.reset") ?? "latest");
 }
 
 /** The types that Java's deserializers read. */
@@ -169,9 +170,12 @@ function deserializerOf(name: string | undefined): Decoder | undefined {
 }
 
 /** Kafka's formatters that are available here. */
-function printerOf(options: Options): RecordPrinter {
-  const properties = propertiesOf(options, "formatter-config", ["property", "formatter-property"]);
-  const formatter = (options.text("formatter") ?? "DefaultMessageFormatter").replace(/^.*\./, "");
+function printerOf(options: Options<typeof kafkaConsoleConsumer>): RecordPrinter {
+  const properties = propertiesOf(options["formatter-config"], [
+    ...options.property,
+    ...options["formatter-property"],
+  ]);
+  const formatter = (options.formatter ?? "DefaultMessageFormatter").replace(/^.*\./, "");
   switch (formatter) {
     case "DefaultMessageFormatter":
       return plain(defaultFormatter(options, properties));
@@ -193,7 +197,7 @@ function plain(text: RecordPrinter["text"]): RecordPrinter {
 
 /** Formats records like Kafka's DefaultMessageFormatter. */
 function defaultFormatter(
-  options: Options,
+  options: Options<typeof kafkaConsoleConsumer>,
   properties: ReadonlyMap<string, string>,
 ): (record: PrintableRecord) => Buffer {
   const isOn = (name: string, byDefault: boolean): boolean =>
@@ -205,10 +209,10 @@ function defaultFormatter(
   const end = bytes("line.separator", "\\n");
   const literal = bytes("null.literal", "null");
   const keyDecoder = deserializerOf(
-    options.text("key-deserializer") ?? properties.get("key.deserializer"),
+    options["key-deserializer"] ?? properties.get("key.deserializer"),
   );
   const valueDecoder = deserializerOf(
-    options.text("value-deserializer") ?? properties.get("value.deserializer"),
+    options["value-deserializer"] ?? properties.get("value.deserializer"),
   );
   const headerDecoder = deserializerOf(
     properties.get("headers.deserializer") ?? properties.get("header.deserializer"),

@@ -7,13 +7,14 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { assignmentText } from "../commands/group-describe.ts";
 import { messageOf } from "../../core/errors.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaConsumerGroups } from "../specs/kafka.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { groupFilter } from "../resources/group-filter.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { deleteAll } from "./group-deletion.ts";
-import { deleteOffsets, resetOffsets } from "./group-offsets.ts";
+import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import {
   column,
   kafkaTable,
@@ -37,20 +38,19 @@ const ACTIONS = [
 export async function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaConsumerGroups>,
 ): Promise<ExitCode> {
   const action = oneAction(options, ACTIONS);
-  if (action === "validate-regex")
-    return validateRegex(terminal, options.text("validate-regex") ?? "");
+  if (action === "validate-regex") return validateRegex(terminal, options["validate-regex"] ?? "");
   return withKafkaCluster(terminal, options, async (cluster) => {
     if (action === "list") {
       await list(terminal, cluster, options);
       return ExitCode.ok;
     }
-    const groups = options.has("all-groups")
+    const groups = options["all-groups"]
       ? (await listGroups(cluster)).map(({ group }) => group)
-      : options.list("group");
-    if (groups.length === 0 && !options.has("all-groups")) throw usageProblem("--group is missing");
+      : options.group;
+    if (groups.length === 0 && !options["all-groups"]) throw usageProblem("--group is missing");
     switch (action) {
       case "describe":
         await describe(terminal, cluster, groups, options);
@@ -58,9 +58,9 @@ export async function run(
       case "delete":
         return (await deleteAll(terminal, cluster, groups, "consumer")).exitCode;
       case "delete-offsets":
-        return deleteOffsets(terminal, cluster, onlyOne(groups), options);
+        return deleteOffsets(terminal, cluster, onlyOne(groups), topicsOf(options));
       case "reset-offsets":
-        return resetOffsets(terminal, cluster, groups, options);
+        return resetOffsets(terminal, cluster, groups, options, topicsOf(options));
     }
   });
 }
@@ -79,13 +79,21 @@ async function validateRegex(terminal: Terminal, regex: string): Promise<ExitCod
   return problem === undefined ? ExitCode.ok : ExitCode.failed;
 }
 
-async function list(terminal: Terminal, cluster: Cluster, options: Options): Promise<void> {
+function topicsOf(options: Options<typeof kafkaConsumerGroups>): NamedTopics {
+  return { topics: options.topic, all: options["all-topics"], flags: "--topic or --all-topics" };
+}
+
+async function list(
+  terminal: Terminal,
+  cluster: Cluster,
+  options: Options<typeof kafkaConsumerGroups>,
+): Promise<void> {
   const found = await listGroups(cluster, {
     ...groupFilter(options),
     protocolTypes: ["consumer", ""],
   });
-  const withType = options.has("type");
-  const withState = options.has("state");
+  const withType = options.type !== undefined;
+  const withState = options.state !== undefined;
   if (!withType && !withState) {
     await write(terminal.stdout, found.map(({ group }) => `${group}\n`).join(""));
     return;
@@ -103,9 +111,9 @@ async function describe(
   terminal: Terminal,
   cluster: Cluster,
   groups: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaConsumerGroups>,
 ): Promise<void> {
-  const verbose = options.has("verbose");
+  const verbose = options.verbose;
   const lags = await groupLagOf(cluster, groups, { withMembers: true });
   for (const { name, value, error } of lags) {
     if (error?.code === "GROUP_ID_NOT_FOUND") throw missing(name);
@@ -115,11 +123,12 @@ async function describe(
     if (description.members.length === 0) {
       await warn(terminal, `\nConsumer group '${name}' has no active members.`);
     }
-    const table = options.has("state")
-      ? stateTable(description, verbose)
-      : options.has("members")
-        ? membersTable(description, verbose)
-        : await offsetsTable(cluster, value, verbose);
+    const table =
+      options.state !== undefined
+        ? stateTable(description, verbose)
+        : options.members
+          ? membersTable(description, verbose)
+          : await offsetsTable(cluster, value, verbose);
     await write(terminal.stdout, `\n${table}`);
   }
 }

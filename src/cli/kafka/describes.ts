@@ -14,7 +14,17 @@ import {
   metadataVersionOfName,
 } from "../../metadata/features.ts";
 import { quorumItem } from "../commands/quorum.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type {
+  kafkaFeaturesDescribe,
+  kafkaFeaturesDisable,
+  kafkaFeaturesDowngrade,
+  kafkaFeaturesUpgrade,
+  kafkaFeaturesVersionMapping,
+  kafkaLogDirs,
+  kafkaMetadataQuorumDescribe,
+  kafkaMetadataQuorumRemoveController,
+} from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { stringifyJson } from "../output/listing.ts";
 import { parseNumbers } from "../parsing/name-patterns.ts";
@@ -27,12 +37,10 @@ import { needed, tabTable, withKafkaCluster } from "./options.ts";
 export function runLogDirs(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaLogDirs>,
 ): Promise<ExitCode> {
-  const listed = options.text("broker-list");
-  const topics = new Set(
-    (options.text("topic-list") ?? "").split(",").filter((topic) => topic !== ""),
-  );
+  const listed = options["broker-list"];
+  const topics = new Set((options["topic-list"] ?? "").split(",").filter((topic) => topic !== ""));
   return withKafkaCluster(terminal, options, async (cluster) => {
     const known = [...cluster.brokers.keys()].sort((a, b) => a - b);
     const ids = listed === undefined || listed === "" ? known : parseNumbers(listed);
@@ -83,7 +91,7 @@ function levelText(feature: string, level: number | null): string {
 export function runFeatures(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaFeaturesDescribe>,
 ): Promise<ExitCode> {
   return withKafkaCluster(terminal, options, async (cluster) => {
     const described = await describeFeatures(cluster);
@@ -101,51 +109,78 @@ export function runFeatures(
   });
 }
 
-/** `moldau kafka-features upgrade`, `downgrade` and `disable`. */
-function runUpdate(change: "upgrade" | "downgrade" | "disable") {
-  return (terminal: Terminal, _args: readonly string[], options: Options): Promise<ExitCode> => {
-    const updates = updatesOf(change, options);
-    if (updates.length === 0)
-      throw usageProblem("name the features: --feature name=level, or --release-version");
-    return withKafkaCluster(terminal, options, async (cluster) => {
-      const validateOnly = options.has("dry-run");
-      const outcomes = await updateFeatures(cluster, updates, { validateOnly });
-      let failed = 0;
-      for (const [index, { name, error }] of outcomes.entries()) {
-        const level = levelText(name, updates[index]?.level ?? 0);
-        const could = validateOnly ? "can be" : "was";
-        if (error === undefined) {
-          await write(terminal.stdout, `${name} ${could} ${change}d to ${level}.\n`);
-        } else {
-          failed++;
-          await write(
-            terminal.stdout,
-            `Could not ${change} ${name} to ${level}. ${error.message}\n`,
-          );
-        }
-      }
-      if (failed === 0) return ExitCode.ok;
-      return failed < outcomes.length ? ExitCode.partial : ExitCode.failed;
-    });
-  };
+/** `moldau kafka-features upgrade`. */
+export function runUpgrade(
+  terminal: Terminal,
+  _args: readonly string[],
+  options: Options<typeof kafkaFeaturesUpgrade>,
+): Promise<ExitCode> {
+  return update(terminal, options, "upgrade", updatesOf(options, "upgrade"));
 }
 
-export const runUpgrade = runUpdate("upgrade");
-export const runDowngrade = runUpdate("downgrade");
-export const runDisable = runUpdate("disable");
+/** `moldau kafka-features downgrade`. */
+export function runDowngrade(
+  terminal: Terminal,
+  _args: readonly string[],
+  options: Options<typeof kafkaFeaturesDowngrade>,
+): Promise<ExitCode> {
+  return update(terminal, options, "downgrade", updatesOf(options, downgradeOf(options)));
+}
 
-function updatesOf(change: "upgrade" | "downgrade" | "disable", options: Options): FeatureUpdate[] {
-  const lower = options.has("unsafe") ? "unsafeDowngrade" : "safeDowngrade";
-  const kind = change === "upgrade" ? "upgrade" : lower;
-  if (change === "disable") {
-    return options.list("feature").map((feature) => ({ feature, level: 0, change: kind }));
-  }
-  const release = options.text("release-version");
-  const metadata = options.text("metadata");
+/** `moldau kafka-features disable`. */
+export function runDisable(
+  terminal: Terminal,
+  _args: readonly string[],
+  options: Options<typeof kafkaFeaturesDisable>,
+): Promise<ExitCode> {
+  const change = downgradeOf(options);
+  const updates = options.feature.map((feature) => ({ feature, level: 0, change }));
+  return update(terminal, options, "disable", updates);
+}
+
+function downgradeOf({ unsafe }: { readonly unsafe: boolean }): FeatureChange {
+  return unsafe ? "unsafeDowngrade" : "safeDowngrade";
+}
+
+type FeatureChange = NonNullable<FeatureUpdate["change"]>;
+
+function update(
+  terminal: Terminal,
+  options: Options<typeof kafkaFeaturesUpgrade | typeof kafkaFeaturesDisable>,
+  change: "upgrade" | "downgrade" | "disable",
+  updates: readonly FeatureUpdate[],
+): Promise<ExitCode> {
+  if (updates.length === 0)
+    throw usageProblem("name the features: --feature name=level, or --release-version");
+  return withKafkaCluster(terminal, options, async (cluster) => {
+    const validateOnly = options["dry-run"];
+    const outcomes = await updateFeatures(cluster, updates, { validateOnly });
+    let failed = 0;
+    for (const [index, { name, error }] of outcomes.entries()) {
+      const level = levelText(name, updates[index]?.level ?? 0);
+      const could = validateOnly ? "can be" : "was";
+      if (error === undefined) {
+        await write(terminal.stdout, `${name} ${could} ${change}d to ${level}.\n`);
+      } else {
+        failed++;
+        await write(terminal.stdout, `Could not ${change} ${name} to ${level}. ${error.message}\n`);
+      }
+    }
+    if (failed === 0) return ExitCode.ok;
+    return failed < outcomes.length ? ExitCode.partial : ExitCode.failed;
+  });
+}
+
+function updatesOf(
+  options: Options<typeof kafkaFeaturesUpgrade>,
+  kind: FeatureChange,
+): FeatureUpdate[] {
+  const release = options["release-version"];
+  const metadata = options.metadata;
   const levels = new Map<string, number>();
   if (release !== undefined) for (const [name, level] of levelsOf(release)) levels.set(name, level);
   if (metadata !== undefined) levels.set(METADATA_VERSION, metadataLevel(metadata));
-  for (const [name, level] of options.pairs("feature")) levels.set(name, featureLevel(name, level));
+  for (const [name, level] of options.feature) levels.set(name, featureLevel(name, level));
   return [...levels].map(([feature, level]) => ({ feature, level, change: kind }));
 }
 
@@ -174,9 +209,9 @@ function levelsOf(release: string): (readonly [name: string, level: number])[] {
 export async function runVersionMapping(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaFeaturesVersionMapping>,
 ): Promise<ExitCode> {
-  const release = options.text("release-version") ?? String(METADATA_VERSION_LATEST);
+  const release = options["release-version"] ?? String(METADATA_VERSION_LATEST);
   const lines = levelsOf(release).map(([name, level]) =>
     name === METADATA_VERSION
       ? `${name}=${level} (${levelText(name, level)})\n`
@@ -190,16 +225,16 @@ export async function runVersionMapping(
 export function runQuorum(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaMetadataQuorumDescribe>,
 ): Promise<ExitCode> {
-  if (options.has("status") === options.has("replication")) {
+  if (options.status === options.replication) {
     throw usageProblem("choose one of --status and --replication");
   }
   return withKafkaCluster(terminal, options, async (cluster) => {
     const item = quorumItem(await describeMetadataQuorum(cluster), cluster.clusterId);
     const nodes = (rows: readonly QuorumReplicaRow[]): string =>
       `[${rows.map(nodeText).join(", ")}]`;
-    if (options.has("status")) {
+    if (options.status) {
       const facts: readonly (readonly [string, string | number])[] = [
         ["ClusterId:", item.clusterId ?? ""],
         ["LeaderId:", item.leaderId],
@@ -215,7 +250,7 @@ export function runQuorum(
         facts.map(([name, value]) => `${name.padEnd(24)}${value}\n`).join(""),
       );
     } else {
-      const isForPeople = options.has("human-readable");
+      const isForPeople = options["human-readable"];
       const rows = [...item.voters, ...item.observers].map((row) =>
         replicationRow(row, isForPeople, terminal.platform.clock.nowMs()),
       );
@@ -263,14 +298,14 @@ function replicationRow(row: QuorumReplicaRow, isForPeople: boolean, nowMs: numb
 export function runRemoveController(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaMetadataQuorumRemoveController>,
 ): Promise<ExitCode> {
-  const voterId = options.integer("controller-id", { min: 0 });
+  const voterId = options["controller-id"];
   if (voterId === undefined) throw usageProblem("--controller-id is missing");
   const directoryId = needed(options, "controller-directory-id");
   return withKafkaCluster(terminal, options, async (cluster) => {
     const what = `controller ${voterId} with directory id ${directoryId}`;
-    if (options.has("dry-run")) {
+    if (options["dry-run"]) {
       await write(terminal.stdout, `DRY RUN of removing KRaft ${what}\n`);
       return ExitCode.ok;
     }

@@ -14,33 +14,35 @@ import { noOffsets } from "../files/offsets-csv.ts";
 import { readText } from "../files/read-file.ts";
 import { parseIsoDuration } from "../parsing/duration.ts";
 import { parseTime } from "../parsing/log-position.ts";
-import type { Options } from "../parsing/options.ts";
+import type { offsetResets } from "../specs/kafka-common.ts";
+import type { Values } from "../specs/option.ts";
 import { partitionsOf } from "../resources/topics.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { column, kafkaTable, oneAction, warn } from "./options.ts";
 
-/** The flags with which a tool names topics. */
-export interface TopicFlags {
-  readonly topic: string;
-  readonly all: string;
+/** The topics that the flags of a tool name. */
+export interface NamedTopics {
+  /** Each is `orders` or `orders:0,1`. */
+  readonly topics: readonly string[];
+  /** All topics for which the group has offsets. */
+  readonly all: boolean;
   /** Topics of a group that `all` leaves out. */
   readonly except?: ReadonlyMap<string, readonly string[]>;
+  /** The flags, for a command line that has none of them. */
+  readonly flags: string;
 }
-
-const CONSUMER_FLAGS: TopicFlags = { topic: "topic", all: "all-topics" };
 
 /** Deletes committed offsets of topics. */
 export async function deleteOffsets(
   terminal: Terminal,
   cluster: Cluster,
   group: string,
-  options: Options,
-  flags: TopicFlags = CONSUMER_FLAGS,
+  named: NamedTopics,
 ): Promise<ExitCode> {
   const committed = await committedOf(cluster, group);
-  const partitions = await chosenPartitions({ cluster, options, flags, group, committed });
+  const partitions = await chosenPartitions(cluster, named, group, committed);
   const outcomes = await deleteGroupOffsets(cluster, group, partitions);
   const isAllDone = outcomes.every(({ error }) => error === undefined);
   const said = isAllDone
@@ -65,14 +67,14 @@ export async function resetOffsets(
   terminal: Terminal,
   cluster: Cluster,
   groups: readonly string[],
-  options: Options,
-  flags: TopicFlags = CONSUMER_FLAGS,
+  options: Values<typeof offsetResets>,
+  named: NamedTopics,
 ): Promise<ExitCode> {
-  if (options.has("execute") && options.has("dry-run"))
+  if (options.execute && options["dry-run"])
     throw usageProblem("only one of --execute and --dry-run");
-  if (!options.has("execute") && !options.has("dry-run")) await warn(terminal, DRY_RUN_WARNING);
+  if (!options.execute && !options["dry-run"]) await warn(terminal, DRY_RUN_WARNING);
   const target = targetOf(options, terminal.platform.clock.nowMs());
-  const file = options.text("from-file");
+  const file = options["from-file"];
   const text = file === undefined ? "" : readText(file);
   const moves = new Map<string, readonly OffsetMove[]>();
   for (const group of groups) {
@@ -80,24 +82,22 @@ export async function resetOffsets(
     const wanted =
       target === undefined
         ? wantedIn(text, file ?? "", group)
-        : (await chosenPartitions({ cluster, options, flags, group, committed })).map(
-            (partition) => ({
-              ...partition,
-              target,
-            }),
-          );
+        : (await chosenPartitions(cluster, named, group, committed)).map((partition) => ({
+            ...partition,
+            target,
+          }));
     moves.set(group, await planOffsetMoves(cluster, committed, wanted));
   }
   if (file !== undefined && [...moves.values()].every((of) => of.length === 0)) {
     throw noOffsets(file, groups.join(", "));
   }
-  if (options.has("execute")) {
+  if (options.execute) {
     for (const [group, of] of moves) await execute(cluster, group, of);
   }
   const rows = [...moves].flatMap(([group, of]) =>
     of.map(({ topic, partition, offset }) => [group, topic, String(partition), String(offset)]),
   );
-  if (options.has("export")) {
+  if (options.export) {
     const lines = rows.map((row) => `${(moves.size > 1 ? row : row.slice(1)).join(",")}\n`);
     await write(terminal.stdout, `${lines.join("")}\n`);
     return ExitCode.ok;
@@ -143,7 +143,7 @@ const SPECIFICATIONS = [
 ] as const;
 
 /** The target of the reset; undefined if a file has the offsets. */
-function targetOf(options: Options, nowMs: number): OffsetTarget | undefined {
+function targetOf(options: Values<typeof offsetResets>, nowMs: number): OffsetTarget | undefined {
   switch (oneAction(options, SPECIFICATIONS)) {
     case "from-file":
       return undefined;
@@ -154,14 +154,14 @@ function targetOf(options: Options, nowMs: number): OffsetTarget | undefined {
     case "to-current":
       return { kind: "current" };
     case "to-offset":
-      return { kind: "offset", offset: options.integer("to-offset", { min: 0 }) ?? 0 };
+      return { kind: "offset", offset: options["to-offset"] ?? 0 };
     case "shift-by":
       return {
         kind: "shift",
-        count: options.integer("shift-by", { min: -Number.MAX_SAFE_INTEGER }) ?? 0,
+        count: options["shift-by"] ?? 0,
       };
     case "by-duration": {
-      const given = options.text("by-duration") ?? "";
+      const given = options["by-duration"] ?? "";
       const durationMs = parseIsoDuration(given);
       if (durationMs !== undefined)
         return { kind: "time", timestampMs: Math.round(nowMs - durationMs) };
@@ -171,7 +171,7 @@ function targetOf(options: Options, nowMs: number): OffsetTarget | undefined {
       );
     }
     case "to-datetime": {
-      const given = options.text("to-datetime") ?? "";
+      const given = options["to-datetime"] ?? "";
       // In Kafka's tool, times without a zone are UTC.
       const hasZone = /(?:Z|[+-]\d\d:?\d\d)$/.test(given);
       const timestampMs = parseTime(hasZone ? given : `${given}Z`);
@@ -185,28 +185,20 @@ function targetOf(options: Options, nowMs: number): OffsetTarget | undefined {
 }
 
 /** The partitions that the flags name. */
-async function chosenPartitions({
-  cluster,
-  options,
-  flags,
-  group,
-  committed,
-}: {
-  readonly cluster: Cluster;
-  readonly options: Options;
-  readonly flags: TopicFlags;
-  readonly group: string;
-  readonly committed: readonly TopicPartition[];
-}): Promise<readonly TopicPartition[]> {
-  if (options.has(flags.all)) {
-    const except = flags.except?.get(group) ?? [];
+async function chosenPartitions(
+  cluster: Cluster,
+  { topics, all, except, flags }: NamedTopics,
+  group: string,
+  committed: readonly TopicPartition[],
+): Promise<readonly TopicPartition[]> {
+  if (all) {
+    const leftOut = except?.get(group) ?? [];
     return committed
-      .filter(({ topic }) => !except.includes(topic))
+      .filter(({ topic }) => !leftOut.includes(topic))
       .map(({ topic, partition }) => ({ topic, partition }));
   }
-  const topics = options.list(flags.topic);
   if (topics.length === 0) {
-    throw usageProblem(`name the topics: --${flags.topic} or --${flags.all}`);
+    throw usageProblem(`name the topics: ${flags}`);
   }
   return partitionsOf(cluster, topics);
 }

@@ -1,6 +1,7 @@
 import type { GroupType } from "../../client/admin/names/group-types.ts";
 import { listGroups } from "../../client/admin/groups.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaGroups } from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
@@ -16,18 +17,18 @@ const COLUMNS = [
 export function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaGroups>,
 ): Promise<ExitCode> {
-  if (!options.has("list")) throw usageProblem("the action is missing: --list");
+  if (!options.list) throw usageProblem("the action is missing: --list");
   const types = typesOf(options);
   return withKafkaCluster(terminal, options, async (cluster) => {
-    const protocol = options.text("protocol");
+    const protocol = options.protocol;
     const groups = await listGroups(cluster, {
       ...(types === undefined ? {} : { types }),
       ...(protocol === undefined ? {} : { protocolTypes: [protocol] }),
     });
     const rows = groups
-      .filter(({ protocolType }) => !options.has("consumer") || protocolType === "consumer")
+      .filter(({ protocolType }) => !options.consumer || protocolType === "consumer")
       .map(({ group, type, protocolType }) => [group, type, protocolType]);
     await write(terminal.stdout, kafkaTable(COLUMNS, rows));
     return ExitCode.ok;
@@ -36,11 +37,11 @@ export function run(
 
 const TYPES: readonly GroupType[] = ["Classic", "Consumer", "Share", "Streams"];
 
-function typesOf(options: Options): readonly GroupType[] | undefined {
-  if (options.has("share")) return ["Share"];
-  if (options.has("streams")) return ["Streams"];
-  if (options.has("consumer")) return ["Classic", "Consumer"];
-  const asked = options.text("group-type");
+function typesOf(options: Options<typeof kafkaGroups>): readonly GroupType[] | undefined {
+  if (options.share) return ["Share"];
+  if (options.streams) return ["Streams"];
+  if (options.consumer) return ["Classic", "Consumer"];
+  const asked = options["group-type"];
   if (asked === undefined) return undefined;
   const type = TYPES.find((one) => one.toLowerCase() === asked.toLowerCase());
   if (type === undefined) throw usageProblem(`--group-type must be one of ${TYPES.join(", ")}`);

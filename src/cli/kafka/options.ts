@@ -1,43 +1,52 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { Options } from "../parsing/options.ts";
+import type { ConnectionOptions } from "../specs/common.ts";
+import type { common } from "../specs/kafka-common.ts";
+import { givenOf, type Values } from "../specs/option.ts";
 import { readClientProperties } from "../connection/property-file.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 
-/** Current and old flags of Kafka's tools for a file with client properties. */
-const CONFIG_FLAGS = [
-  "command-config",
-  "producer.config",
-  "consumer.config",
-  "admin.config",
-  "config",
-] as const;
+/** The flags for the connection. Each of Kafka's tools has some of them. */
+type KafkaConnection = Partial<Values<typeof common>> & {
+  /** Former names of `--command-config`. In one tool `--config` has settings of a topic instead of a file. */
+  readonly "producer.config"?: string | undefined;
+  readonly "consumer.config"?: string | undefined;
+  readonly "admin.config"?: string | undefined;
+  readonly config?: string | ReadonlyMap<string, string> | undefined;
+};
+
+type Properties = ReadonlyMap<string, string>;
 
 /** The client properties of a command line: from files, overridden by single ones. */
 export function clientProperties(
-  options: Options,
-  flags: readonly string[] = [],
-): ReadonlyMap<string, string> {
-  const properties = new Map<string, string>();
-  for (const file of configFiles(options)) {
-    for (const [name, value] of readClientProperties(file)) properties.set(name, value);
-  }
-  for (const flag of flags) {
-    for (const [name, value] of options.pairs(flag)) properties.set(name, value);
-  }
-  return properties;
+  options: KafkaConnection,
+  ...single: readonly Properties[]
+): Properties {
+  return merged([...configFiles(options).map((file) => readClientProperties(file)), ...single]);
 }
 
-/** In one tool `--config` is a topic setting, in another a file. */
-function configFiles(options: Options): string[] {
-  return CONFIG_FLAGS.flatMap((flag) => options.list(flag)).filter((text) => !text.includes("="));
+function merged(all: readonly Properties[]): Properties {
+  return new Map(all.flatMap((properties) => [...properties]));
+}
+
+function configFiles(options: KafkaConnection): string[] {
+  const names = [
+    "command-config",
+    "producer.config",
+    "consumer.config",
+    "admin.config",
+    "config",
+  ] as const;
+  return names.map((name) => options[name]).filter((file) => typeof file === "string");
 }
 
 /** The action of a command line, which must have exactly one. */
-export function oneAction<T extends string>(options: Options, actions: readonly T[]): T {
-  const asked = actions.filter((action) => options.has(action));
-  const [first, second] = asked;
+export function oneAction<O, const T extends keyof O & string>(
+  options: O,
+  actions: readonly T[],
+): T {
+  const [first, second] = givenOf(options, actions);
   const all = actions.map((action) => `--${action}`).join(", ");
   if (first === undefined) throw usageProblem(`the action is missing: one of ${all}`);
   if (second !== undefined) throw usageProblem(`use only one of ${all}`);
@@ -52,43 +61,42 @@ export function onlyOne(groups: readonly string[]): string {
 }
 
 /** The value of a required option. */
-export function needed(options: Options, name: string): string {
-  const value = options.text(name) ?? options.list(name)[0];
-  if (value === undefined) throw usageProblem(`--${name} is missing`);
+export function needed<O, Name extends keyof O & string>(
+  options: O,
+  name: Name,
+): NonNullable<O[Name]> {
+  const value = options[name];
+  if (value === undefined || value === null || givenOf(options, [name]).length === 0) {
+    throw usageProblem(`--${name} is missing`);
+  }
   return value;
 }
 
 /** Translates Kafka's connection flags to those of Moldau's commands. */
 export function connectionOptions(
-  options: Options,
-  propertyFlags: readonly string[] = [],
-): Map<string, unknown> {
-  if (options.has("bootstrap-controller")) {
+  options: KafkaConnection,
+  ...single: readonly Properties[]
+): ConnectionOptions {
+  if (options["bootstrap-controller"] !== undefined) {
     throw usageProblem(
       "--bootstrap-controller is not taken: this client asks brokers",
       "use --bootstrap-server: brokers forward requests to the controller",
     );
   }
-  const values = new Map<string, unknown>();
-  const server = options.text("bootstrap-server");
-  if (server !== undefined) values.set("bootstrap", server);
-  const files = configFiles(options);
-  if (files.length > 0) values.set("command-config", files);
-  const properties = propertyFlags.flatMap((flag) => options.list(flag));
-  if (properties.length > 0) values.set("properties", properties);
-  return values;
+  return {
+    bootstrap: options["bootstrap-server"],
+    "command-config": configFiles(options),
+    properties: merged(single),
+  };
 }
 
 /** Connects with Kafka's flags. */
 export function withKafkaCluster<T>(
   terminal: Terminal,
-  options: Options,
+  options: KafkaConnection & { readonly timeout?: number | undefined },
   use: (cluster: Cluster) => Promise<T>,
 ): Promise<T> {
-  const values = connectionOptions(options);
-  const timeoutMs = options.integer("timeout", { min: 1 });
-  if (timeoutMs !== undefined) values.set("timeout", `${timeoutMs}ms`);
-  return withCluster(terminal, new Options(values), use);
+  return withCluster(terminal, { ...connectionOptions(options), timeout: options.timeout }, use);
 }
 
 /** A column in the output of Kafka's tools. */

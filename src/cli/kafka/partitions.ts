@@ -14,7 +14,8 @@ import {
 } from "../../client/admin/reassignments.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaLeaderElection, kafkaReassignPartitions } from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { readText } from "../files/read-file.ts";
 import { entriesIn, partitionsIn } from "../files/partitions-json.ts";
@@ -32,7 +33,7 @@ const MOVE_TIMEOUT_MS = 10_000;
 export function runElection(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaLeaderElection>,
 ): Promise<ExitCode> {
   const asked = needed(options, "election-type").toLowerCase();
   if (asked !== "preferred" && asked !== "unclean") {
@@ -67,10 +68,10 @@ export function runElection(
   });
 }
 
-function electionPartitions(options: Options): TopicPartition[] | null {
-  const file = options.text("path-to-json-file");
-  const topic = options.text("topic");
-  if (options.has("all-topic-partitions")) return null;
+function electionPartitions(options: Options<typeof kafkaLeaderElection>): TopicPartition[] | null {
+  const file = options["path-to-json-file"];
+  const topic = options.topic;
+  if (options["all-topic-partitions"]) return null;
   if (file !== undefined) {
     const example = '{"partitions":[{"topic":"orders","partition":0}]}';
     return partitionsIn(readText(file), { file, example }, () => ({}));
@@ -80,7 +81,7 @@ function electionPartitions(options: Options): TopicPartition[] | null {
       "name the partitions: --all-topic-partitions, --topic with --partition, or --path-to-json-file",
     );
   }
-  const partition = options.integer("partition", { min: 0 });
+  const partition = options.partition;
   if (partition === undefined) throw usageProblem("--partition is missing");
   return [{ topic, partition }];
 }
@@ -92,7 +93,7 @@ const REASSIGN_EXAMPLE =
 export function runReassign(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaReassignPartitions>,
 ): Promise<ExitCode> {
   const action = oneAction(options, ["generate", "execute", "verify", "cancel", "list"]);
   return withKafkaCluster(terminal, options, async (cluster) => {
@@ -117,7 +118,7 @@ export function runReassign(
 interface Call {
   readonly terminal: Terminal;
   readonly cluster: Cluster;
-  readonly options: Options;
+  readonly options: Options<typeof kafkaReassignPartitions>;
 }
 
 type Wanted = TopicPartition & {
@@ -126,7 +127,7 @@ type Wanted = TopicPartition & {
   readonly logDirs?: readonly string[];
 };
 
-function wantedIn(options: Options): Wanted[] {
+function wantedIn(options: Options<typeof kafkaReassignPartitions>): Wanted[] {
   const file = needed(options, "reassignment-json-file");
   return partitionsIn(readText(file), { file, example: REASSIGN_EXAMPLE }, (entry) => {
     const replicas = entry.integers("replicas");
@@ -152,8 +153,7 @@ function logDirMovesOf(wanted: readonly Wanted[]): ReplicaMove[] {
 }
 
 /** Bytes per second of a flag; as in Kafka's tool, a negative number is no limit. */
-function rateOf(options: Options, name: string): number | undefined {
-  const rate = options.integer(name, { min: -1 });
+function rateOf(rate: number | undefined): number | undefined {
   return rate === undefined || rate < 0 ? undefined : rate;
 }
 
@@ -247,7 +247,7 @@ async function execute(
   wanted: readonly Wanted[],
 ): Promise<ExitCode> {
   const ongoing = await listPartitionReassignments(cluster, null);
-  if (ongoing.length > 0 && !options.has("additional")) {
+  if (ongoing.length > 0 && !options.additional) {
     throw usageProblem(
       "Cannot execute because there is an existing partition assignment.",
       "use --additional to override this check, or see --list",
@@ -263,8 +263,8 @@ async function execute(
     `Current partition replica assignment\n\n${before}\n\nSave this to use as the --reassignment-json-file option during rollback\n`,
   );
   const moves = logDirMovesOf(wanted);
-  const rate = rateOf(options, "throttle");
-  const logDirsRate = rateOf(options, "replica-alter-log-dirs-throttle");
+  const rate = rateOf(options.throttle);
+  const logDirsRate = rateOf(options["replica-alter-log-dirs-throttle"]);
   if (rate !== undefined || logDirsRate !== undefined) {
     await write(
       terminal.stdout,
@@ -282,7 +282,7 @@ async function execute(
     await write(terminal.stdout, `The replica-alter-dir throttle limit was set to ${limit}\n`);
   }
   const outcomes = await alterPartitionReassignments(cluster, wanted, {
-    allowReplicationFactorChange: !options.has("disallow-replication-factor-change"),
+    allowReplicationFactorChange: !options["disallow-replication-factor-change"],
   });
   const failed = outcomes.filter(({ error }) => error !== undefined);
   const done = outcomes.filter(({ error }) => error === undefined);
@@ -293,7 +293,7 @@ async function execute(
   for (const { name, error } of failed) {
     await write(terminal.stderr, `Error reassigning partition ${name}: ${error?.message}\n`);
   }
-  const timeoutMs = options.integer("timeout", { min: 1 }) ?? MOVE_TIMEOUT_MS;
+  const timeoutMs = options.timeout ?? MOVE_TIMEOUT_MS;
   const isMoving = await moveLogDirs(terminal, cluster, moves, timeoutMs);
   if (failed.length === 0 && isMoving) return ExitCode.ok;
   return done.length > 0 ? ExitCode.partial : ExitCode.failed;
@@ -319,7 +319,7 @@ async function verify(
   const status = [...lines, ...moves.lines].join("\n");
   await write(terminal.stdout, `Status of partition reassignment:\n${status}\n`);
   const isOver = ongoing.length === 0 && !moves.isUnderWay;
-  if (isOver && !options.has("preserve-throttles")) await clearThrottles(terminal, cluster, wanted);
+  if (isOver && !options["preserve-throttles"]) await clearThrottles(terminal, cluster, wanted);
   return ExitCode.ok;
 }
 

@@ -1,7 +1,10 @@
 import { Consumer } from "../../client/consumer/consumer.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { RateLimit } from "../../client/producer/copying/rate-limit.ts";
-import { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { ConnectionOptions } from "../specs/common.ts";
+import { pairsOf } from "../specs/option.ts";
+import type { kafkaConsumerPerfTest, kafkaProducerPerfTest } from "../specs/kafka-performance.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { readText } from "../files/read-file.ts";
@@ -16,7 +19,6 @@ const MB = 1024 * 1024;
 const REPORT_EVERY_MS = 5000;
 /** The consumer stops when no record has arrived for this long. */
 const IDLE_MS = 10_000;
-const RECORD_BYTES_MAX = 100 * MB;
 
 /** Latencies in milliseconds, from sending a record to its acknowledgement. */
 class Latencies {
@@ -63,14 +65,14 @@ class Latencies {
 export async function runProducerTest(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaProducerPerfTest>,
 ): Promise<ExitCode> {
   const { clock, random } = terminal.platform;
   const topic = needed(options, "topic");
-  const count = wholeNumber(options, "num-records");
+  const count = needed(options, "num-records");
   const throughput = Number(needed(options, "throughput"));
   const payloads = payloadsOf(options, random);
-  const everyMs = options.integer("reporting-interval", { min: 1 }) ?? REPORT_EVERY_MS;
+  const everyMs = options["reporting-interval"] ?? REPORT_EVERY_MS;
   return withStop((stop) =>
     withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
       const { transactionTimeoutMs: _timeout, ...sending } = sendingOf(properties);
@@ -115,16 +117,19 @@ export async function runProducerTest(
 }
 
 /** Creates the values of records: random letters, lines of a file, or numbers. */
-function payloadsOf(options: Options, random: Random): (index: number) => Buffer {
-  const size = options.integer("record-size", { min: 1, max: RECORD_BYTES_MAX });
-  const file = options.text("payload-file");
-  const isMonotonic = options.has("payload-monotonic");
+function payloadsOf(
+  options: Options<typeof kafkaProducerPerfTest>,
+  random: Random,
+): (index: number) => Buffer {
+  const size = options["record-size"];
+  const file = options["payload-file"];
+  const isMonotonic = options["payload-monotonic"];
   if ([size !== undefined, file !== undefined, isMonotonic].filter(Boolean).length !== 1) {
     throw usageProblem("use one of --record-size, --payload-file and --payload-monotonic");
   }
   if (isMonotonic) return (index) => Buffer.from(String(index));
   if (file !== undefined) {
-    const delimiter = options.text("payload-delimiter")?.replaceAll("\\n", "\n") ?? "\n";
+    const delimiter = options["payload-delimiter"]?.replaceAll("\\n", "\n") ?? "\n";
     const lines = readText(file)
       .split(delimiter)
       .filter((line) => line !== "")
@@ -140,15 +145,15 @@ function payloadsOf(options: Options, random: Random): (index: number) => Buffer
 export async function runConsumerTest(
   terminal: Terminal,
   args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaConsumerPerfTest>,
 ): Promise<ExitCode> {
   const { clock, random } = terminal.platform;
   const topic = needed(options, "topic");
-  const count = wholeNumber(options, options.has("num-records") ? "num-records" : "messages");
-  const idleMs = options.integer("timeout", { min: 1 }) ?? IDLE_MS;
-  const everyMs = options.integer("reporting-interval", { min: 1 }) ?? REPORT_EVERY_MS;
-  const isDetailed = options.has("show-detailed-stats");
-  if (!options.has("hide-header")) {
+  const count = options["num-records"] ?? needed(options, "messages");
+  const idleMs = options.timeout ?? IDLE_MS;
+  const everyMs = options["reporting-interval"] ?? REPORT_EVERY_MS;
+  const isDetailed = options["show-detailed-stats"];
+  if (!options["hide-header"]) {
     const columns = isDetailed ? ["time", "threadId"] : ["start.time", "end.time"];
     await write(terminal.stdout, `${[...columns, ...FIGURES].join(", ")}\n`);
   }
@@ -156,8 +161,8 @@ export async function runConsumerTest(
     withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
       const consumer = new Consumer(cluster, topic, {
         ...fetchingOf(properties, true),
-        group: options.text("group") ?? `perf-consumer-${random.bytes(4).readUInt32BE()}`,
-        from: options.has("from-latest") ? "latest" : "earliest",
+        group: options.group ?? `perf-consumer-${random.bytes(4).readUInt32BE()}`,
+        from: options["from-latest"] ? "latest" : "earliest",
         signal: stop,
       });
       const startedMs = clock.monotonicMs();
@@ -242,13 +247,12 @@ function timeText(ms: number): string {
   return at.toISOString().slice(0, 23).replace("T", " ").replace(".", ":");
 }
 
-function wholeNumber(options: Options, name: string): number {
-  needed(options, name);
-  return options.integer(name, { min: 1 }) ?? 1;
-}
-
 /** Several properties can follow one flag: `--producer-props acks=1 linger.ms=5`. */
-function connectionOf(options: Options, args: readonly string[]): Options {
-  const given = options.with("command-property", [...options.list("command-property"), ...args]);
-  return new Options(connectionOptions(given, ["producer-props", "command-property"]));
+function connectionOf(
+  options: Options<typeof kafkaConsumerPerfTest | typeof kafkaProducerPerfTest>,
+  args: readonly string[],
+): ConnectionOptions {
+  const former = "producer-props" in options ? [options["producer-props"]] : [];
+  const more = pairsOf(args, "command-property");
+  return connectionOptions(options, ...former, options["command-property"], more);
 }

@@ -7,7 +7,8 @@ import {
 } from "../../client/admin/offsets.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { parseOffsetsJson } from "../commands/record-delete.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaDeleteRecords, kafkaGetOffsets } from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { readText } from "../files/read-file.ts";
 import { parseNumbers, wholeName } from "../parsing/name-patterns.ts";
@@ -37,9 +38,9 @@ type Wants = (topic: string, partition: number) => boolean;
 export function runGetOffsets(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaGetOffsets>,
 ): Promise<ExitCode> {
-  const time = options.text("time") ?? "latest";
+  const time = options.time ?? "latest";
   const at = TIMES[time] ?? (/^\d+$/.test(time) ? { timestamp: Number(time) } : undefined);
   if (at === undefined) {
     throw usageProblem(
@@ -49,7 +50,7 @@ export function runGetOffsets(
   }
   const wants = wantsOf(options);
   return withKafkaCluster(terminal, options, async (cluster) => {
-    const includeInternal = !options.has("exclude-internal-topics");
+    const includeInternal = !options["exclude-internal-topics"];
     const topics = await listTopics(cluster, { includeInternal });
     const queries = topics.flatMap((topic) => queriesOf(topic, wants, at));
     if (queries.length === 0) {
@@ -85,10 +86,10 @@ function queriesOf(
     .map(({ partition }) => ({ topic: name, partition, at }));
 }
 
-function wantsOf(options: Options): Wants {
-  const list = options.text("topic-partitions");
-  const topic = options.text("topic");
-  const partitions = options.text("partitions");
+function wantsOf(options: Options<typeof kafkaGetOffsets>): Wants {
+  const list = options["topic-partitions"];
+  const topic = options.topic;
+  const partitions = options.partitions;
   if (list !== undefined) {
     if (topic !== undefined || partitions !== undefined) {
       throw usageProblem("--topic-partitions cannot be used with --topic or --partitions");
@@ -121,7 +122,7 @@ function ruleOf(text: string): Wants {
 export function runDeleteRecords(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaDeleteRecords>,
 ): Promise<ExitCode> {
   const file = needed(options, "offset-json-file");
   const wanted = parseOffsetsJson(readText(file), file);

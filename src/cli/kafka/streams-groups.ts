@@ -11,23 +11,23 @@ import type {
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
 import { deleteInternalTopics, internalTopicsByGroup } from "../commands/internal-topics.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaStreamsGroups } from "../specs/kafka-tools.ts";
 import { groupFilter } from "../resources/group-filter.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { deleteAll } from "./group-deletion.ts";
-import { deleteOffsets, resetOffsets } from "./group-offsets.ts";
+import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import { column, kafkaTable, oneAction, onlyOne, warn, withKafkaCluster } from "./options.ts";
 
 const ACTIONS = ["list", "describe", "delete", "reset-offsets", "delete-offsets"] as const;
-const INPUT_TOPICS = { topic: "input-topic", all: "all-input-topics" };
 
 /** `moldau kafka-streams-groups`: prints the same text as Kafka's tool, because scripts parse it. */
 export function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaStreamsGroups>,
 ): Promise<ExitCode> {
   const action = oneAction(options, ACTIONS);
   return withKafkaCluster(terminal, options, async (cluster) => {
@@ -35,29 +35,46 @@ export function run(
       await list(terminal, cluster, options);
       return ExitCode.ok;
     }
-    const groups = options.has("all-groups")
+    const groups = options["all-groups"]
       ? (await listGroups(cluster, { types: ["Streams"] })).map(({ group }) => group)
-      : options.list("group");
-    if (groups.length === 0 && !options.has("all-groups")) throw usageProblem("--group is missing");
+      : options.group;
+    if (groups.length === 0 && !options["all-groups"]) throw usageProblem("--group is missing");
     if (action === "delete") return deleteWithTopics(terminal, cluster, groups);
     if (action === "reset-offsets") return reset(terminal, cluster, groups, options);
     if (action === "delete-offsets") {
-      const flags = { ...INPUT_TOPICS, except: await internalTopicsByGroup(cluster, groups) };
-      return deleteOffsets(terminal, cluster, onlyOne(groups), options, flags);
+      const named = inputTopicsOf(options, await internalTopicsByGroup(cluster, groups));
+      return deleteOffsets(terminal, cluster, onlyOne(groups), named);
     }
     for (const group of groups) await describe(terminal, cluster, group, options);
     return ExitCode.ok;
   });
 }
 
-async function list(terminal: Terminal, cluster: Cluster, options: Options): Promise<void> {
+function inputTopicsOf(
+  options: Options<typeof kafkaStreamsGroups>,
+  internal: ReadonlyMap<string, readonly string[]>,
+): NamedTopics {
+  return {
+    topics: options["input-topic"],
+    all: options["all-input-topics"],
+    except: internal,
+    flags: "--input-topic or --all-input-topics",
+  };
+}
+
+async function list(
+  terminal: Terminal,
+  cluster: Cluster,
+  options: Options<typeof kafkaStreamsGroups>,
+): Promise<void> {
   const found = await listGroups(cluster, { ...groupFilter(options), types: ["Streams"] });
-  const text = options.has("state")
-    ? kafkaTable(
-        [column("GROUP"), column("STATE", 0)],
-        found.map(({ group, state }) => [group, state]),
-      )
-    : found.map(({ group }) => `${group}\n`).join("");
+  const text =
+    options.state !== undefined
+      ? kafkaTable(
+          [column("GROUP"), column("STATE", 0)],
+          found.map(({ group, state }) => [group, state]),
+        )
+      : found.map(({ group }) => `${group}\n`).join("");
   await write(terminal.stdout, text);
 }
 
@@ -65,7 +82,7 @@ async function describe(
   terminal: Terminal,
   cluster: Cluster,
   name: string,
-  options: Options,
+  options: Options<typeof kafkaStreamsGroups>,
 ): Promise<void> {
   const [found] = await describeGroups(cluster, [{ group: name, type: "Streams" }]);
   if (found?.value?.type !== "Streams") {
@@ -74,15 +91,16 @@ async function describe(
     throw new Problem("MLD3011", message, { exitCode: ExitCode.notFound });
   }
   const group = found.value;
-  const isVerbose = options.has("verbose");
+  const isVerbose = options.verbose;
   if (group.members.length === 0) {
     await warn(terminal, `\nStreams group '${name}' has no active members.`);
   }
-  const table = options.has("state")
-    ? stateTable(group, isVerbose)
-    : options.has("members")
-      ? membersTable(group, isVerbose)
-      : await offsetsTable(cluster, name, isVerbose);
+  const table =
+    options.state !== undefined
+      ? stateTable(group, isVerbose)
+      : options.members
+        ? membersTable(group, isVerbose)
+        : await offsetsTable(cluster, name, isVerbose);
   await write(terminal.stdout, table);
 }
 
@@ -199,12 +217,12 @@ async function reset(
   terminal: Terminal,
   cluster: Cluster,
   groups: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaStreamsGroups>,
 ): Promise<ExitCode> {
   const topics = await internalTopicsByGroup(cluster, groups);
-  const flags = { ...INPUT_TOPICS, except: topics };
-  const exitCode = await resetOffsets(terminal, cluster, groups, options, flags);
-  if (!options.has("execute")) return exitCode;
+  const named = inputTopicsOf(options, topics);
+  const exitCode = await resetOffsets(terminal, cluster, groups, options, named);
+  if (!options.execute) return exitCode;
   const isDone = await deleteTopicsOf(terminal, cluster, topics, groups);
   return isDone ? exitCode : ExitCode.partial;
 }

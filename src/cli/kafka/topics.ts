@@ -9,7 +9,9 @@ import {
 import { valueOf } from "../../client/admin/outcome.ts";
 import { createPartitions, createTopics, deleteTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import { givenOf } from "../specs/option.ts";
+import type { kafkaTopics } from "../specs/kafka.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { wholeName } from "../parsing/name-patterns.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
@@ -29,7 +31,7 @@ const FILTERS = [
 export function run(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaTopics>,
 ): Promise<ExitCode> {
   const action = oneAction(options, ["list", "describe", "create", "delete", "alter"]);
   check(options, action);
@@ -54,20 +56,20 @@ export function run(
   });
 }
 
-function check(options: Options, action: string): void {
-  if (options.has("delete-config")) {
+function check(options: Options<typeof kafkaTopics>, action: string): void {
+  if (options["delete-config"] !== undefined) {
     throw usageProblem(
       "--delete-config is not taken any more",
       "use kafka-configs --alter --delete-config",
     );
   }
-  if (options.list("config").length > 0 && action !== "create") {
+  if (options.config.size > 0 && action !== "create") {
     throw usageProblem(
       "--config goes with --create alone",
       "use kafka-configs --alter --add-config",
     );
   }
-  const filters = FILTERS.filter((flag) => options.has(flag));
+  const filters = givenOf(options, FILTERS);
   if (filters.length > 0 && action !== "describe") {
     throw usageProblem(`--${filters[0]} can only be used with --describe`);
   }
@@ -75,18 +77,18 @@ function check(options: Options, action: string): void {
 }
 
 /** The topics whose whole name matches the regular expression of `--topic`; all topics without it. */
-async function matching(cluster: Cluster, options: Options): Promise<readonly TopicDescription[]> {
-  const topics = await listTopics(cluster, { includeInternal: !options.has("exclude-internal") });
-  const patterns = options
-    .list("topic")
-    .flatMap((text) => text.split(","))
-    .map(wholeName);
+async function matching(
+  cluster: Cluster,
+  options: Options<typeof kafkaTopics>,
+): Promise<readonly TopicDescription[]> {
+  const topics = await listTopics(cluster, { includeInternal: !options["exclude-internal"] });
+  const patterns = options.topic.flatMap((text) => text.split(",")).map(wholeName);
   if (patterns.length === 0) return topics;
   return topics.filter(({ name }) => patterns.some((pattern) => pattern.test(name)));
 }
 
-function missing(options: Options): Problem {
-  const topic = options.list("topic").join(",");
+function missing(options: Options<typeof kafkaTopics>): Problem {
+  const topic = options.topic.join(",");
   return new Problem(
     "MLD3010",
     `Error while executing topic command : Topic '${topic}' does not exist as expected`,
@@ -96,23 +98,31 @@ function missing(options: Options): Problem {
   );
 }
 
-async function list(terminal: Terminal, cluster: Cluster, options: Options): Promise<void> {
+async function list(
+  terminal: Terminal,
+  cluster: Cluster,
+  options: Options<typeof kafkaTopics>,
+): Promise<void> {
   const topics = await matching(cluster, options);
   await write(terminal.stdout, topics.map(({ name }) => `${name}\n`).join(""));
 }
 
-async function describe(terminal: Terminal, cluster: Cluster, options: Options): Promise<void> {
-  const id = options.text("topic-id");
+async function describe(
+  terminal: Terminal,
+  cluster: Cluster,
+  options: Options<typeof kafkaTopics>,
+): Promise<void> {
+  const id = options["topic-id"];
   const names =
     id === undefined
       ? (await matching(cluster, options)).map(({ name }) => name)
       : [{ topicId: id }];
-  const asked = id !== undefined || options.list("topic").length > 0;
-  if (names.length === 0 && asked && !options.has("if-exists")) throw missing(options);
-  const limit = options.integer("partition-size-limit-per-response", { min: 1 });
+  const asked = id !== undefined || options.topic.length > 0;
+  if (names.length === 0 && asked && !options["if-exists"]) throw missing(options);
+  const limit = options["partition-size-limit-per-response"];
   const described = await describeTopics(cluster, names, { partitionsPerAnswer: limit });
   const topics = described.flatMap((outcome) => {
-    const isGone = outcome.error !== undefined && options.has("if-exists");
+    const isGone = outcome.error !== undefined && options["if-exists"];
     return isGone ? [] : [valueOf(outcome)];
   });
   const configs = await configsOf(cluster, topics);
@@ -134,9 +144,9 @@ async function configsOf(
 function descriptionOf(
   { name, topicId, partitions, replicationFactor }: TopicDescription,
   configs: readonly ConfigEntry[],
-  options: Options,
+  options: Options<typeof kafkaTopics>,
 ): string {
-  const filter = FILTERS.find((flag) => options.has(flag));
+  const [filter] = givenOf(options, FILTERS);
   const settings = configs.map((config) => `${config.name}=${config.value ?? ""}`).join(",");
   const head =
     `Topic: ${name}\tTopicId: ${topicId ?? ""}\tPartitionCount: ${partitions.length}` +
@@ -200,32 +210,36 @@ const COLLISION_WARNING =
   "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. " +
   "To avoid issues it is best to use either, but not both.";
 
-async function create(terminal: Terminal, cluster: Cluster, options: Options): Promise<void> {
-  const name = needed(options, "topic");
-  const partitions = options.integer("partitions", { min: 1 });
-  const replicationFactor = options.integer("replication-factor", { min: 1 });
-  const assignments = assignmentsOf(options.text("replica-assignment"));
+async function create(
+  terminal: Terminal,
+  cluster: Cluster,
+  options: Options<typeof kafkaTopics>,
+): Promise<void> {
+  const [name = ""] = needed(options, "topic");
+  const partitions = options.partitions;
+  const replicationFactor = options["replication-factor"];
+  const assignments = assignmentsOf(options["replica-assignment"]);
   if (assignments !== undefined && (partitions ?? replicationFactor) !== undefined) {
     throw usageProblem(
       "--replica-assignment cannot be used with --partitions or --replication-factor",
     );
   }
   if (/[._]/.test(name)) await warn(terminal, COLLISION_WARNING);
-  const configs = Object.fromEntries(options.pairs("config"));
+  const configs = Object.fromEntries(options.config);
   const [created] = await createTopics(cluster, [
     { name, partitions, replicationFactor, assignments, configs },
   ]);
   const { error } = created ?? {};
-  if (error?.code === "TOPIC_ALREADY_EXISTS" && options.has("if-not-exists")) return;
+  if (error?.code === "TOPIC_ALREADY_EXISTS" && options["if-not-exists"]) return;
   if (error !== undefined) throw error;
   await write(terminal.stdout, `Created topic ${name}.\n`);
 }
 
-async function remove(cluster: Cluster, options: Options): Promise<void> {
+async function remove(cluster: Cluster, options: Options<typeof kafkaTopics>): Promise<void> {
   needed(options, "topic");
   const topics = await matching(cluster, options);
   if (topics.length === 0) {
-    if (options.has("if-exists")) return;
+    if (options["if-exists"]) return;
     throw missing(options);
   }
   for (const { error } of await deleteTopics(
@@ -236,16 +250,16 @@ async function remove(cluster: Cluster, options: Options): Promise<void> {
   }
 }
 
-async function alter(cluster: Cluster, options: Options): Promise<void> {
+async function alter(cluster: Cluster, options: Options<typeof kafkaTopics>): Promise<void> {
   needed(options, "topic");
-  const count = options.integer("partitions", { min: 1 });
+  const count = options.partitions;
   if (count === undefined) throw usageProblem("--alter needs --partitions");
   const topics = await matching(cluster, options);
   if (topics.length === 0) {
-    if (options.has("if-exists")) return;
+    if (options["if-exists"]) return;
     throw missing(options);
   }
-  const all = assignmentsOf(options.text("replica-assignment"));
+  const all = assignmentsOf(options["replica-assignment"]);
   const wanted = topics.map(({ name, partitions }) => ({
     topic: name,
     count,

@@ -9,7 +9,15 @@ import {
 } from "../../client/admin/transactions.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type {
+  kafkaTransactionsAbort,
+  kafkaTransactionsDescribe,
+  kafkaTransactionsDescribeProducers,
+  kafkaTransactionsFindHanging,
+  kafkaTransactionsForceTerminateTransaction,
+  kafkaTransactionsList,
+} from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { findHanging } from "../resources/hanging-transactions.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -19,20 +27,14 @@ import { needed, tabTable, withKafkaCluster } from "./options.ts";
 const MINUTE_MS = 60_000;
 const TRANSACTION_TIMEOUT_MAX_MINUTES = 15;
 
-function neededNumber(options: Options, name: string): number {
-  const value = options.integer(name, { min: 0 });
-  if (value === undefined) throw usageProblem(`--${name} is missing`);
-  return value;
-}
-
 /** `moldau kafka-transactions list`. */
 export function runList(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaTransactionsList>,
 ): Promise<ExitCode> {
-  const duration = options.integer("duration-filter", { min: -1 });
-  const pattern = options.text("transactional-id-pattern");
+  const duration = options["duration-filter"];
+  const pattern = options["transactional-id-pattern"];
   return withKafkaCluster(terminal, options, async (cluster) => {
     const found = await listTransactions(cluster, {
       ...(duration === undefined || duration < 0 ? {} : { runningLongerThanMs: duration }),
@@ -54,7 +56,7 @@ export function runList(
 export function runDescribe(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaTransactionsDescribe>,
 ): Promise<ExitCode> {
   const id = needed(options, "transactional-id");
   return withKafkaCluster(terminal, options, async (cluster) => {
@@ -95,11 +97,11 @@ export function runDescribe(
 export function runProducers(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaTransactionsDescribeProducers>,
 ): Promise<ExitCode> {
-  const place = { topic: needed(options, "topic"), partition: neededNumber(options, "partition") };
+  const place = { topic: needed(options, "topic"), partition: needed(options, "partition") };
   return withKafkaCluster(terminal, options, async (cluster) => {
-    const brokerId = options.integer("broker-id", { min: 0 });
+    const brokerId = options["broker-id"];
     const [outcome] = await describeProducers(cluster, [place], { brokerId });
     const producers = outcome === undefined ? [] : valueOf(outcome);
     const header = [
@@ -127,22 +129,16 @@ export function runProducers(
 export function runHanging(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaTransactionsFindHanging>,
 ): Promise<ExitCode> {
-  const brokerId = options.integer("broker-id", { min: 0 });
-  const topic = options.text("topic");
+  const brokerId = options["broker-id"];
+  const topic = options.topic;
   if (brokerId === undefined && topic === undefined) {
     throw usageProblem("name the partitions: --broker-id or --topic");
   }
-  const minutes =
-    options.integer("max-transaction-timeout", { min: 0 }) ?? TRANSACTION_TIMEOUT_MAX_MINUTES;
+  const minutes = options["max-transaction-timeout"] ?? TRANSACTION_TIMEOUT_MAX_MINUTES;
   return withKafkaCluster(terminal, options, async (cluster) => {
-    const partitions = await candidates(
-      cluster,
-      topic,
-      options.integer("partition", { min: 0 }),
-      brokerId,
-    );
+    const partitions = await candidates(cluster, topic, options.partition, brokerId);
     const nowMs = terminal.platform.clock.nowMs();
     const found = await findHanging(cluster, partitions, minutes * MINUTE_MS, nowMs, brokerId);
     const header = [
@@ -192,17 +188,17 @@ async function candidates(
 export function runAbort(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaTransactionsAbort>,
 ): Promise<ExitCode> {
-  const place = { topic: needed(options, "topic"), partition: neededNumber(options, "partition") };
-  const startOffset = options.integer("start-offset", { min: 0 });
+  const place = { topic: needed(options, "topic"), partition: needed(options, "partition") };
+  const startOffset = options["start-offset"];
   const spec =
     startOffset === undefined
       ? {
           ...place,
-          producerId: neededNumber(options, "producer-id"),
-          producerEpoch: neededNumber(options, "producer-epoch"),
-          coordinatorEpoch: options.integer("coordinator-epoch", { min: -1 }) ?? 0,
+          producerId: needed(options, "producer-id"),
+          producerEpoch: needed(options, "producer-epoch"),
+          coordinatorEpoch: options["coordinator-epoch"] ?? 0,
         }
       : { ...place, startOffset };
   return withKafkaCluster(terminal, options, async (cluster) => {
@@ -215,7 +211,7 @@ export function runAbort(
 export function runForceTerminate(
   terminal: Terminal,
   _args: readonly string[],
-  options: Options,
+  options: Options<typeof kafkaTransactionsForceTerminateTransaction>,
 ): Promise<ExitCode> {
   const id = needed(options, "transactional-id");
   return withKafkaCluster(terminal, options, async (cluster) => {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { Readable, Writable } from "node:stream";
 import { test } from "node:test";
-import { Options } from "../parsing/options.ts";
 import {
   bytesText,
   isForPeople,
@@ -88,10 +87,10 @@ test("an empty table prints a message to stderr, an empty pipe prints nothing", 
 });
 
 test("the default is a table on a terminal and ndjson in a pipe", () => {
-  const none = new Options(new Map());
+  const none = {};
   assert.equal(outputFormat(terminalFor(true).terminal, none), "table");
   assert.equal(outputFormat(terminalFor(false).terminal, none), "ndjson");
-  const wish = new Options(new Map([["output", "yaml"]]));
+  const wish = { output: "yaml" } as const;
   assert.equal(outputFormat(terminalFor(true).terminal, wish), "yaml");
   assert.equal(isForPeople("wide"), true);
 });

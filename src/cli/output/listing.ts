@@ -1,4 +1,4 @@
-import type { Options } from "../parsing/options.ts";
+import type { OutputOptions } from "../specs/common.ts";
 import { OUTPUT_FORMATS } from "../parsing/choices.ts";
 import { renderCsv, renderTable, type Column } from "./table.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
@@ -20,8 +20,8 @@ export interface Listing<T> {
 }
 
 /** The format of `-o`; by default a table on a terminal and ndjson in a pipe. */
-export function outputFormat(terminal: Terminal, options: Options): OutputFormat {
-  const asked = options.choice("output", OUTPUT_FORMATS);
+export function outputFormat(terminal: Terminal, options: OutputOptions): OutputFormat {
+  const asked = options.output;
   return asked ?? (terminal.stdout.isTTY === true ? "table" : "ndjson");
 }
 
@@ -31,8 +31,8 @@ export function isForPeople(format: OutputFormat): boolean {
 }
 
 /** Whether the output is a table, and not a template or a format for programs. */
-export function readByPeople(terminal: Terminal, options: Options): boolean {
-  return !options.has("template") && isForPeople(outputFormat(terminal, options));
+export function readByPeople(terminal: Terminal, options: OutputOptions): boolean {
+  return options.template === undefined && isForPeople(outputFormat(terminal, options));
 }
 
 /**
@@ -41,11 +41,11 @@ export function readByPeople(terminal: Terminal, options: Options): boolean {
  */
 export async function printItems<T>(
   terminal: Terminal,
-  options: Options,
+  options: OutputOptions,
   listing: Listing<T>,
   inWords?: (wide: boolean) => string,
 ): Promise<void> {
-  const template = options.text("template");
+  const template = options.template;
   if (template !== undefined) return printTemplate(terminal, template, listing.items);
   const format = outputFormat(terminal, options);
   if (inWords === undefined || !isForPeople(format)) {

@@ -1,12 +1,15 @@
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { consume } from "../specs/record.ts";
 import type { Decoder } from "./types.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Matches } from "./reader.ts";
 import { headerText, type PrintableRecord } from "./printable.ts";
 
+type FilterOptions = Partial<Pick<Options<typeof consume>, "grep" | "key-is">>;
+
 /** The pattern of `--grep`. */
-export function grepOf(options: Options): RegExp | undefined {
-  const text = options.text("grep");
+export function grepOf(options: FilterOptions): RegExp | undefined {
+  const text = options.grep;
   if (text === undefined) return undefined;
   try {
     return new RegExp(text, "u");
@@ -19,9 +22,9 @@ export function grepOf(options: Options): RegExp | undefined {
  * The filter of `--grep` and `--key-is`; undefined without these options. With a schema registry, `--grep` looks at the
  * JSON that `decoder` returns.
  */
-export function filterOf(options: Options, decoder?: Decoder): Matches | undefined {
+export function filterOf(options: FilterOptions, decoder?: Decoder): Matches | undefined {
   const grep = grepOf(options);
-  const key = options.text("key-is");
+  const key = options["key-is"];
   const keyBytes = key === undefined ? undefined : Buffer.from(key);
   if (grep === undefined && keyBytes === undefined) return undefined;
   return (record) => {

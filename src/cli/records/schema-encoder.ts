@@ -6,7 +6,9 @@ import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { subjectName } from "../../schemas/subject-names.ts";
 import { registryOf } from "../connection/registry.ts";
 import { readText } from "../files/read-file.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import { givenOf } from "../specs/option.ts";
+import type { produce } from "../specs/record.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Encoder } from "./types.ts";
@@ -24,11 +26,11 @@ export interface Encoders {
 export async function withSchemas(
   terminal: Terminal,
   topic: string,
-  options: Options,
+  options: Options<typeof produce>,
   encoders: Encoders,
 ): Promise<Encoders> {
   const client = await registryOf(terminal, options);
-  const flag = ["key-schema", "value-schema"].find((name) => options.has(name));
+  const [flag] = givenOf(options, ["key-schema", "value-schema"]);
   if (client === undefined) {
     if (flag === undefined) return encoders;
     throw usageProblem(
@@ -38,7 +40,7 @@ export async function withSchemas(
   }
   const serde = new SchemaSerde(client);
   const encoderOf = async (part: "key" | "value"): Promise<Encoder | undefined> => {
-    const asked = options.text(`${part}-schema`);
+    const asked = options[`${part}-schema`];
     if (encoders[part] !== undefined) {
       if (asked === undefined) return encoders[part];
       throw usageProblem(`--${part}-schema and --encode cannot be used together`);
@@ -47,8 +49,8 @@ export async function withSchemas(
     const schema =
       asked === undefined
         ? await newest(serde, subject)
-        : await askedSchema(serde, subject, asked, options.has("dry-run"));
-    const message = part === "value" ? options.text("message") : undefined;
+        : await askedSchema(serde, subject, asked, options["dry-run"]);
+    const message = part === "value" ? options.message : undefined;
     return schema === undefined ? undefined : (text) => encode(serde, schema, text, message);
   };
   return { key: await encoderOf("key"), value: await encoderOf("value") };

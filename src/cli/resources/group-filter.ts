@@ -1,5 +1,6 @@
 import type { ListGroupsOptions } from "../../client/admin/groups.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { kafkaConsumerGroups } from "../specs/kafka.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../parsing/nearest-word.ts";
 import type { Paint } from "../terminal/terminal.ts";
@@ -19,13 +20,13 @@ const states: States = [
 ];
 const types: Types = ["Classic", "Consumer", "Share", "Streams"];
 
-/** Parses a list such as `stable,preparing-rebalance` to Kafka's names. */
+/** Parses a list such as `stable,preparing-rebalance` to Kafka's names. A flag without a list selects all. */
 export function wordsOf<T extends string>(
-  text: string | undefined,
+  text: string | true | undefined,
   known: readonly T[],
   flag: string,
 ): readonly T[] | undefined {
-  if (text === undefined) return undefined;
+  if (typeof text !== "string") return undefined;
   return text.split(",").map((part) => {
     const asked = plain(part);
     const found = known.find((word) => plain(word) === asked);
@@ -43,10 +44,12 @@ function plain(word: string): string {
 }
 
 /** The filter of `--state` and `--type`. */
-export function groupFilter(options: Options): ListGroupsOptions {
+export function groupFilter(
+  options: Partial<Pick<Options<typeof kafkaConsumerGroups>, "state" | "type">>,
+): ListGroupsOptions {
   return {
-    states: wordsOf(options.text("state"), states, "state"),
-    types: wordsOf(options.text("type"), types, "type"),
+    states: wordsOf(options.state, states, "state"),
+    types: wordsOf(options.type, types, "type"),
   };
 }
 

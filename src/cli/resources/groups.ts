@@ -3,7 +3,6 @@ import { listGroups } from "../../client/admin/groups.ts";
 import type { GroupType } from "../../client/admin/names/group-types.ts";
 import { groupLagOf, type GroupLag } from "../../client/admin/lag.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import type { Options } from "../parsing/options.ts";
 import { namesMatching, notFound } from "../parsing/name-patterns.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
@@ -12,10 +11,10 @@ import { Problem } from "../terminal/problem.ts";
 export async function groupNames(
   cluster: Cluster,
   args: readonly string[],
-  options: Options,
+  options: { readonly regex: boolean },
   type?: GroupType,
 ): Promise<readonly string[]> {
-  if (!options.has("regex")) return args;
+  if (!options.regex) return args;
   return namesMatching("group", args, await allGroupNames(cluster, type));
 }
 

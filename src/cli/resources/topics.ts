@@ -1,7 +1,6 @@
 import { listTopics } from "../../client/admin/describe-topics.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
-import type { Options } from "../parsing/options.ts";
 import { usageProblem, type Problem } from "../terminal/problem.ts";
 import { namesMatching, notFound, parsePartitions } from "../parsing/name-patterns.ts";
 
@@ -9,9 +8,9 @@ import { namesMatching, notFound, parsePartitions } from "../parsing/name-patter
 export async function topicNames(
   cluster: Cluster,
   args: readonly string[],
-  options: Options,
+  options: { readonly regex: boolean },
 ): Promise<readonly string[]> {
-  if (!options.has("regex")) return args;
+  if (!options.regex) return args;
   return namesMatching("topic", args, await allTopicNames(cluster));
 }
 

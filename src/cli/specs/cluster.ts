@@ -1,202 +1,200 @@
-import type { CommandSpec, OptionSpec } from "./command-spec.ts";
+import { command } from "./command-spec.ts";
+import { choice, duration, flag, text, whole } from "./option.ts";
 import { changeOptions, connectionOptions, outputOptions, waitOptions } from "./common.ts";
 
-const common: readonly OptionSpec[] = [...outputOptions, ...connectionOptions];
+const common = { ...outputOptions, ...connectionOptions };
 const changeShape = async () => (await import("../shapes/change.ts")).changeShape;
 const shapes = () => import("../shapes/cluster.ts");
 
-const moveOptions: readonly OptionSpec[] = [...waitOptions, ...changeOptions, ...common];
+const moveOptions = { ...waitOptions, ...changeOptions, ...common };
 
-export const clusterCommands: readonly CommandSpec[] = [
-  {
-    name: "cluster",
-    about: "Show the nodes, with roles, racks and the lag of their replicas",
-    options: common,
-    examples: [["moldau cluster", "all brokers and controllers"]],
-    shape: async () => (await shapes()).clusterNodeShape,
-    load: async () => ({ run: (await import("../commands/cluster-nodes.ts")).run }),
+export const clusterNodes = command({
+  name: "cluster",
+  about: "Show the nodes, with roles, racks and the lag of their replicas",
+  options: common,
+  examples: [["moldau cluster", "all brokers and controllers"]],
+  shape: async () => (await shapes()).clusterNodeShape,
+});
+
+export const clusterDescribe = command({
+  name: "cluster describe",
+  about: "Show id, controller, brokers and version, and count topics, partitions and groups",
+  options: common,
+  examples: [["moldau cluster describe", "the cluster at a glance"]],
+  shape: async () => (await shapes()).clusterShape,
+});
+
+export const clusterHealth = command({
+  name: "cluster health",
+  about: "Check leaders, replicas, directories and controllers",
+  options: {
+    wait: duration({ takes: "duration", about: "wait this long for the cluster to be healthy" }),
+    ...common,
   },
-  {
-    name: "cluster describe",
-    about: "Show id, controller, brokers and version, and count topics, partitions and groups",
-    options: common,
-    examples: [["moldau cluster describe", "the cluster at a glance"]],
-    shape: async () => (await shapes()).clusterShape,
-    load: async () => ({ run: (await import("../commands/cluster.ts")).runDescribe }),
+  examples: [
+    ["moldau cluster health", "exit code 0 if healthy, 1 if not"],
+    ["moldau cluster health --wait 2m", "for scripts that restart brokers"],
+  ],
+  shape: async () => (await shapes()).healthShape,
+});
+
+export const clusterMoves = command({
+  name: "cluster moves",
+  about: "Show the partitions that are moving to other brokers, with their progress",
+  options: common,
+  examples: [["moldau cluster moves", "also those of broker add, topic move and the console"]],
+  shape: async () => (await shapes()).partitionMoveShape,
+});
+
+export const clusterCancel = command({
+  name: "cluster cancel",
+  about: "Cancel moves; the partitions keep their old replicas",
+  args: [{ name: "[topic...]", about: "only those of these topics", completes: "topics" }],
+  options: { ...changeOptions, ...common },
+  examples: [["moldau cluster cancel", "all moves under way"]],
+  changes: true,
+  shape: changeShape,
+});
+
+export const clusterFeatures = command({
+  name: "cluster features",
+  about: "Show the features of the cluster, with supported levels and the level in use",
+  options: common,
+  examples: [["moldau cluster features", "metadata.version and the others"]],
+  shape: async () => (await shapes()).featureShape,
+});
+
+export const clusterApiVersions = command({
+  name: "cluster api-versions",
+  about: "Show the APIs that each broker serves, with their versions",
+  options: {
+    broker: whole({ takes: "id", min: 0, about: "only this broker", completes: "brokers" }),
+    ...common,
   },
-  {
-    name: "cluster health",
-    about: "Check leaders, replicas, directories and controllers",
-    options: [
-      { flags: "--wait <duration>", about: "wait this long for the cluster to be healthy" },
-      ...common,
-    ],
-    examples: [
-      ["moldau cluster health", "exit code 0 if healthy, 1 if not"],
-      ["moldau cluster health --wait 2m", "for scripts that restart brokers"],
-    ],
-    shape: async () => (await shapes()).healthShape,
-    load: async () => ({ run: (await import("../commands/cluster-health.ts")).run }),
+  examples: [["moldau cluster api-versions --broker 1 -o csv", "one broker, for a spreadsheet"]],
+  shape: async () => (await shapes()).apiVersionsShape,
+});
+
+export const brokerList = command({
+  name: "broker list",
+  about: "List the brokers, with address, rack, partitions and size",
+  options: common,
+  examples: [["moldau broker list", "all brokers"]],
+  shape: async () => (await shapes()).brokerShape,
+});
+
+export const brokerDescribe = command({
+  name: "broker describe",
+  about: "Show a broker: address, leaders, replicas, directories, changed settings",
+  args: [{ name: "<id>", about: "id of the broker", completes: "brokers" }],
+  options: common,
+  examples: [["moldau broker describe 1", "broker 1"]],
+  shape: async () => (await shapes()).brokerDescriptionShape,
+});
+
+export const brokerAdd = command({
+  name: "broker add",
+  about: "Move an equal share of the replicas to brokers that have joined",
+  args: [{ name: "<id...>", about: "ids of brokers", completes: "brokers" }],
+  options: moveOptions,
+  examples: [
+    ["moldau broker add 4 --dry-run", "show what would move to a new broker"],
+    ["moldau broker add 4", "move it, and wait"],
+  ],
+  changes: true,
+  shape: changeShape,
+});
+
+export const brokerRemove = command({
+  name: "broker remove",
+  about: "Move all replicas to the other brokers, and unregister a broker that has stopped",
+  args: [{ name: "<id...>", about: "ids of brokers", completes: "brokers" }],
+  options: moveOptions,
+  examples: [["moldau broker remove 4", "before it is stopped, and once more after that"]],
+  changes: true,
+  shape: changeShape,
+});
+
+export const brokerConfigs = command({
+  name: "broker configs",
+  about: "Show the settings of a broker",
+  args: [
+    { name: "<id>", about: "id of the broker, or default", completes: "brokers" },
+    {
+      name: "[setting...]",
+      about: "regular expressions that match whole names",
+    },
+  ],
+  options: {
+    set: flag({ about: "only settings that differ from their defaults" }),
+    doc: flag({ about: "include the documentation" }),
+    ...common,
   },
-  {
-    name: "cluster moves",
-    about: "Show the partitions that are moving to other brokers, with their progress",
-    options: common,
-    examples: [["moldau cluster moves", "also those of broker add, topic move and the console"]],
-    shape: async () => (await shapes()).partitionMoveShape,
-    load: async () => ({ run: (await import("../commands/cluster-moves.ts")).runMoves }),
+  examples: [
+    ["moldau broker configs 1 'log.*'", "settings of the log; change them with config set"],
+  ],
+  shape: async () => (await import("../shapes/config.ts")).configShape,
+});
+
+export const quorumDescribe = command({
+  name: "quorum describe",
+  about: "Show leader, voters and observers of the metadata quorum",
+  options: common,
+  examples: [["moldau quorum describe", "leader, epoch, high watermark"]],
+  shape: async () => (await shapes()).quorumShape,
+});
+
+export const quorumReplication = command({
+  name: "quorum replication",
+  about: "Show how far each voter and observer has replicated the metadata log",
+  options: common,
+  examples: [["moldau quorum replication", "lag and last fetch of each replica"]],
+  shape: async () => (await shapes()).replicationShape,
+});
+
+export const quorumAdd = command({
+  name: "quorum add",
+  about: "Make controllers that follow the metadata log voters of the quorum",
+  args: [{ name: "<id@host:port...>", about: "as in controller.quorum.voters" }],
+  options: { ...changeOptions, ...common },
+  examples: [["moldau quorum add 4@four:9093", "controller 4 votes from now on"]],
+  changes: true,
+  shape: changeShape,
+});
+
+export const quorumRemove = command({
+  name: "quorum remove",
+  about: "Remove controllers from the voters of the quorum",
+  args: [{ name: "<id...>", about: "ids of the controllers" }],
+  options: { ...changeOptions, ...common },
+  examples: [["moldau quorum remove 3", "controller 3 only follows the log from now on"]],
+  changes: true,
+  shape: changeShape,
+});
+
+export const logDirs = command({
+  name: "log-dirs",
+  about: "Show the disk usage of replicas in the data directories of brokers",
+  args: [
+    {
+      name: "[topic...]",
+      about: "regular expressions that match whole names",
+      completes: "topics",
+    },
+  ],
+  options: {
+    broker: text({ takes: "id,…", about: "only these brokers", completes: "brokers" }),
+    by: choice({
+      takes: "what",
+      of: ["directory", "topic", "replica"],
+      about: "one row per directory (default), topic or replica",
+    }),
+    ...common,
   },
-  {
-    name: "cluster cancel",
-    about: "Cancel moves; the partitions keep their old replicas",
-    args: [{ name: "[topic...]", about: "only those of these topics", completes: "topics" }],
-    options: [...changeOptions, ...common],
-    examples: [["moldau cluster cancel", "all moves under way"]],
-    changes: true,
-    shape: changeShape,
-    load: async () => ({ run: (await import("../commands/cluster-moves.ts")).runCancel }),
-  },
-  {
-    name: "cluster features",
-    about: "Show the features of the cluster, with supported levels and the level in use",
-    options: common,
-    examples: [["moldau cluster features", "metadata.version and the others"]],
-    shape: async () => (await shapes()).featureShape,
-    load: async () => ({ run: (await import("../commands/cluster.ts")).runFeatures }),
-  },
-  {
-    name: "cluster api-versions",
-    about: "Show the APIs that each broker serves, with their versions",
-    options: [
-      { flags: "--broker <id>", about: "only this broker", completes: "brokers" },
-      ...common,
-    ],
-    examples: [["moldau cluster api-versions --broker 1 -o csv", "one broker, for a spreadsheet"]],
-    shape: async () => (await shapes()).apiVersionsShape,
-    load: async () => ({ run: (await import("../commands/cluster.ts")).runApiVersions }),
-  },
-  {
-    name: "broker list",
-    about: "List the brokers, with address, rack, partitions and size",
-    options: common,
-    examples: [["moldau broker list", "all brokers"]],
-    shape: async () => (await shapes()).brokerShape,
-    load: async () => ({ run: (await import("../commands/broker.ts")).runList }),
-  },
-  {
-    name: "broker describe",
-    about: "Show a broker: address, leaders, replicas, directories, changed settings",
-    args: [{ name: "<id>", about: "id of the broker", completes: "brokers" }],
-    options: common,
-    examples: [["moldau broker describe 1", "broker 1"]],
-    shape: async () => (await shapes()).brokerDescriptionShape,
-    load: async () => ({ run: (await import("../commands/broker.ts")).runDescribe }),
-  },
-  {
-    name: "broker add",
-    about: "Move an equal share of the replicas to brokers that have joined",
-    args: [{ name: "<id...>", about: "ids of brokers", completes: "brokers" }],
-    options: moveOptions,
-    examples: [
-      ["moldau broker add 4 --dry-run", "show what would move to a new broker"],
-      ["moldau broker add 4", "move it, and wait"],
-    ],
-    changes: true,
-    shape: changeShape,
-    load: async () => ({ run: (await import("../commands/broker-share.ts")).runAdd }),
-  },
-  {
-    name: "broker remove",
-    about: "Move all replicas to the other brokers, and unregister a broker that has stopped",
-    args: [{ name: "<id...>", about: "ids of brokers", completes: "brokers" }],
-    options: moveOptions,
-    examples: [["moldau broker remove 4", "before it is stopped, and once more after that"]],
-    changes: true,
-    shape: changeShape,
-    load: async () => ({ run: (await import("../commands/broker-share.ts")).runRemove }),
-  },
-  {
-    name: "broker configs",
-    about: "Show the settings of a broker",
-    args: [
-      { name: "<id>", about: "id of the broker, or default", completes: "brokers" },
-      {
-        name: "[setting...]",
-        about: "regular expressions that match whole names",
-      },
-    ],
-    options: [
-      { flags: "--set", about: "only settings that differ from their defaults" },
-      { flags: "--doc", about: "include the documentation" },
-      ...common,
-    ],
-    examples: [
-      ["moldau broker configs 1 'log.*'", "settings of the log; change them with config set"],
-    ],
-    shape: async () => (await import("../shapes/config.ts")).configShape,
-    load: async () => ({ run: (await import("../commands/config.ts")).runBroker }),
-  },
-  {
-    name: "quorum describe",
-    about: "Show leader, voters and observers of the metadata quorum",
-    options: common,
-    examples: [["moldau quorum describe", "leader, epoch, high watermark"]],
-    shape: async () => (await shapes()).quorumShape,
-    load: async () => ({ run: (await import("../commands/quorum.ts")).runDescribe }),
-  },
-  {
-    name: "quorum replication",
-    about: "Show how far each voter and observer has replicated the metadata log",
-    options: common,
-    examples: [["moldau quorum replication", "lag and last fetch of each replica"]],
-    shape: async () => (await shapes()).replicationShape,
-    load: async () => ({ run: (await import("../commands/quorum.ts")).runReplication }),
-  },
-  {
-    name: "quorum add",
-    about: "Make controllers that follow the metadata log voters of the quorum",
-    args: [{ name: "<id@host:port...>", about: "as in controller.quorum.voters" }],
-    options: [...changeOptions, ...common],
-    examples: [["moldau quorum add 4@four:9093", "controller 4 votes from now on"]],
-    changes: true,
-    shape: changeShape,
-    load: async () => ({ run: (await import("../commands/quorum-change.ts")).runAdd }),
-  },
-  {
-    name: "quorum remove",
-    about: "Remove controllers from the voters of the quorum",
-    args: [{ name: "<id...>", about: "ids of the controllers" }],
-    options: [...changeOptions, ...common],
-    examples: [["moldau quorum remove 3", "controller 3 only follows the log from now on"]],
-    changes: true,
-    shape: changeShape,
-    load: async () => ({ run: (await import("../commands/quorum-change.ts")).runRemove }),
-  },
-  {
-    name: "log-dirs",
-    about: "Show the disk usage of replicas in the data directories of brokers",
-    args: [
-      {
-        name: "[topic...]",
-        about: "regular expressions that match whole names",
-        completes: "topics",
-      },
-    ],
-    options: [
-      { flags: "--broker <id,…>", about: "only these brokers", completes: "brokers" },
-      {
-        flags: "--by <what>",
-        about: "one row per directory (default), topic or replica",
-        completes: ["directory", "topic", "replica"],
-      },
-      ...common,
-    ],
-    examples: [
-      ["moldau log-dirs", "each directory, with its free space"],
-      ["moldau log-dirs --by topic", "the largest topics first"],
-      ["moldau log-dirs orders --by replica", "each replica of a topic"],
-    ],
-    shape: async () => (await shapes()).logDirShape,
-    load: async () => ({ run: (await import("../commands/log-dirs.ts")).run }),
-  },
-];
+  examples: [
+    ["moldau log-dirs", "each directory, with its free space"],
+    ["moldau log-dirs --by topic", "the largest topics first"],
+    ["moldau log-dirs orders --by replica", "each replica of a topic"],
+  ],
+  shape: async () => (await shapes()).logDirShape,
+});

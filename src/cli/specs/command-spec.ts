@@ -1,36 +1,21 @@
 import type { ExitCode } from "../terminal/exit-code.ts";
-import type { Options } from "../parsing/options.ts";
 import type { Shape } from "../shapes/shape.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import {
+  readOptions,
+  type Completes,
+  type Declarations,
+  type Described,
+  type Given,
+  type Values,
+} from "./option.ts";
 
-/** What the shell completes a value with: fixed words, files, or names from the cluster. */
-export type Completes =
-  | "topics"
-  | "groups"
-  | "brokers"
-  | "transactions"
-  | "users"
-  | "profiles"
-  | "topic-configs"
-  | "files"
-  | "commands"
-  | readonly string[];
-
-/** The heading of an option in the help. */
-export type OptionSection = "options" | "output" | "connection";
-
-/** One option of a command. */
-export interface OptionSpec {
+/** One option of a command, for help, completion and the parser. */
+export interface OptionSpec extends Described {
   /** As the help shows them: `-p, --partitions <count>`. An option without a value is a switch. */
   readonly flags: string;
-  readonly about: string;
   /** Can be given several times. */
   readonly repeatable?: boolean;
-  /** Not shown in the help. */
-  readonly hidden?: boolean;
-  readonly completes?: Completes;
-  /** Default `options`. */
-  readonly section?: OptionSection;
 }
 
 /** One argument of a command. */
@@ -44,15 +29,8 @@ export interface ArgumentSpec {
 /** A command line and its explanation. */
 export type Example = readonly [command: string, about: string];
 
-/** Runs a command; loaded only when the command is called. */
-export type Run = (
-  terminal: Terminal,
-  args: readonly string[],
-  options: Options,
-) => Promise<ExitCode>;
-
-/** A command as a value. Help, parser, completion and dispatch all read it. */
-export interface CommandSpec {
+/** The declaration of a command. Help, parser, completion and the type of its options all follow from it. */
+export interface Command<O extends Declarations = Declarations> {
   /** Noun and verb, such as `topic list`. */
   readonly name: string;
   /** One sentence. */
@@ -60,7 +38,7 @@ export interface CommandSpec {
   /** A paragraph for the help of this command. */
   readonly details?: string;
   readonly args?: readonly ArgumentSpec[];
-  readonly options: readonly OptionSpec[];
+  readonly options: O;
   readonly examples?: readonly Example[];
   /** Not shown in the list of commands. */
   readonly hidden?: boolean;
@@ -68,12 +46,52 @@ export interface CommandSpec {
   readonly changes?: boolean;
   /** The fields of its output, which `--schema` prints. */
   readonly shape?: () => Promise<Shape>;
-  readonly load: () => Promise<{ readonly run: Run }>;
+}
+
+/** Declares a command. */
+export function command<O extends Declarations>(declared: Command<O>): Command<O> {
+  return declared;
+}
+
+/** The options of a command as its code gets them: `Options<typeof topicCreate>`. */
+export type Options<C extends Command> = C extends unknown ? Values<C["options"]> : never;
+
+/** The code of a command. */
+export type Run<T> = (terminal: Terminal, args: readonly string[], options: T) => Promise<ExitCode>;
+
+/** A command with its code. All commands have this type, whatever their options are. */
+export interface CommandSpec extends Omit<Command, "options"> {
+  readonly options: readonly OptionSpec[];
+  /** Checks the values of the options, then loads the code and runs it. */
+  readonly run: Run<ReadonlyMap<string, Given>>;
+}
+
+/** Joins a command and its code, which is loaded only when the command is called. */
+export function withCode<O extends Declarations>(
+  declared: Command<O>,
+  load: () => Promise<Run<Values<NoInfer<O>>>>,
+): CommandSpec {
+  return {
+    ...declared,
+    options: specsOf(declared.options),
+    async run(terminal, args, given) {
+      const options = readOptions(declared.options, given);
+      return (await load())(terminal, args, options);
+    },
+  };
+}
+
+/** Declared options as help, completion and the parser read them. */
+export function specsOf(options: Declarations): OptionSpec[] {
+  return Object.entries(options).map(([name, { short, label, read: _read, ...described }]) => {
+    const flags = short === undefined ? `--${name}` : `-${short}, --${name}`;
+    return { ...described, flags: label === undefined ? flags : `${flags} ${label}` };
+  });
 }
 
 /** The parsed flags of an option. */
 export interface Flags {
-  /** The name of the option in {@link Options}: the long flag, or the letter if there is none. */
+  /** The name of the option: the long flag, or the letter if there is none. */
   readonly name: string;
   readonly letter: string | undefined;
   /** Undefined for a switch. A value in square brackets is optional. */

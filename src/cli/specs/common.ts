@@ -1,140 +1,155 @@
 import { DEFAULT_BOOTSTRAP, OUTPUT_FORMATS, SASL_MECHANISMS } from "../parsing/choices.ts";
-import type { OptionSpec } from "./command-spec.ts";
+import { allHidden, choice, duration, flag, pairs, text, type Values } from "./option.ts";
+
+export const PORT_MAX = 65_535;
 
 const section = "connection";
 
 /** Connection options in the help of every command. */
-const shownConnectionOptions: readonly OptionSpec[] = [
-  {
-    flags: "-b, --bootstrap <host:port,…>",
+export const shownConnectionOptions = {
+  bootstrap: text({
+    short: "b",
+    takes: "host:port,…",
     about: `addresses of brokers (default: $MOLDAU_BOOTSTRAP, the profile's, ${DEFAULT_BOOTSTRAP})`,
     section,
-  },
-  {
-    flags: "--profile <name>",
+  }),
+  profile: text({
+    takes: "name",
     about: "connect as this profile says (default: $MOLDAU_PROFILE, then the profile in use)",
     completes: "profiles",
     section,
-  },
-  {
-    flags: "-X, --override <name=value>",
+  }),
+  override: pairs({
+    short: "X",
+    takes: "name=value",
     about: "a property of a Kafka client, such as security.protocol=SSL",
-    repeatable: true,
     section,
-  },
-  {
-    flags: "--timeout <duration>",
+  }),
+  timeout: duration({
+    takes: "duration",
     about: "how long to wait for a broker and its responses (default: 30s)",
     section,
-  },
-];
+  }),
+};
 
 /** Connection options that only `moldau help connection` shows. */
-export const moreConnectionOptions: readonly OptionSpec[] = [
-  { flags: "--tls", about: "encrypt, and verify the broker's certificate", section },
-  {
-    flags: "--ca <file>",
+export const moreConnectionOptions = {
+  tls: flag({ about: "encrypt, and verify the broker's certificate", section }),
+  ca: text({
+    takes: "file",
     about: "PEM file of the authority behind the broker's certificate (default: the system's)",
     completes: "files",
     section,
-  },
-  {
-    flags: "--cert <file>",
+  }),
+  cert: text({
+    takes: "file",
     about: "PEM file with this client's certificate",
     completes: "files",
     section,
-  },
-  {
-    flags: "--cert-key <file>",
+  }),
+  "cert-key": text({
+    takes: "file",
     about: "PEM file with its private key; also --key",
     completes: "files",
     section,
-  },
-  { flags: "--insecure", about: "encrypt, without verifying the certificate", section },
-  {
-    flags: "--sasl-mechanism <name>",
+  }),
+  insecure: flag({ about: "encrypt, without verifying the certificate", section }),
+  "sasl-mechanism": text({
+    takes: "name",
     about: `${SASL_MECHANISMS.join(", ")} (default with --user: SCRAM-SHA-512)`,
     completes: SASL_MECHANISMS,
     section,
-  },
-  { flags: "--user <name>", about: "user to log in as (default: $MOLDAU_USER)", section },
-  {
-    flags: "--password-file <file>",
+  }),
+  user: text({ takes: "name", about: "user to log in as (default: $MOLDAU_USER)", section }),
+  "password-file": text({
+    takes: "file",
     about: "file with the password; - for stdin (default: $MOLDAU_PASSWORD, or a prompt)",
     completes: "files",
     section,
-  },
-  {
-    flags: "--command-config <file>",
+  }),
+  "command-config": text({
+    takes: "file",
     about: "properties file of a Kafka client, as for Kafka's own tools",
     completes: "files",
     section,
-  },
-  {
-    flags: "--registry <url>",
+  }),
+  registry: text({
+    takes: "url",
     about:
       "schema registry, such as http://localhost:8081 (default: $MOLDAU_REGISTRY, the profile's)",
     section,
-  },
-  { flags: "--verbose", about: "log what the client does, on stderr", section },
-];
+  }),
+  verbose: flag({ about: "log what the client does, on stderr", section }),
+};
 
 /** Not for commands that produce records: there, `--key` is the key of a record. */
-const keyAlias: OptionSpec = {
-  flags: "--key <file>",
+const keyAlias = text({
+  takes: "file",
+  sameAs: "cert-key",
   about: "the same as --cert-key",
   hidden: true,
   completes: "files",
   section,
+});
+
+export const connectionOptionsBesideKey = {
+  ...shownConnectionOptions,
+  ...allHidden(moreConnectionOptions),
 };
 
-export const connectionOptionsBesideKey: readonly OptionSpec[] = [
-  ...shownConnectionOptions,
-  ...moreConnectionOptions.map((option) => ({ ...option, hidden: true })),
-];
-
 /** Options of every command that connects to a cluster. */
-export const connectionOptions: readonly OptionSpec[] = [...connectionOptionsBesideKey, keyAlias];
+export const connectionOptions = { ...connectionOptionsBesideKey, key: keyAlias };
 
-/** Connection options of commands that use a schema registry. */
-export function withRegistry(options: readonly OptionSpec[]): readonly OptionSpec[] {
-  return options.map((option) =>
-    option.flags.startsWith("--registry") ? { ...option, hidden: false } : option,
-  );
-}
+/** Shows `--registry` in the help of a command that uses a schema registry. */
+export const shownRegistry = { registry: moreConnectionOptions.registry };
 
 /** Options of every command that prints a list. */
-export const outputOptions: readonly OptionSpec[] = [
-  {
-    flags: "-o, --output <format>",
+export const outputOptions = {
+  output: choice({
+    short: "o",
+    takes: "format",
+    of: OUTPUT_FORMATS,
     about: `${OUTPUT_FORMATS.join(", ")} (default: table; ndjson in a pipe)`,
-    completes: OUTPUT_FORMATS,
     section: "output",
-  },
-  {
-    flags: "--template <text>",
+  }),
+  template: text({
+    takes: "text",
     about: "print each item like this: '%{topic} %{partitions}'",
     section: "output",
-  },
-  { flags: "--schema", about: "print the fields of the output, and exit", section: "output" },
-];
+  }),
+  schema: flag({ about: "print the fields of the output, and exit", section: "output" }),
+};
 
 /** Options of every command that changes something. */
-export const changeOptions: readonly OptionSpec[] = [
-  { flags: "--dry-run", about: "show the changes without making them" },
-  { flags: "-y, --yes", about: "do not ask for confirmation" },
-];
+export const changeOptions = {
+  "dry-run": flag({ about: "show the changes without making them" }),
+  yes: flag({ short: "y", about: "do not ask for confirmation" }),
+};
 
 /** `-r` of every command that takes names. */
-export function regexOption(noun: string): OptionSpec {
-  return {
-    flags: "-r, --regex",
-    about: `names are regular expressions that match the whole name of a ${noun}`,
-  };
+export function regexOption(noun: string) {
+  const about = `names are regular expressions that match the whole name of a ${noun}`;
+  return flag({ short: "r", about });
 }
 
 /** Options of every command that moves replicas. */
-export const waitOptions: readonly OptionSpec[] = [
-  { flags: "--throttle <bytes>", about: "limit of the copying per second, such as 10MiB" },
-  { flags: "--no-wait", about: "do not wait until the new replicas are in sync" },
-];
+export const waitOptions = {
+  throttle: text({ takes: "bytes", about: "limit of the copying per second, such as 10MiB" }),
+  "no-wait": flag({ about: "do not wait until the new replicas are in sync" }),
+};
+
+/** How to connect. Every part may be missing, because Kafka's tools and `profile create` have only some of them. */
+export type ConnectionOptions = Partial<
+  Omit<Values<typeof connectionOptionsBesideKey>, "command-config">
+> & {
+  /** Kafka's tools have several flags for files. */
+  readonly "command-config"?: string | readonly string[] | undefined;
+  /** Single properties of Kafka's tools, also such as are not about the connection. */
+  readonly properties?: ReadonlyMap<string, string>;
+};
+
+/** How to print. Commands with formats of their own have only some of these options. */
+export type OutputOptions = Partial<Values<typeof outputOptions>>;
+
+/** How to carry out a change and print its result. */
+export type ChangeOptions = Values<typeof changeOptions> & OutputOptions;

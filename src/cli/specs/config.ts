@@ -1,5 +1,6 @@
 import { CONFIG_TYPES } from "../parsing/choices.ts";
-import type { ArgumentSpec, CommandSpec } from "./command-spec.ts";
+import { command, type ArgumentSpec } from "./command-spec.ts";
+import { flag } from "./option.ts";
 import { changeOptions, connectionOptions, outputOptions } from "./common.ts";
 
 const changeShape = async () => (await import("../shapes/change.ts")).changeShape;
@@ -15,67 +16,64 @@ const name: ArgumentSpec = {
   completes: "topics",
 };
 
-export const configCommands: readonly CommandSpec[] = [
-  {
-    name: "config describe",
-    about: "Show settings: value, where it is set, default, documentation",
-    args: [
-      type,
-      { ...name, name: "[name]" },
-      {
-        name: "[setting...]",
-        about: "regular expressions that match whole names",
-      },
-    ],
-    options: [
-      { flags: "--set", about: "only settings that differ from their defaults" },
-      { flags: "--doc", about: "include the documentation (json, ndjson and yaml always have it)" },
-      ...outputOptions,
-      ...connectionOptions,
-    ],
-    examples: [
-      ["moldau config describe topic orders", "all settings of a topic"],
-      [
-        "moldau config describe topic orders 'retention.*' --doc",
-        "some settings, with their documentation",
-      ],
-      ["moldau config describe broker 1 --set", "changed settings of a broker"],
-      ["moldau config describe broker default", "settings of all brokers"],
-      ["moldau config describe topic", "changed settings of all topics"],
-    ],
-    shape: async () => (await import("../shapes/config.ts")).configShape,
-    load: async () => ({ run: (await import("../commands/config.ts")).runDescribe }),
+export const configDescribe = command({
+  name: "config describe",
+  about: "Show settings: value, where it is set, default, documentation",
+  args: [
+    type,
+    { ...name, name: "[name]" },
+    {
+      name: "[setting...]",
+      about: "regular expressions that match whole names",
+    },
+  ],
+  options: {
+    set: flag({ about: "only settings that differ from their defaults" }),
+    doc: flag({ about: "include the documentation (json, ndjson and yaml always have it)" }),
+    ...outputOptions,
+    ...connectionOptions,
   },
-  {
-    name: "config set",
-    about: "Change settings; all others stay as they are",
-    args: [
-      type,
-      name,
-      {
-        name: "<setting=value...>",
-        about: "name=value; for lists, name+=value adds and name-=value removes",
-        completes: "topic-configs",
-      },
+  examples: [
+    ["moldau config describe topic orders", "all settings of a topic"],
+    [
+      "moldau config describe topic orders 'retention.*' --doc",
+      "some settings, with their documentation",
     ],
-    options: [...changeOptions, ...outputOptions, ...connectionOptions],
-    examples: [
-      ["moldau config set topic orders retention.ms=86400000", "keep records for a day"],
-      ["moldau config set topic orders cleanup.policy+=compact", "add to a list"],
-      ["moldau config set broker default log.cleaner.threads=2 --dry-run", "for all brokers"],
-    ],
-    changes: true,
-    shape: changeShape,
-    load: async () => ({ run: (await import("../commands/config.ts")).runSet }),
-  },
-  {
-    name: "config unset",
-    about: "Reset settings to their defaults",
-    args: [type, name, { name: "<setting...>", about: "settings", completes: "topic-configs" }],
-    options: [...changeOptions, ...outputOptions, ...connectionOptions],
-    examples: [["moldau config unset topic orders retention.ms", "back to the default"]],
-    changes: true,
-    shape: changeShape,
-    load: async () => ({ run: (await import("../commands/config.ts")).runUnset }),
-  },
-];
+    ["moldau config describe broker 1 --set", "changed settings of a broker"],
+    ["moldau config describe broker default", "settings of all brokers"],
+    ["moldau config describe topic", "changed settings of all topics"],
+  ],
+  shape: async () => (await import("../shapes/config.ts")).configShape,
+});
+
+export const configSet = command({
+  name: "config set",
+  about: "Change settings; all others stay as they are",
+  args: [
+    type,
+    name,
+    {
+      name: "<setting=value...>",
+      about: "name=value; for lists, name+=value adds and name-=value removes",
+      completes: "topic-configs",
+    },
+  ],
+  options: { ...changeOptions, ...outputOptions, ...connectionOptions },
+  examples: [
+    ["moldau config set topic orders retention.ms=86400000", "keep records for a day"],
+    ["moldau config set topic orders cleanup.policy+=compact", "add to a list"],
+    ["moldau config set broker default log.cleaner.threads=2 --dry-run", "for all brokers"],
+  ],
+  changes: true,
+  shape: changeShape,
+});
+
+export const configUnset = command({
+  name: "config unset",
+  about: "Reset settings to their defaults",
+  args: [type, name, { name: "<setting...>", about: "settings", completes: "topic-configs" }],
+  options: { ...changeOptions, ...outputOptions, ...connectionOptions },
+  examples: [["moldau config unset topic orders retention.ms", "back to the default"]],
+  changes: true,
+  shape: changeShape,
+});

@@ -1,43 +1,53 @@
-import type { CommandSpec, OptionSpec, Run } from "./command-spec.ts";
+import type { Command } from "./command-spec.ts";
+import { flag, text, whole, type Declarations } from "./option.ts";
 
 /** Flags of nearly all of Kafka's tools. */
-export const common: readonly OptionSpec[] = [
-  { flags: "--bootstrap-server <host:port,…>", about: "addresses of brokers" },
-  { flags: "--command-config <file>", about: "properties file of a client", completes: "files" },
-  {
-    flags: "--bootstrap-controller <host:port,…>",
+export const common = {
+  "bootstrap-server": text({ takes: "host:port,…", about: "addresses of brokers" }),
+  "command-config": text({
+    takes: "file",
+    about: "properties file of a client",
+    completes: "files",
+  }),
+  "bootstrap-controller": text({
+    takes: "host:port,…",
     about: "not supported: brokers forward requests to the controller",
     hidden: true,
-  },
-];
+  }),
+};
 
 /** A tool without verbs. */
-export function tool(
-  name: string,
-  load: () => Promise<{ readonly run: Run }>,
-  options: readonly OptionSpec[],
-): CommandSpec {
-  return { name, about: `With the flags of ${name}.sh`, options, load };
+export function tool<O extends Declarations>(
+  declared: Pick<Command<O>, "name" | "options" | "args">,
+): Command<O> {
+  return { ...declared, about: `With the flags of ${declared.name}.sh` };
 }
 
 /** The new offsets of `--reset-offsets`. */
-export const offsetResets: readonly OptionSpec[] = [
-  { flags: "--to-earliest", about: "reset to the first record" },
-  { flags: "--to-latest", about: "reset to the end of the log" },
-  { flags: "--to-current", about: "keep the committed offsets" },
-  { flags: "--to-offset <offset>", about: "reset to this offset" },
-  { flags: "--shift-by <count>", about: "move by this many records; negative is back" },
-  {
-    flags: "--to-datetime <time>",
+export const offsetResets = {
+  "to-earliest": flag({ about: "reset to the first record" }),
+  "to-latest": flag({ about: "reset to the end of the log" }),
+  "to-current": flag({ about: "keep the committed offsets" }),
+  "to-offset": whole({ takes: "offset", min: 0, about: "reset to this offset" }),
+  "shift-by": whole({
+    takes: "count",
+    min: -Number.MAX_SAFE_INTEGER,
+    about: "move by this many records; negative is back",
+  }),
+  "to-datetime": text({
+    takes: "time",
     about: "reset to the first record after a time: YYYY-MM-DDThh:mm:ss.sss",
-  },
-  { flags: "--by-duration <duration>", about: "reset to the first record of the last PnDTnHnMnS" },
-  {
-    flags: "--from-file <file>",
+  }),
+  "by-duration": text({
+    takes: "duration",
+    about: "reset to the first record of the last PnDTnHnMnS",
+  }),
+  "from-file": text({
+    takes: "file",
     about: "reset to offsets from a file of topic,partition,offset lines",
     completes: "files",
-  },
-  { flags: "--execute", about: "make the change; without it, the new offsets are only shown" },
-  { flags: "--dry-run", about: "only show the new offsets" },
-  { flags: "--export", about: "print the new offsets as lines for --from-file" },
-];
+  }),
+  execute: flag({ about: "make the change; without it, the new offsets are only shown" }),
+  "dry-run": flag({ about: "only show the new offsets" }),
+  export: flag({ about: "print the new offsets as lines for --from-file" }),
+};

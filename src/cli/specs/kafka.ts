@@ -1,309 +1,309 @@
-import type { CommandSpec, OptionSpec, Run } from "./command-spec.ts";
-import { kafkaToolCommands } from "./kafka-tools.ts";
+import { command } from "./command-spec.ts";
+import { flag, optionalText, pairs, text, texts, whole } from "./option.ts";
 import { common, offsetResets, tool } from "./kafka-common.ts";
 
-const consumerGroups = () => import("../kafka/consumer-groups.ts");
+export const kafkaTopics = tool({
+  name: "kafka-topics",
+  options: {
+    ...common,
+    list: flag({ about: "list the names, one per line" }),
+    describe: flag({ about: "show partitions and settings" }),
+    create: flag({ about: "create a topic" }),
+    delete: flag({ about: "delete topics" }),
+    alter: flag({ about: "add partitions" }),
+    topic: texts({ takes: "name", about: "name or regular expression", completes: "topics" }),
+    "topic-id": text({ takes: "id", about: "describe the topic with this id" }),
+    partitions: whole({ takes: "count", min: 1, about: "number of partitions" }),
+    "replication-factor": whole({ takes: "count", min: 1, about: "number of replicas" }),
+    "replica-assignment": text({
+      takes: "brokers",
+      about:
+        "assign partitions to brokers: 1:2,2:3 (commas between partitions, colons between replicas)",
+    }),
+    config: pairs({
+      takes: "name=value",
+      about: "a setting of the new topic",
+      completes: "topic-configs",
+    }),
+    "delete-config": text({ takes: "name", about: "removed in Kafka 4.0", hidden: true }),
+    "if-exists": flag({ about: "ignore topics that do not exist" }),
+    "if-not-exists": flag({ about: "ignore a topic that already exists" }),
+    "exclude-internal": flag({ about: "leave out internal topics" }),
+    "under-replicated-partitions": flag({
+      about: "describe only partitions with replicas out of sync",
+    }),
+    "unavailable-partitions": flag({ about: "describe only partitions without a leader" }),
+    "under-min-isr-partitions": flag({
+      about: "describe only partitions with fewer replicas in sync than min.insync.replicas",
+    }),
+    "at-min-isr-partitions": flag({
+      about: "describe only partitions with exactly min.insync.replicas in sync",
+    }),
+    "topics-with-overrides": flag({ about: "describe only topics with changed settings" }),
+    "partition-size-limit-per-response": whole({
+      takes: "count",
+      min: 1,
+      about: "partitions per response of a broker, at most",
+    }),
+  },
+});
 
-const topics: CommandSpec = tool("kafka-topics", () => import("../kafka/topics.ts"), [
-  ...common,
-  { flags: "--list", about: "list the names, one per line" },
-  { flags: "--describe", about: "show partitions and settings" },
-  { flags: "--create", about: "create a topic" },
-  { flags: "--delete", about: "delete topics" },
-  { flags: "--alter", about: "add partitions" },
-  {
-    flags: "--topic <name>",
-    about: "name or regular expression",
-    repeatable: true,
-    completes: "topics",
-  },
-  { flags: "--topic-id <id>", about: "describe the topic with this id" },
-  { flags: "--partitions <count>", about: "number of partitions" },
-  { flags: "--replication-factor <count>", about: "number of replicas" },
-  {
-    flags: "--replica-assignment <brokers>",
-    about:
-      "assign partitions to brokers: 1:2,2:3 (commas between partitions, colons between replicas)",
-  },
-  {
-    flags: "--config <name=value>",
-    about: "a setting of the new topic",
-    repeatable: true,
-    completes: "topic-configs",
-  },
-  { flags: "--delete-config <name>", about: "removed in Kafka 4.0", hidden: true },
-  { flags: "--if-exists", about: "ignore topics that do not exist" },
-  { flags: "--if-not-exists", about: "ignore a topic that already exists" },
-  { flags: "--exclude-internal", about: "leave out internal topics" },
-  {
-    flags: "--under-replicated-partitions",
-    about: "describe only partitions with replicas out of sync",
-  },
-  { flags: "--unavailable-partitions", about: "describe only partitions without a leader" },
-  {
-    flags: "--under-min-isr-partitions",
-    about: "describe only partitions with fewer replicas in sync than min.insync.replicas",
-  },
-  {
-    flags: "--at-min-isr-partitions",
-    about: "describe only partitions with exactly min.insync.replicas in sync",
-  },
-  { flags: "--topics-with-overrides", about: "describe only topics with changed settings" },
-  {
-    flags: "--partition-size-limit-per-response <count>",
-    about: "partitions per response of a broker, at most",
-  },
-]);
-
-const readerProperties: readonly OptionSpec[] = [
-  {
-    flags: "--reader-property <name=value>",
+const readerProperties = {
+  "reader-property": texts({
+    takes: "name=value",
     about:
       "parse.key, key.separator, parse.headers, headers.delimiter, headers.separator, headers.key.separator, null.marker, " +
       "ignore.error",
-    repeatable: true,
-  },
-  { flags: "--reader-config <file>", about: "the same, from a file", completes: "files" },
-  {
-    flags: "--property <name=value>",
+  }),
+  "reader-config": text({ takes: "file", about: "the same, from a file", completes: "files" }),
+  property: texts({
+    takes: "name=value",
     about: "the old name of --reader-property",
-    repeatable: true,
     hidden: true,
-  },
-];
+  }),
+};
 
 /** Flags of Kafka's producer that have no effect here: this client tunes batches, waits and retries by itself. */
-const unneeded: readonly OptionSpec[] = [
-  "--batch-size <bytes>",
-  "--max-block-ms <ms>",
-  "--max-memory-bytes <bytes>",
-  "--max-partition-memory-bytes <bytes>",
-  "--message-send-max-retries <count>",
-  "--metadata-expiry-ms <ms>",
-  "--request-timeout-ms <ms>",
-  "--retry-backoff-ms <ms>",
-  "--socket-buffer-size <bytes>",
-].map((flags) => ({ flags, about: "accepted without effect", hidden: true }));
+const unneeded = {
+  "batch-size": withoutEffect("bytes"),
+  "max-block-ms": withoutEffect("ms"),
+  "max-memory-bytes": withoutEffect("bytes"),
+  "max-partition-memory-bytes": withoutEffect("bytes"),
+  "message-send-max-retries": withoutEffect("count"),
+  "metadata-expiry-ms": withoutEffect("ms"),
+  "request-timeout-ms": withoutEffect("ms"),
+  "retry-backoff-ms": withoutEffect("ms"),
+  "socket-buffer-size": withoutEffect("bytes"),
+};
 
-const consoleProducer: CommandSpec = tool(
-  "kafka-console-producer",
-  async () => ({ run: (await import("../kafka/console.ts")).runProducer }),
-  [
+function withoutEffect(takes: string) {
+  return text({ takes, about: "accepted without effect", hidden: true });
+}
+
+export const kafkaConsoleProducer = tool({
+  name: "kafka-console-producer",
+  options: {
     ...common,
-    { flags: "--topic <name>", about: "topic to write to", completes: "topics" },
+    topic: text({ takes: "name", about: "topic to write to", completes: "topics" }),
     ...readerProperties,
-    {
-      flags: "--command-property <name=value>",
+    "command-property": pairs({
+      takes: "name=value",
       about: "acks, compression.type, linger.ms and connection properties",
-      repeatable: true,
-    },
-    {
-      flags: "--producer-property <name=value>",
+    }),
+    "producer-property": pairs({
+      takes: "name=value",
       about: "the old name of --command-property",
-      repeatable: true,
       hidden: true,
-    },
-    {
-      flags: "--producer.config <file>",
+    }),
+    "producer.config": text({
+      takes: "file",
       about: "the old name of --command-config",
       hidden: true,
       completes: "files",
-    },
-    {
-      flags: "--compression-codec [codec]",
+    }),
+    "compression-codec": optionalText({
+      takes: "codec",
       about: "none, gzip (default), snappy, lz4, zstd",
       completes: ["none", "gzip", "snappy", "lz4", "zstd"],
-    },
-    {
-      flags: "--request-required-acks <acks>",
+    }),
+    "request-required-acks": text({
+      takes: "acks",
       about: "all, -1, 1 or 0",
       completes: ["all", "1", "0"],
-    },
-    { flags: "--sync", about: "send each record by itself" },
-    { flags: "--timeout <ms>", about: "how long a batch may wait for more records" },
-    {
-      flags: "--line-reader <class>",
+    }),
+    sync: flag({ about: "send each record by itself" }),
+    timeout: whole({ takes: "ms", min: 0, about: "how long a batch may wait for more records" }),
+    "line-reader": text({
+      takes: "class",
       about: "only LineMessageReader is supported",
       hidden: true,
-    },
+    }),
     ...unneeded,
-  ],
-);
+  },
+});
 
-const consoleConsumer: CommandSpec = tool(
-  "kafka-console-consumer",
-  async () => ({ run: (await import("../kafka/console.ts")).runConsumer }),
-  [
+export const kafkaConsoleConsumer = tool({
+  name: "kafka-console-consumer",
+  options: {
     ...common,
-    { flags: "--topic <name>", about: "topic to read", completes: "topics" },
-    { flags: "--include <regex>", about: "topics that match a regular expression" },
-    { flags: "--from-beginning", about: "start with the first record" },
-    { flags: "--group <name>", about: "read as a member of this group", completes: "groups" },
-    { flags: "--partition <number>", about: "read only this partition" },
-    {
-      flags: "--offset <position>",
+    topic: text({ takes: "name", about: "topic to read", completes: "topics" }),
+    include: text({ takes: "regex", about: "topics that match a regular expression" }),
+    "from-beginning": flag({ about: "start with the first record" }),
+    group: text({ takes: "name", about: "read as a member of this group", completes: "groups" }),
+    partition: text({ takes: "number", about: "read only this partition" }),
+    offset: text({
+      takes: "position",
       about: "start at earliest, latest or an offset; needs --partition",
-    },
-    { flags: "--max-messages <count>", about: "stop after this many records" },
-    { flags: "--timeout-ms <ms>", about: "stop when no record has arrived for this long" },
-    {
-      flags: "--isolation-level <level>",
+    }),
+    "max-messages": whole({ takes: "count", min: 1, about: "stop after this many records" }),
+    "timeout-ms": whole({
+      takes: "ms",
+      min: 0,
+      about: "stop when no record has arrived for this long",
+    }),
+    "isolation-level": text({
+      takes: "level",
       about: "read_uncommitted (default) or read_committed",
       completes: ["read_uncommitted", "read_committed"],
-    },
-    {
-      flags: "--formatter-property <name=value>",
+    }),
+    "formatter-property": texts({
+      takes: "name=value",
       about:
         "print.timestamp, print.key, print.offset, print.epoch, print.partition, print.headers, print.value, key.separator, " +
         "line.separator, headers.separator, null.literal",
-      repeatable: true,
-    },
-    { flags: "--formatter-config <file>", about: "the same, from a file", completes: "files" },
-    {
-      flags: "--property <name=value>",
+    }),
+    "formatter-config": text({ takes: "file", about: "the same, from a file", completes: "files" }),
+    property: texts({
+      takes: "name=value",
       about: "the old name of --formatter-property",
-      repeatable: true,
       hidden: true,
-    },
-    {
-      flags: "--formatter <class>",
+    }),
+    formatter: text({
+      takes: "class",
       about: "DefaultMessageFormatter (default), or NoOpMessageFormatter",
-    },
-    { flags: "--key-deserializer <class>", about: "such as …LongDeserializer" },
-    { flags: "--value-deserializer <class>", about: "such as …StringDeserializer" },
-    {
-      flags: "--command-property <name=value>",
+    }),
+    "key-deserializer": text({ takes: "class", about: "such as …LongDeserializer" }),
+    "value-deserializer": text({ takes: "class", about: "such as …StringDeserializer" }),
+    "command-property": pairs({
+      takes: "name=value",
       about: "group.id, auto.offset.reset and connection properties",
-      repeatable: true,
-    },
-    {
-      flags: "--consumer-property <name=value>",
+    }),
+    "consumer-property": pairs({
+      takes: "name=value",
       about: "the old name of --command-property",
-      repeatable: true,
       hidden: true,
-    },
-    {
-      flags: "--consumer.config <file>",
+    }),
+    "consumer.config": text({
+      takes: "file",
       about: "the old name of --command-config",
       hidden: true,
       completes: "files",
-    },
-    { flags: "--skip-message-on-error", about: "accepted without effect", hidden: true },
-    { flags: "--enable-systest-events", about: "accepted without effect", hidden: true },
-  ],
-);
-
-const groups: CommandSpec = tool("kafka-consumer-groups", consumerGroups, [
-  ...common,
-  { flags: "--list", about: "list the names, one per line" },
-  { flags: "--describe", about: "show offsets and lag" },
-  { flags: "--delete", about: "delete groups without members" },
-  { flags: "--reset-offsets", about: "reset the offsets of a group without members" },
-  { flags: "--delete-offsets", about: "delete the committed offsets of topics" },
-  {
-    flags: "--validate-regex <regex>",
-    about: "check a regular expression for subscriptions (RE2)",
-  },
-  { flags: "--group <name>", about: "name of the group", repeatable: true, completes: "groups" },
-  { flags: "--all-groups", about: "all groups" },
-  { flags: "--members", about: "describe the members instead of the offsets" },
-  { flags: "--offsets", about: "describe the offsets (default)" },
-  {
-    flags: "--state [state,…]",
-    about: "describe the state, or list groups with their state; list only these states",
-  },
-  { flags: "--type [type,…]", about: "list groups with their type; list only these types" },
-  { flags: "--verbose", about: "also describe epochs and assignments" },
-  {
-    flags: "--topic <name[:partition,…]>",
-    about: "topic or partitions to reset or delete",
-    repeatable: true,
-    completes: "topics",
-  },
-  { flags: "--all-topics", about: "all topics with committed offsets" },
-  ...offsetResets,
-  { flags: "--timeout <ms>", about: "time to wait, in milliseconds" },
-]);
-
-const configs: CommandSpec = tool("kafka-configs", () => import("../kafka/configs.ts"), [
-  ...common,
-  { flags: "--describe", about: "show changed settings" },
-  { flags: "--alter", about: "change settings" },
-  { flags: "--all", about: "also show the defaults" },
-  {
-    flags: "--entity-type <type>",
-    about: "topics, brokers, broker-loggers, groups, client-metrics, users, clients or ips",
-    repeatable: true,
-    completes: [
-      "topics",
-      "brokers",
-      "broker-loggers",
-      "groups",
-      "client-metrics",
-      "users",
-      "clients",
-      "ips",
-    ],
-  },
-  { flags: "--entity-name <name>", about: "name of the topic, broker, user …", repeatable: true },
-  { flags: "--entity-default", about: "the default for all" },
-  ...["topic", "broker", "broker-logger", "group", "client-metrics", "user", "client", "ip"].map(
-    (type): OptionSpec => ({
-      flags: `--${type} <name>`,
-      about: `short for --entity-type ${type.replace(/s$/, "")}s --entity-name`,
     }),
-  ),
-  ...["broker", "user", "client", "ip"].map((type) => ({
-    flags: `--${type}-defaults`,
-    about: `short for --entity-type ${type}s --entity-default`,
-  })),
-  { flags: "--add-config <name=value,…>", about: "set settings; lists go in [brackets]" },
-  {
-    flags: "--add-config-file <file>",
-    about: "set the settings of a properties file",
-    completes: "files",
+    "skip-message-on-error": flag({ about: "accepted without effect", hidden: true }),
+    "enable-systest-events": flag({ about: "accepted without effect", hidden: true }),
   },
-  { flags: "--delete-config <name,…>", about: "reset settings to their defaults" },
-]);
+});
 
-const storage: readonly CommandSpec[] = [
-  {
-    name: "kafka-storage format",
-    about: "Format the data folders of a node",
-    options: [
-      { flags: "-c, --config <file>", about: "a server.properties", completes: "files" },
-      { flags: "-t, --cluster-id <id>", about: "22 characters" },
-      { flags: "-g, --ignore-formatted", about: "skip folders that are already formatted" },
-      { flags: "-s, --standalone", about: "make this node the only voter of the quorum" },
-      { flags: "-N, --no-initial-controllers", about: "the node will join an existing quorum" },
-      { flags: "-I, --initial-controllers <list>", about: "id@host:port:directory-id, …" },
-      { flags: "-r, --release-version <version>", about: "use the feature levels of a release" },
-      { flags: "-f, --feature <name=level>", about: "the level of one feature", repeatable: true },
-      {
-        flags: "-S, --add-scram <credential>",
-        about: "SCRAM-SHA-256=[name=…,password=…]",
-        repeatable: true,
-      },
-    ],
-    load: async () => ({ run: (await import("../commands/format.ts")).runKafkaStorage }),
+export const kafkaConsumerGroups = tool({
+  name: "kafka-consumer-groups",
+  options: {
+    ...common,
+    list: flag({ about: "list the names, one per line" }),
+    describe: flag({ about: "show offsets and lag" }),
+    delete: flag({ about: "delete groups without members" }),
+    "reset-offsets": flag({ about: "reset the offsets of a group without members" }),
+    "delete-offsets": flag({ about: "delete the committed offsets of topics" }),
+    "validate-regex": text({
+      takes: "regex",
+      about: "check a regular expression for subscriptions (RE2)",
+    }),
+    group: texts({ takes: "name", about: "name of the group", completes: "groups" }),
+    "all-groups": flag({ about: "all groups" }),
+    members: flag({ about: "describe the members instead of the offsets" }),
+    offsets: flag({ about: "describe the offsets (default)" }),
+    state: optionalText({
+      takes: "state,…",
+      about: "describe the state, or list groups with their state; list only these states",
+    }),
+    type: optionalText({
+      takes: "type,…",
+      about: "list groups with their type; list only these types",
+    }),
+    verbose: flag({ about: "also describe epochs and assignments" }),
+    topic: texts({
+      takes: "name[:partition,…]",
+      about: "topic or partitions to reset or delete",
+      completes: "topics",
+    }),
+    "all-topics": flag({ about: "all topics with committed offsets" }),
+    ...offsetResets,
+    timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),
   },
-  {
-    name: "kafka-storage random-uuid",
-    about: "Generate a cluster id",
-    options: [],
-    load: async (): Promise<{ readonly run: Run }> => ({
-      run: (await import("../commands/format.ts")).runRandomUuid,
+});
+
+function namedEntity(type: string) {
+  return text({ takes: "name", about: `short for --entity-type ${type} --entity-name` });
+}
+
+function defaultEntity(type: string) {
+  return flag({ about: `short for --entity-type ${type} --entity-default` });
+}
+
+export const kafkaConfigs = tool({
+  name: "kafka-configs",
+  options: {
+    ...common,
+    describe: flag({ about: "show changed settings" }),
+    alter: flag({ about: "change settings" }),
+    all: flag({ about: "also show the defaults" }),
+    "entity-type": texts({
+      takes: "type",
+      about: "topics, brokers, broker-loggers, groups, client-metrics, users, clients or ips",
+      completes: [
+        "topics",
+        "brokers",
+        "broker-loggers",
+        "groups",
+        "client-metrics",
+        "users",
+        "clients",
+        "ips",
+      ],
+    }),
+    "entity-name": texts({ takes: "name", about: "name of the topic, broker, user …" }),
+    "entity-default": flag({ about: "the default for all" }),
+    topic: namedEntity("topics"),
+    broker: namedEntity("brokers"),
+    "broker-logger": namedEntity("broker-loggers"),
+    group: namedEntity("groups"),
+    "client-metrics": namedEntity("client-metrics"),
+    user: namedEntity("users"),
+    client: namedEntity("clients"),
+    ip: namedEntity("ips"),
+    "broker-defaults": defaultEntity("brokers"),
+    "user-defaults": defaultEntity("users"),
+    "client-defaults": defaultEntity("clients"),
+    "ip-defaults": defaultEntity("ips"),
+    "add-config": text({ takes: "name=value,…", about: "set settings; lists go in [brackets]" }),
+    "add-config-file": text({
+      takes: "file",
+      about: "set the settings of a properties file",
+      completes: "files",
+    }),
+    "delete-config": text({ takes: "name,…", about: "reset settings to their defaults" }),
+  },
+});
+
+export const kafkaStorageFormat = command({
+  name: "kafka-storage format",
+  about: "Format the data folders of a node",
+  options: {
+    config: text({ short: "c", takes: "file", about: "a server.properties", completes: "files" }),
+    "cluster-id": text({ short: "t", takes: "id", about: "22 characters" }),
+    "ignore-formatted": flag({ short: "g", about: "skip folders that are already formatted" }),
+    standalone: flag({ short: "s", about: "make this node the only voter of the quorum" }),
+    "no-initial-controllers": flag({ short: "N", about: "the node will join an existing quorum" }),
+    "initial-controllers": text({
+      short: "I",
+      takes: "list",
+      about: "id@host:port:directory-id, …",
+    }),
+    "release-version": text({
+      short: "r",
+      takes: "version",
+      about: "use the feature levels of a release",
+    }),
+    feature: pairs({ short: "f", takes: "name=level", about: "the level of one feature" }),
+    "add-scram": texts({
+      short: "S",
+      takes: "credential",
+      about: "SCRAM-SHA-256=[name=…,password=…]",
     }),
   },
-];
+});
 
-/** Commands with the names and flags of kafka-*.sh, so that existing scripts keep working. */
-export const kafkaCommands: readonly CommandSpec[] = [
-  topics,
-  consoleProducer,
-  consoleConsumer,
-  groups,
-  configs,
-  ...kafkaToolCommands,
-  ...storage,
-];
+export const kafkaStorageRandomUuid = command({
+  name: "kafka-storage random-uuid",
+  about: "Generate a cluster id",
+  options: {},
+});

@@ -1,23 +1,17 @@
-import type { OptionSpec } from "./command-spec.ts";
+import { text, texts } from "./option.ts";
 
-/** Options of a console that hides fields of records. */
-export function maskOptions(prefix: "" | "console-"): readonly OptionSpec[] {
-  const about = prefix === "" ? "hide" : "the console hides";
-  return [
-    {
-      flags: `--${prefix}mask <field,…>`,
-      about: `${about} fields of records: value.email, or orders*:value.email`,
-      repeatable: true,
-    },
-    {
-      flags: `--${prefix}mask-file <file>`,
-      about: `a file with such fields, one a line`,
+/** Options of a console that hides fields of records. `hides` begins the help of the first one. */
+export function maskOptions(hides: string) {
+  return {
+    mask: texts({
+      takes: "field,…",
+      about: `${hides} fields of records: value.email, or orders*:value.email`,
+    }),
+    "mask-file": text({
+      takes: "file",
+      about: "a file with such fields, one a line",
       completes: "files",
-    },
-    {
-      flags: `--${prefix}unmask-for <user,…>`,
-      about: "users who see all fields",
-      repeatable: true,
-    },
-  ];
+    }),
+    "unmask-for": texts({ takes: "user,…", about: "users who see all fields" }),
+  };
 }

@@ -1,88 +1,96 @@
-import type { CommandSpec } from "./command-spec.ts";
-import { devSpec, startSpec } from "./start.ts";
+import { OUTPUT_FORMATS } from "../parsing/choices.ts";
+import { PORT_MAX } from "./common.ts";
+import { command } from "./command-spec.ts";
+import { choice, flag, text, texts, whole } from "./option.ts";
 
-/** Commands that run a broker or read its files. */
-export const nodeCommands: readonly CommandSpec[] = [
-  startSpec,
-  devSpec,
-  {
-    name: "secure",
-    about: "Make an authority, certificates, users and client files; run it again to renew them",
-    args: [{ name: "[user...]", about: "more users besides admin" }],
-    options: [
-      {
-        flags: "-d, --data <folder>",
-        about: "data folder of the nodes (default: ./moldau-data)",
-        completes: "files",
-      },
-      {
-        flags: "--host <name>",
-        about: "name of this machine for clients on others (default: only this machine)",
-        repeatable: true,
-      },
-      {
-        flags: "--nodes <host,…>",
-        about: "machines of a cluster: makes a folder for each, to be copied there",
-      },
-      { flags: "-p, --port <port>", about: "port for clients (default: 9092)" },
-    ],
-    examples: [
-      ["moldau secure --nodes one,two,three", "a cluster of three machines"],
-      ["moldau secure", "then moldau start runs with TLS and logins"],
-      ["moldau secure shop billing --host kafka.example.com", "two users, on other machines"],
-    ],
-    load: () => import("../commands/secure.ts"),
+export const secure = command({
+  name: "secure",
+  about: "Make an authority, certificates, users and client files; run it again to renew them",
+  args: [{ name: "[user...]", about: "more users besides admin" }],
+  options: {
+    data: text({
+      short: "d",
+      takes: "folder",
+      about: "data folder of the nodes (default: ./moldau-data)",
+      completes: "files",
+    }),
+    host: texts({
+      takes: "name",
+      about: "name of this machine for clients on others (default: only this machine)",
+    }),
+    nodes: text({
+      takes: "host,…",
+      about: "machines of a cluster: makes a folder for each, to be copied there",
+    }),
+    port: whole({
+      short: "p",
+      takes: "port",
+      min: 1,
+      max: PORT_MAX,
+      about: "port for clients (default: 9092)",
+    }),
   },
-  {
-    name: "format",
-    about: "Format empty data folders for a node, as kafka-storage format does",
-    args: [{ name: "[file]", about: "a server.properties", completes: "files" }],
-    options: [
-      {
-        flags: "-d, --data <folder>",
-        about: "data folder (default: ./moldau-data)",
-        completes: "files",
-      },
-      {
-        flags: "-t, --cluster-id <id>",
-        about: "22 characters (default: $CLUSTER_ID, or a new id)",
-      },
-      { flags: "--ignore-formatted", about: "skip folders that are already formatted" },
-      {
-        flags: "-s, --set <name=value>",
-        about: "a setting, by its name in Kafka",
-        repeatable: true,
-      },
-      { flags: "--dry-run", about: "show the folders without formatting them" },
-      {
-        flags: "-o, --output <format>",
-        about: "table or ndjson (default: table; ndjson in a pipe)",
-        completes: ["table", "ndjson"],
-        section: "output",
-      },
-    ],
-    examples: [["moldau format --data /var/lib/moldau", "the data folder of a new node"]],
-    load: () => import("../commands/format.ts"),
+  examples: [
+    ["moldau secure --nodes one,two,three", "a cluster of three machines"],
+    ["moldau secure", "then moldau start runs with TLS and logins"],
+    ["moldau secure shop billing --host kafka.example.com", "two users, on other machines"],
+  ],
+});
+
+export const format = command({
+  name: "format",
+  about: "Format empty data folders for a node, as kafka-storage format does",
+  args: [{ name: "[file]", about: "a server.properties", completes: "files" }],
+  options: {
+    data: text({
+      short: "d",
+      takes: "folder",
+      about: "data folder (default: ./moldau-data)",
+      completes: "files",
+    }),
+    "cluster-id": text({
+      short: "t",
+      takes: "id",
+      about: "22 characters (default: $CLUSTER_ID, or a new id)",
+    }),
+    "ignore-formatted": flag({ about: "skip folders that are already formatted" }),
+    set: texts({ short: "s", takes: "name=value", about: "a setting, by its name in Kafka" }),
+    "dry-run": flag({ about: "show the folders without formatting them" }),
+    output: choice({
+      short: "o",
+      takes: "format",
+      of: OUTPUT_FORMATS,
+      completes: ["table", "ndjson"],
+      about: "table or ndjson (default: table; ndjson in a pipe)",
+      section: "output",
+    }),
   },
-  {
-    name: "log dump",
-    about: "Show the contents of files in a data folder: segments, indexes, snapshots, checkpoints",
-    args: [{ name: "<path...>", about: "files, or folders of partitions", completes: "files" }],
-    options: [
-      { flags: "--records", about: "include the records of each batch" },
-      { flags: "--from <offset>", about: "skip batches before this offset" },
-      { flags: "-n, --count <count>", about: "stop after this many entries per file" },
-      {
-        flags: "-o, --output <format>",
-        about: "table or ndjson (default: table; ndjson in a pipe)",
-        completes: ["table", "ndjson"],
-        section: "output",
-      },
-    ],
-    examples: [
-      ["moldau log dump moldau-data/orders-0 --records", "all files of a partition"],
-      ["moldau log dump moldau-data/__cluster_metadata-0 -o ndjson", "the metadata log, for jq"],
-    ],
-    load: () => import("../commands/log-dump.ts"),
+  examples: [["moldau format --data /var/lib/moldau", "the data folder of a new node"]],
+});
+
+export const logDump = command({
+  name: "log dump",
+  about: "Show the contents of files in a data folder: segments, indexes, snapshots, checkpoints",
+  args: [{ name: "<path...>", about: "files, or folders of partitions", completes: "files" }],
+  options: {
+    records: flag({ about: "include the records of each batch" }),
+    from: whole({ takes: "offset", min: 0, about: "skip batches before this offset" }),
+    count: whole({
+      short: "n",
+      takes: "count",
+      min: 1,
+      about: "stop after this many entries per file",
+    }),
+    output: choice({
+      short: "o",
+      takes: "format",
+      of: ["table", "ndjson"],
+      about: "table or ndjson (default: table; ndjson in a pipe)",
+      section: "output",
+    }),
   },
-];
+  examples: [
+    ["moldau log dump moldau-data/orders-0 --records", "all files of a partition"],
+    ["moldau log dump moldau-data/__cluster_metadata-0 -o ndjson", "the metadata log, for jq"],
+  ],
+});

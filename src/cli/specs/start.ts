@@ -1,44 +1,68 @@
-import type { CommandSpec, OptionSpec } from "./command-spec.ts";
+import { command } from "./command-spec.ts";
+import { choice, flag, text, texts, whole } from "./option.ts";
+import { PORT_MAX } from "./common.ts";
 import { maskOptions } from "./mask-options.ts";
 
-const nodeOptions: readonly OptionSpec[] = [
-  { flags: "--brokers <count>", about: "start a cluster of so many brokers, each a process" },
-  { flags: "-p, --port <port>", about: "port for clients (default: 9092; 0 for any free port)" },
-  {
-    flags: "--advertised <host[:port]>",
+const BROKERS_MAX = 99;
+const masks = maskOptions("the console hides");
+
+const nodeOptions = {
+  brokers: whole({
+    takes: "count",
+    min: 1,
+    max: BROKERS_MAX,
+    about: "start a cluster of so many brokers, each a process",
+  }),
+  port: whole({
+    short: "p",
+    takes: "port",
+    min: 0,
+    max: PORT_MAX,
+    about: "port for clients (default: 9092; 0 for any free port)",
+  }),
+  advertised: text({
+    takes: "host[:port]",
     about: "address for clients on other machines; listens on all interfaces",
-  },
-  {
-    flags: "-s, --set <name=value>",
-    about: "a setting, by its name in Kafka",
-    repeatable: true,
-  },
-  { flags: "--ready-file <path>", about: "write a JSON file once the broker is ready" },
-  { flags: "--log-level <level>", about: "silent, error, warn, info (default), debug or trace" },
-  { flags: "--log-format <format>", about: "text or json (default: text on a terminal)" },
-  {
-    flags: "--console <address>",
+  }),
+  set: texts({ short: "s", takes: "name=value", about: "a setting, by its name in Kafka" }),
+  "ready-file": text({ takes: "path", about: "write a JSON file once the broker is ready" }),
+  "log-level": text({
+    takes: "level",
+    about: "silent, error, warn, info (default), debug or trace",
+  }),
+  "log-format": choice({
+    takes: "format",
+    of: ["json", "text"],
+    about: "text or json (default: text on a terminal)",
+  }),
+  console: text({
+    takes: "address",
     about: "on (default: 127.0.0.1:8080, or a free port), off, a port, or host:port",
-  },
-  { flags: "--console-read-only", about: "the console refuses all changes" },
-  { flags: "--console-connect <url>", about: "the console shows the connectors of Kafka Connect" },
-  ...maskOptions("console-"),
-  {
-    flags: "--console-oidc <file>",
+  }),
+  "console-read-only": flag({ about: "the console refuses all changes" }),
+  "console-connect": text({
+    takes: "url",
+    about: "the console shows the connectors of Kafka Connect",
+  }),
+  "console-mask": masks.mask,
+  "console-mask-file": masks["mask-file"],
+  "console-unmask-for": masks["unmask-for"],
+  "console-oidc": text({
+    takes: "file",
     about: "users of the console log in at an identity provider: JSON with issuer and client_id",
     completes: "files",
-  },
-  {
-    flags: "--console-lag-limit <limits>",
+  }),
+  "console-lag-limit": text({
+    takes: "limits",
     about: "warn of groups further behind, such as 30m or billing=1h,web=5m (default: 10m)",
-  },
-  {
-    flags: "--schema-registry <address>",
+  }),
+  "schema-registry": text({
+    takes: "address",
     about: "serve a schema registry: on (127.0.0.1:8081), off (default), a port, or host:port",
-  },
-];
+  }),
+};
 
-export const startSpec: CommandSpec = {
+export const start = command({
   name: "start",
   about: "Start a broker, with defaults or with a server.properties",
   args: [
@@ -48,10 +72,10 @@ export const startSpec: CommandSpec = {
       completes: "files",
     },
   ],
-  options: [
-    { flags: "-d, --data <folder>", about: "data folder (default: ./moldau-data)" },
+  options: {
+    data: text({ short: "d", takes: "folder", about: "data folder (default: ./moldau-data)" }),
     ...nodeOptions,
-  ],
+  },
   examples: [
     ["moldau start", "a broker at 127.0.0.1:9092"],
     [
@@ -61,16 +85,11 @@ export const startSpec: CommandSpec = {
     ["moldau start --brokers 3", "a cluster on this machine, at ports 9092 to 9094"],
     ["moldau start server.properties --set num.partitions=6", "Kafka's configuration file"],
   ],
-  load: () => import("../commands/start.ts"),
-};
+});
 
-export const devSpec: CommandSpec = {
+export const dev = command({
   name: "dev",
   about: "Start a temporary broker; its data is deleted when it stops",
   options: nodeOptions,
   examples: [["moldau dev --port 0", "a broker for experiments, at any free port"]],
-  load: async () => {
-    const { runDev } = await import("../commands/start.ts");
-    return { run: runDev };
-  },
-};
+});

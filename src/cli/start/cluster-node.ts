@@ -1,7 +1,8 @@
-import { parseFor } from "../command-line/parse.ts";
+import { parseCommandLine } from "../command-line/parse.ts";
 import { FiguresSource } from "../../host/console/insight/figures-source.ts";
 import { SecureFolder } from "../secure/secure-folder.ts";
-import { startSpec } from "../specs/start.ts";
+import { readOptions } from "../specs/option.ts";
+import { start } from "../specs/start.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { problemOf } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -20,9 +21,10 @@ export async function runClusterNode(
   terminal: Terminal,
   argv: readonly string[],
 ): Promise<ExitCode> {
-  const parsed = parseFor(startSpec, argv);
+  const parsed = await parseCommandLine([start.name, ...argv]);
   if (parsed.kind !== "run") return ExitCode.usage;
-  const { options, args } = parsed;
+  const { args } = parsed;
+  const options = readOptions(start.options, parsed.given);
   const ending = new Ending(terminal.platform.clock, ["SIGTERM"]);
   for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => undefined);
   process.on("disconnect", () => ending.stop());

@@ -1,5 +1,6 @@
 import { startConsole, type NodeConsole } from "../console/start-console.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { start } from "../specs/start.ts";
 import type { NodeFacts } from "./banner.ts";
 import { startRegistry } from "./start-registry.ts";
 
@@ -11,7 +12,7 @@ export interface HttpServers {
 
 /** Opens the servers that the options ask for. Throws if the registry cannot start. */
 export async function openHttpServers(
-  options: Options,
+  options: Options<typeof start>,
   cluster: Omit<NodeConsole, "options" | "registry">,
 ): Promise<HttpServers> {
   // Both read topics from a broker.

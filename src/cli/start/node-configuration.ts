@@ -6,7 +6,8 @@ import { readEnvironment, type EnvironmentConfig } from "../../config/environmen
 import type { LoadedConfig } from "../../config/load-broker-config.ts";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { parseProperties } from "../../config/properties.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { start } from "../specs/start.ts";
 import { readPropertiesText } from "../files/read-file.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -26,13 +27,14 @@ export interface NodeConfiguration {
 export function readNodeConfiguration(
   terminal: Terminal,
   file: string | undefined,
-  options: Options,
-  dataFolder = options.text("data"),
+  options: Partial<Pick<Options<typeof start>, "data" | "port" | "advertised" | "set">>,
+  dataFolder = options.data,
 ): NodeConfiguration {
   const environment = readEnvironment(terminal.env);
-  const port = options.integer("port", { min: 0, max: 65_535 });
-  const advertised = options.text("advertised");
-  for (const entry of options.list("set")) {
+  const port = options.port;
+  const advertised = options.advertised;
+  const { set = [] } = options;
+  for (const entry of set) {
     if (!entry.includes("=")) throw usageProblem(`--set takes name=value, not "${entry}"`);
   }
   try {
@@ -41,7 +43,7 @@ export function readNodeConfiguration(
       environment,
       ...(file === undefined ? {} : { file: { name: file, text: serverProperties(file) } }),
       flags: {
-        set: options.list("set"),
+        set,
         ...(port === undefined ? {} : { port }),
         ...(dataFolder === undefined ? {} : { data: resolve(dataFolder) }),
         ...(advertised === undefined ? {} : { advertised }),

@@ -1,6 +1,7 @@
 import type { LogLevels } from "../../config/environment.ts";
 import { createLogger, parseLogLevel, type LogLevel, type Logger } from "../../telemetry/logger.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { start } from "../specs/start.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
 
@@ -33,18 +34,18 @@ function moduleOfLogger(name: string): string | undefined {
 }
 
 /** Text on a terminal, else JSON, unless `--log-format` says otherwise. */
-export function logFormat(options: Options, forPeople: boolean): "json" | "text" {
-  return options.choice("log-format", ["json", "text"]) ?? (forPeople ? "text" : "json");
+export function logFormat(options: Options<typeof start>, forPeople: boolean): "json" | "text" {
+  return options["log-format"] ?? (forPeople ? "text" : "json");
 }
 
 /** The logger of a node, by the flags and the variables of Kafka's image. */
 export function makeLogger(
   terminal: Terminal,
-  options: Options,
+  options: Options<typeof start>,
   forPeople: boolean,
   levels: LogLevels,
 ): Logger {
-  const asked = options.text("log-level");
+  const asked = options["log-level"];
   const level = parseLogLevel(asked ?? levels.root ?? "");
   if (asked !== undefined && level === undefined) {
     throw usageProblem(

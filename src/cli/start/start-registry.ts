@@ -2,7 +2,8 @@ import type { Logger } from "../../telemetry/logger.ts";
 import { consoleAccess, type AccessSource } from "../../host/console/console-access.ts";
 import type { RegistryHost } from "../../host/registry-host.ts";
 import { NetworkError } from "../../platform/network.ts";
-import type { Options } from "../parsing/options.ts";
+import type { Options } from "../specs/command-spec.ts";
+import type { start } from "../specs/start.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 
 /** Where the schema registry listens by default: the port of Confluent's registry, for this machine alone. */
@@ -29,11 +30,11 @@ export function parseRegistryAddress(
  * login if the broker has a listener without one; others log in as users of the broker.
  */
 export async function startRegistry(
-  options: Options,
+  options: Options<typeof start>,
   logger: Logger,
   source: AccessSource,
 ): Promise<RegistryHost | undefined> {
-  const address = parseRegistryAddress(options.text("schema-registry") ?? "off");
+  const address = parseRegistryAddress(options["schema-registry"] ?? "off");
   if (address === undefined) return undefined;
   const decision = consoleAccess(source, address.host);
   if ("refusal" in decision) {

@@ -1,0 +1,34 @@
+import { withCode, type CommandSpec } from "../specs/command-spec.ts";
+import * as specs from "../specs/cluster.ts";
+
+export const clusterCommands: readonly CommandSpec[] = [
+  withCode(specs.clusterNodes, async () => (await import("../commands/cluster-nodes.ts")).run),
+  withCode(specs.clusterDescribe, async () => (await import("../commands/cluster.ts")).runDescribe),
+  withCode(specs.clusterHealth, async () => (await import("../commands/cluster-health.ts")).run),
+  withCode(specs.clusterMoves, async () => (await import("../commands/cluster-moves.ts")).runMoves),
+  withCode(
+    specs.clusterCancel,
+    async () => (await import("../commands/cluster-moves.ts")).runCancel,
+  ),
+  withCode(specs.clusterFeatures, async () => (await import("../commands/cluster.ts")).runFeatures),
+  withCode(
+    specs.clusterApiVersions,
+    async () => (await import("../commands/cluster.ts")).runApiVersions,
+  ),
+  withCode(specs.brokerList, async () => (await import("../commands/broker.ts")).runList),
+  withCode(specs.brokerDescribe, async () => (await import("../commands/broker.ts")).runDescribe),
+  withCode(specs.brokerAdd, async () => (await import("../commands/broker-share.ts")).runAdd),
+  withCode(specs.brokerRemove, async () => (await import("../commands/broker-share.ts")).runRemove),
+  withCode(specs.brokerConfigs, async () => (await import("../commands/config.ts")).runBroker),
+  withCode(specs.quorumDescribe, async () => (await import("../commands/quorum.ts")).runDescribe),
+  withCode(
+    specs.quorumReplication,
+    async () => (await import("../commands/quorum.ts")).runReplication,
+  ),
+  withCode(specs.quorumAdd, async () => (await import("../commands/quorum-change.ts")).runAdd),
+  withCode(
+    specs.quorumRemove,
+    async () => (await import("../commands/quorum-change.ts")).runRemove,
+  ),
+  withCode(specs.logDirs, async () => (await import("../commands/log-dirs.ts")).run),
+];

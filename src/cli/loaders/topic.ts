@@ -1,0 +1,13 @@
+import { withCode, type CommandSpec } from "../specs/command-spec.ts";
+import * as specs from "../specs/topic.ts";
+
+export const topicCommands: readonly CommandSpec[] = [
+  withCode(specs.topicList, async () => (await import("../commands/topic-list.ts")).run),
+  withCode(specs.topicDescribe, async () => (await import("../commands/topic-describe.ts")).run),
+  withCode(specs.topicOffsets, async () => (await import("../commands/topic-offsets.ts")).run),
+  withCode(specs.topicCreate, async () => (await import("../commands/topic-change.ts")).runCreate),
+  withCode(specs.topicAlter, async () => (await import("../commands/topic-change.ts")).runAlter),
+  withCode(specs.topicMove, async () => (await import("../commands/topic-move.ts")).runMove),
+  withCode(specs.topicDelete, async () => (await import("../commands/topic-change.ts")).runDelete),
+  withCode(specs.topicEmpty, async () => (await import("../commands/topic-change.ts")).runEmpty),
+];
