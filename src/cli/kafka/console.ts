@@ -1,7 +1,7 @@
 import type { Options } from "../specs/command-spec.ts";
 import { oneOf } from "../specs/option.ts";
 import type { kafkaConsoleConsumer, kafkaConsoleProducer } from "../specs/kafka.ts";
-import type { SendingOptions } from "../commands/produce.ts";
+import type { SendingOptions } from "../commands/records/produce.ts";
 import { COMPRESSIONS } from "../parsing/choices.ts";
 import { unescapeText } from "../parsing/escapes.ts";
 import { nearestProperty } from "../connection/property-file.ts";
@@ -73,7 +73,7 @@ export async function runProducer(
     // As in Kafka's tool, the broker may create the topic.
     create: true,
   } satisfies SendingOptions;
-  const { produce } = await import("../commands/produce.ts");
+  const { produce } = await import("../commands/records/produce.ts");
   const position = new InputPosition();
   const runs = recordRunsIn(terminal, [], readerOptions(reader), position);
   const howToContinue = (line: number): string => `continue with line ${line}: tail -n +${line}`;
@@ -121,7 +121,7 @@ export async function runConsumer(
   if (options.offset !== undefined && partition === undefined)
     throw usageProblem("--offset takes --partition");
   const isolation = options["isolation-level"] ?? client.get("isolation.level");
-  const { consume, readingOf } = await import("../commands/consume.ts");
+  const { consume, readingOf } = await import("../commands/records/consume.ts");
   const reading = readingOf(
     terminal,
     [topic],

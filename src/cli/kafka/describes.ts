@@ -13,7 +13,7 @@ import {
   metadataVersionOfLevel,
   metadataVersionOfName,
 } from "../../metadata/features.ts";
-import { quorumItem } from "../commands/quorum.ts";
+import { quorumItem } from "../commands/cluster/quorum.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type {
   kafkaFeaturesDescribe,

@@ -22,6 +22,6 @@ export async function run(
 ): Promise<ExitCode> {
   const files = needed(options, "files").split(",");
   const records = givenOf(options, WITH_RECORDS).length > 0;
-  const { run: dump } = await import("../commands/log-dump.ts");
+  const { run: dump } = await import("../commands/nodes/log-dump.ts");
   return dump(terminal, files, { records, output: "table", from: undefined, count: undefined });
 }

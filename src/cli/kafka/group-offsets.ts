@@ -9,7 +9,7 @@ import {
 } from "../../client/admin/offset-moves.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
-import { committedOf, wantedIn } from "../commands/group-reset.ts";
+import { committedOf, wantedIn } from "../commands/groups/group-reset.ts";
 import { noOffsets } from "../files/offsets-csv.ts";
 import { readText } from "../files/read-file.ts";
 import { parseIsoDuration } from "../parsing/duration.ts";

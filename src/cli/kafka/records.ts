@@ -6,7 +6,7 @@ import {
   type OffsetQuery,
 } from "../../client/admin/offsets.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
-import { parseOffsetsJson } from "../commands/record-delete.ts";
+import { parseOffsetsJson } from "../commands/records/record-delete.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaDeleteRecords, kafkaGetOffsets } from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";

@@ -10,7 +10,7 @@ import type {
 } from "../../client/admin/streams-groups.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
-import { deleteInternalTopics, internalTopicsByGroup } from "../commands/internal-topics.ts";
+import { deleteInternalTopics, internalTopicsByGroup } from "../commands/groups/internal-topics.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaStreamsGroups } from "../specs/kafka-tools.ts";
 import { groupFilter } from "../resources/group-filter.ts";

@@ -21,11 +21,11 @@ export const kafkaCommands: readonly CommandSpec[] = [
   withCode(kafka.kafkaConfigs, async () => (await import("../kafka/configs.ts")).run),
   withCode(
     kafka.kafkaStorageFormat,
-    async () => (await import("../commands/format.ts")).runKafkaStorage,
+    async () => (await import("../commands/nodes/format.ts")).runKafkaStorage,
   ),
   withCode(
     kafka.kafkaStorageRandomUuid,
-    async () => (await import("../commands/format.ts")).runRandomUuid,
+    async () => (await import("../commands/nodes/format.ts")).runRandomUuid,
   ),
   withCode(kafkaTools.kafkaGroups, async () => (await import("../kafka/groups.ts")).run),
   withCode(

@@ -2,14 +2,20 @@ import { withCode, type CommandSpec } from "../specs/command-spec.ts";
 import * as specs from "../specs/schema.ts";
 
 export const schemaCommands: readonly CommandSpec[] = [
-  withCode(specs.schemaList, async () => (await import("../commands/schema.ts")).runList),
-  withCode(specs.schemaShow, async () => (await import("../commands/schema.ts")).runShow),
-  withCode(specs.schemaRegister, async () => (await import("../commands/schema.ts")).runRegister),
-  withCode(specs.schemaCheck, async () => (await import("../commands/schema.ts")).runCheck),
-  withCode(specs.schemaDelete, async () => (await import("../commands/schema.ts")).runDelete),
+  withCode(specs.schemaList, async () => (await import("../commands/records/schema.ts")).runList),
+  withCode(specs.schemaShow, async () => (await import("../commands/records/schema.ts")).runShow),
+  withCode(
+    specs.schemaRegister,
+    async () => (await import("../commands/records/schema.ts")).runRegister,
+  ),
+  withCode(specs.schemaCheck, async () => (await import("../commands/records/schema.ts")).runCheck),
+  withCode(
+    specs.schemaDelete,
+    async () => (await import("../commands/records/schema.ts")).runDelete,
+  ),
   withCode(
     specs.schemaCompatibility,
-    async () => (await import("../commands/schema.ts")).runCompatibility,
+    async () => (await import("../commands/records/schema.ts")).runCompatibility,
   ),
-  withCode(specs.schemaTypes, async () => (await import("../commands/schema.ts")).runTypes),
+  withCode(specs.schemaTypes, async () => (await import("../commands/records/schema.ts")).runTypes),
 ];

@@ -1,0 +1,221 @@
+import { describeCluster, type BrokerDescription } from "../../../client/admin/brokers.ts";
+import { ConfigResourceType } from "../../../client/admin/config-values.ts";
+import { describeConfigs } from "../../../client/admin/configs.ts";
+import { listTopics, type TopicDescription } from "../../../client/admin/describe-topics.ts";
+import { describeLogDirs, type BrokerLogDirs } from "../../../client/admin/log-dirs.ts";
+import { valueOf } from "../../../client/admin/outcome.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { brokerDescribe, brokerList } from "../../specs/cluster.ts";
+import { sourceText } from "../../resources/configs.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { activeController } from "../../resources/active-controller.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { bytesText, countText, freeText, printItems, type Listing } from "../../output/listing.ts";
+import { notFound } from "../../parsing/name-patterns.ts";
+import { optionalResponse, usageProblem } from "../../terminal/problem.ts";
+import type { BrokerDescriptionItem, BrokerRow } from "../../shapes/cluster.ts";
+import { renderTable } from "../../output/table.ts";
+import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+
+/** Everything that is known about the brokers. */
+interface BrokerFacts {
+  readonly controllerId: number | null;
+  readonly brokers: readonly BrokerDescription[];
+  readonly topics: readonly TopicDescription[];
+  readonly logDirs: ReadonlyMap<number, BrokerLogDirs> | undefined;
+}
+
+async function factsOf(cluster: Cluster): Promise<BrokerFacts> {
+  const describing = describeCluster(cluster, { includeFencedBrokers: true });
+  const [described, controllerId, topics, dirs] = await Promise.all([
+    describing,
+    activeController(cluster, describing),
+    listTopics(cluster, { includeInternal: true }),
+    optionalResponse(describeLogDirs(cluster, null)),
+  ]);
+  const found = dirs?.flatMap(({ value }) => (value === undefined ? [] : [value]));
+  return {
+    controllerId,
+    brokers: described.brokers,
+    topics,
+    logDirs: found === undefined ? undefined : new Map(found.map((one) => [one.brokerId, one])),
+  };
+}
+
+function rowOf(
+  broker: BrokerDescription,
+  { controllerId, topics, logDirs }: BrokerFacts,
+): BrokerRow {
+  const { id, host, port, rack, isFenced } = broker;
+  const partitions = topics.flatMap((topic) => topic.partitions);
+  const replicas = logDirs?.get(id)?.logDirs.flatMap((dir) => dir.replicas);
+  return {
+    id,
+    host,
+    port,
+    rack,
+    controller: id === controllerId,
+    fenced: isFenced,
+    leaders: partitions.filter(({ leader }) => leader === id).length,
+    replicas: partitions.filter((partition) => partition.replicas.includes(id)).length,
+    sizeBytes: replicas?.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? null,
+  };
+}
+
+/** `moldau broker list`. */
+export function runList(
+  terminal: Terminal,
+  _args: readonly string[],
+  options: Options<typeof brokerList>,
+): Promise<ExitCode> {
+  return withCluster(terminal, options, async (cluster) => {
+    const facts = await factsOf(cluster);
+    const rows = facts.brokers.map((broker) => rowOf(broker, facts));
+    await printItems(terminal, options, brokerListing(rows));
+    return ExitCode.ok;
+  });
+}
+
+function brokerListing(items: readonly BrokerRow[]): Listing<BrokerRow> {
+  return {
+    items,
+    id: ({ id }) => String(id),
+    empty: "There are no brokers.",
+    columns: [
+      { title: "broker", field: "id", of: ({ id }) => id, right: true },
+      {
+        title: "address",
+        of: () => null,
+        text: ({ host, port }) => `${host}:${port}`,
+        peopleOnly: true,
+      },
+      { title: "host", of: ({ host }) => host, programsOnly: true },
+      { title: "port", of: ({ port }) => port, programsOnly: true },
+      { title: "rack", of: ({ rack }) => rack },
+      {
+        title: "controller",
+        of: ({ controller }) => controller,
+        text: ({ controller }) => (controller ? "active" : ""),
+      },
+      {
+        title: "state",
+        field: "fenced",
+        of: ({ fenced }) => fenced,
+        text: ({ fenced }) => (fenced ? "fenced" : "in service"),
+        color: ({ fenced }) => (fenced ? "yellow" : "green"),
+      },
+      { title: "leads", field: "leaders", of: ({ leaders }) => leaders, right: true },
+      { title: "replicas", of: ({ replicas }) => replicas, right: true },
+      {
+        title: "size",
+        field: "sizeBytes",
+        of: ({ sizeBytes }) => sizeBytes,
+        text: ({ sizeBytes }) => (sizeBytes === null ? null : bytesText(sizeBytes)),
+        right: true,
+      },
+    ],
+  };
+}
+
+/** `moldau broker describe`. */
+export function runDescribe(
+  terminal: Terminal,
+  [idText = ""]: readonly string[],
+  options: Options<typeof brokerDescribe>,
+): Promise<ExitCode> {
+  if (!/^\d+$/.test(idText))
+    throw usageProblem(`"${idText}" is not a broker id`, "see: moldau broker list");
+  const id = Number(idText);
+  return withCluster(terminal, options, async (cluster) => {
+    const facts = await factsOf(cluster);
+    const broker = facts.brokers.find((one) => one.id === id);
+    if (broker === undefined)
+      throw notFound(
+        "broker",
+        idText,
+        facts.brokers.map((one) => String(one.id)),
+      );
+    const item = await describe(cluster, broker, facts);
+    const listing: Listing<BrokerDescriptionItem> = {
+      ...brokerListing([]),
+      items: [item],
+      single: true,
+      id: () => idText,
+    };
+    await printItems(terminal, options, listing, (wide) => inWords(terminal, item, wide));
+    return ExitCode.ok;
+  });
+}
+
+async function describe(
+  cluster: Cluster,
+  broker: BrokerDescription,
+  facts: BrokerFacts,
+): Promise<BrokerDescriptionItem> {
+  const resource = { type: ConfigResourceType.broker, name: String(broker.id) };
+  const [configs] = broker.isFenced ? [] : await describeConfigs(cluster, [resource]);
+  const entries = configs === undefined ? [] : valueOf(configs);
+  const logDirs = facts.logDirs?.get(broker.id)?.logDirs ?? [];
+  return {
+    ...rowOf(broker, facts),
+    directories: logDirs.map(({ path, replicas, totalBytes, usableBytes, error }) => ({
+      path,
+      replicas: replicas.length,
+      sizeBytes: replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      totalBytes,
+      usableBytes,
+      error: error?.message ?? null,
+    })),
+    configs: entries
+      .filter(({ isDefault }) => !isDefault)
+      .map(({ name, value, source }) => ({ setting: name, value, source: sourceText(source) }))
+      .sort((a, b) => (a.setting < b.setting ? -1 : 1)),
+  };
+}
+
+function inWords(terminal: Terminal, item: BrokerDescriptionItem, wide: boolean): string {
+  const { bold, dim, yellow } = paintFor(terminal, terminal.stdout);
+  const { id, host, port, rack, controller, fenced, leaders, replicas, directories, configs } =
+    item;
+  const facts = [
+    `leads ${countText(leaders, "partition")}`,
+    `has ${countText(replicas, "replica")}`,
+    ...(rack === null ? [] : [`rack ${rack}`]),
+    ...(controller ? ["active controller"] : []),
+  ].join(", ");
+  const directoryTable = renderTable(
+    terminal,
+    {
+      items: directories,
+      columns: [
+        { title: "directory", of: ({ path }) => path },
+        { title: "replicas", of: (dir) => dir.replicas, right: true },
+        { title: "size", of: ({ sizeBytes }) => bytesText(sizeBytes), right: true },
+        { title: "free", of: (dir) => freeText(dir), right: true },
+        { title: "state", of: ({ error }) => error ?? "online" },
+      ],
+    },
+    wide,
+  );
+  const configTable = renderTable(
+    terminal,
+    {
+      items: configs,
+      columns: [
+        { title: "setting", of: ({ setting }) => setting },
+        { title: "value", of: ({ value }) => value, shrinks: true },
+        { title: "set by", of: ({ source }) => source },
+      ],
+    },
+    wide,
+  );
+  const withoutConfigs = fenced
+    ? "It is not in service, so its settings and directories are unknown."
+    : "All settings have their defaults.";
+  return [
+    `${bold(`broker ${id}`)}  ${host}:${port}  ${fenced ? yellow("fenced") : facts}\n`,
+    directories.length === 0 ? "" : `\n${directoryTable}`,
+    configs.length === 0 ? dim(`\n${withoutConfigs}\n`) : `\n${configTable}`,
+  ].join("");
+}

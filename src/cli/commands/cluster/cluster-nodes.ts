@@ -1,0 +1,82 @@
+import { describeNodes } from "../../../client/admin/placement/nodes.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { bytesText, printItems, type Listing } from "../../output/listing.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { clusterNodes } from "../../specs/cluster.ts";
+import type { ClusterNodeRow } from "../../shapes/cluster.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+
+/** `moldau cluster`: each node with its roles, and how far its replicas are behind. */
+export function run(
+  terminal: Terminal,
+  _args: readonly string[],
+  options: Options<typeof clusterNodes>,
+): Promise<ExitCode> {
+  return withCluster(terminal, options, async (cluster) => {
+    const { nodes } = await describeNodes(cluster);
+    const items = nodes.map((node): ClusterNodeRow => ({
+      id: node.id,
+      roles: [...node.roles],
+      host: node.host,
+      port: node.port,
+      rack: node.rack,
+      active: node.isActive,
+      fenced: node.isFenced,
+      leaders: node.leaders,
+      replicas: node.replicas,
+      outOfSync: node.outOfSync,
+      behindBytes: node.behindBytes,
+      metadataLag: node.metadataLag,
+    }));
+    await printItems(terminal, options, listing(items));
+    return ExitCode.ok;
+  });
+}
+
+function listing(items: readonly ClusterNodeRow[]): Listing<ClusterNodeRow> {
+  const lag = ({ outOfSync, behindBytes }: ClusterNodeRow): string =>
+    outOfSync === 0 ? "in sync" : `${outOfSync} behind by ${bytesText(behindBytes ?? 0)}`;
+  return {
+    items,
+    id: ({ id }) => String(id),
+    empty: "",
+    columns: [
+      { title: "node", field: "id", of: ({ id }) => id, right: true },
+      { title: "roles", of: ({ roles }) => roles.join(", ") },
+      {
+        title: "address",
+        of: () => null,
+        text: ({ host, port }) => (host === null ? null : `${host}:${port}`),
+        peopleOnly: true,
+      },
+      { title: "host", of: ({ host }) => host, programsOnly: true },
+      { title: "port", of: ({ port }) => port, programsOnly: true },
+      { title: "rack", of: ({ rack }) => rack },
+      {
+        title: "controller",
+        field: "active",
+        of: ({ active }) => active,
+        text: ({ active }) => (active ? "active" : ""),
+      },
+      {
+        title: "state",
+        field: "fenced",
+        of: ({ fenced }) => fenced,
+        text: ({ fenced }) => (fenced === true ? "fenced" : "in service"),
+        color: ({ fenced }) => (fenced === true ? "yellow" : "green"),
+      },
+      { title: "leads", field: "leaders", of: ({ leaders }) => leaders, right: true },
+      { title: "replicas", of: ({ replicas }) => replicas, right: true },
+      {
+        title: "lag",
+        field: "outOfSync",
+        of: ({ outOfSync }) => outOfSync,
+        text: lag,
+        color: ({ outOfSync }) => (outOfSync === 0 ? "green" : "yellow"),
+      },
+      { title: "behindBytes", of: ({ behindBytes }) => behindBytes, programsOnly: true },
+      { title: "metadataLag", of: ({ metadataLag }) => metadataLag, programsOnly: true },
+    ],
+  };
+}

@@ -1,0 +1,146 @@
+import {
+  addRaftVoter,
+  describeMetadataQuorum,
+  removeRaftVoter,
+  type QuorumReplica,
+} from "../../../client/admin/quorum.ts";
+import { ZERO_UUID } from "../../../core/uuid.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { quorumAdd, quorumRemove } from "../../specs/cluster.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { Problem, usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+
+interface VoterChange extends Change {
+  readonly replica: QuorumReplica;
+}
+
+/** `moldau quorum add`: controllers that follow the metadata log become voters. */
+export function runAdd(
+  terminal: Terminal,
+  args: readonly string[],
+  options: Options<typeof quorumAdd>,
+): Promise<ExitCode> {
+  const added = args.map(addressOf);
+  return withCluster(terminal, options, async (cluster) => {
+    const { voters, observers } = await describeMetadataQuorum(cluster);
+    // Controllers have a listener of the same name on every node.
+    const name = voters[0]?.endpoints[0]?.name ?? "CONTROLLER";
+    const changes = added.map(({ id, host, port }): VoterChange => {
+      const voter = voters.find(({ replicaId }) => replicaId === id);
+      if (voter !== undefined) return changeOf("add", voter, { result: "unchanged" });
+      const observer = observers.find(({ replicaId }) => replicaId === id);
+      if (observer === undefined) throw notFollowing(id);
+      return changeOf("add", { ...observer, endpoints: [{ name, host, port }] });
+    });
+    return carryOut(terminal, options, {
+      changes,
+      apply: (open) =>
+        inTurn(open, ({ replica: { replicaId: voterId, directoryId, endpoints } }) =>
+          addRaftVoter(cluster, { voterId, directoryId: directoryId ?? ZERO_UUID, endpoints }),
+        ),
+    });
+  });
+}
+
+/** Reads `4@four:9093`, as in `controller.quorum.voters`. */
+function addressOf(text: string): { id: number; host: string; port: number } {
+  const match = /^(\d{1,10})@(.+):(\d{1,5})$/.exec(text);
+  const [, id, host = "", port] = match ?? [];
+  if (match !== null && Number(port) <= 0xffff) {
+    return { id: Number(id), host: host.replace(/^\[|\]$/g, ""), port: Number(port) };
+  }
+  throw usageProblem(
+    `"${text}" is not the address of a controller`,
+    "write its id, host and port of its listener for controllers, such as 4@four:9093",
+  );
+}
+
+/** `moldau quorum remove`: voters go on as observers. */
+export function runRemove(
+  terminal: Terminal,
+  args: readonly string[],
+  options: Options<typeof quorumRemove>,
+): Promise<ExitCode> {
+  const ids = idsOf(args);
+  return withCluster(terminal, options, async (cluster) => {
+    const { voters } = await describeMetadataQuorum(cluster);
+    const changes = ids.map((id): VoterChange => {
+      const voter = voters.find(({ replicaId }) => replicaId === id);
+      if (voter === undefined) {
+        const known = voters.map(({ replicaId }) => replicaId).join(", ");
+        throw new Problem("MLD3010", `controller ${id} is not a voter`, {
+          exitCode: ExitCode.notFound,
+          remedy: `the voters are ${known}`,
+        });
+      }
+      // Voters of a dynamic quorum are known by the directories of their logs.
+      if ((voter.directoryId ?? ZERO_UUID) === ZERO_UUID) throw staticVoters();
+      return changeOf("remove", voter);
+    });
+    return carryOut(terminal, options, {
+      changes,
+      question: `Remove ${ids.join(", ")} from the voters of the quorum?`,
+      apply: (open) =>
+        inTurn(open, ({ replica: { replicaId: voterId, directoryId } }) =>
+          removeRaftVoter(cluster, { voterId, directoryId: directoryId ?? ZERO_UUID }),
+        ),
+    });
+  });
+}
+
+function staticVoters(): Problem {
+  return new Problem("MLD3004", "the voters are static: controller.quorum.voters names them", {
+    remedy: "upgrade the quorum first: moldau kafka-features upgrade --feature kraft.version=1",
+  });
+}
+
+function idsOf(args: readonly string[]): number[] {
+  return args.map((text) => {
+    if (/^\d{1,10}$/.test(text)) return Number(text);
+    throw usageProblem(`"${text}" is not the id of a controller`);
+  });
+}
+
+function changeOf(
+  action: "add" | "remove",
+  replica: QuorumReplica,
+  settled?: Change["settled"],
+): VoterChange {
+  const endpoints = replica.endpoints.map(({ name, host, port }) => `${name}://${host}:${port}`);
+  const [before, after] = action === "add" ? [null, endpoints.join()] : [endpoints.join(), null];
+  return {
+    kind: "voter",
+    name: String(replica.replicaId),
+    action,
+    differences: settled === undefined ? [difference("endpoints", before, after)] : [],
+    ...(settled === undefined ? {} : { settled }),
+    replica,
+  };
+}
+
+/** The quorum makes one change at a time. */
+async function inTurn(
+  changes: readonly VoterChange[],
+  apply: (change: VoterChange) => Promise<void>,
+): Promise<Outcome[]> {
+  const outcomes: Outcome[] = [];
+  for (const change of changes) {
+    outcomes.push(
+      await apply(change).then(
+        () => ({}),
+        (error: unknown) => ({ error }),
+      ),
+    );
+  }
+  return outcomes;
+}
+
+function notFollowing(id: number): Problem {
+  return new Problem("MLD3010", `controller ${id} does not follow the metadata log`, {
+    exitCode: ExitCode.notFound,
+    remedy: "format it with --no-initial-controllers and start it first",
+  });
+}

@@ -1,0 +1,266 @@
+import type { GroupMember } from "../../../client/admin/group-descriptions.ts";
+import type { GroupType } from "../../../client/admin/names/group-types.ts";
+import type { GroupPartitionLag } from "../../../client/admin/lag.ts";
+import { tasksBySubtopology } from "../../../client/admin/streams-groups.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { groupDescribe } from "../../specs/group.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { stateColor } from "../../resources/group-filter.ts";
+import {
+  groupNames,
+  groupsWithLag,
+  refuseOtherTypes,
+  type GroupWithLag,
+} from "../../resources/groups.ts";
+import { countText, printItems, type Listing } from "../../output/listing.ts";
+import { parsePartitions } from "../../parsing/name-patterns.ts";
+import type { GroupDescriptionItem, GroupPartition } from "../../shapes/group.ts";
+import { nestedListing } from "../../output/nested-listing.ts";
+import { type Column, renderTable } from "../../output/table.ts";
+import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+
+type Member = GroupDescriptionItem["members"][number];
+type Subtopology = NonNullable<GroupDescriptionItem["subtopologies"]>[number];
+
+/** `moldau group describe`, and `moldau streams describe` with `type`. */
+export function run(
+  terminal: Terminal,
+  args: readonly string[],
+  options: Options<typeof groupDescribe>,
+  type?: GroupType,
+): Promise<ExitCode> {
+  const wanted = options.topic.map(parsePartitions);
+  return withCluster(terminal, options, async (cluster) => {
+    const groups = await groupsWithLag(cluster, await groupNames(cluster, args, options, type));
+    if (type !== undefined)
+      refuseOtherTypes(
+        groups.map(({ description }) => description),
+        type,
+      );
+    const items = groups.map((group) => itemOf(group, wanted));
+    if (options.state) {
+      await printItems(terminal, options, stateListing(items));
+    } else if (options.output === "csv") {
+      await printCsv(terminal, options, items);
+    } else {
+      const listing = { ...stateListing(items), items };
+      await printItems(terminal, options, listing, (wide) =>
+        items.map((item) => inWords(terminal, item, options.members, wide)).join("\n"),
+      );
+    }
+    return ExitCode.ok;
+  });
+}
+
+function itemOf(
+  { description, lag }: GroupWithLag,
+  wanted: readonly ReturnType<typeof parsePartitions>[],
+): GroupDescriptionItem {
+  const { group, type, state, assignor, coordinator, coordinatorId, members } = description;
+  const isWanted = ({ topic, partition }: TopicPartition): boolean =>
+    wanted.length === 0 ||
+    wanted.some((one) => one.topic === topic && (one.partitions?.includes(partition) ?? true));
+  const partitions = lag.partitions.filter(isWanted).map(partitionOf);
+  return {
+    group,
+    type,
+    state,
+    assignor,
+    coordinator,
+    coordinatorId,
+    lag: partitions.reduce((sum, partition) => sum + (partition.lag ?? 0), 0),
+    members: members.map(memberOf),
+    partitions,
+    subtopologies: description.type === "Streams" ? tasksBySubtopology(description) : null,
+  };
+}
+
+function partitionOf({
+  topic,
+  partition,
+  committed,
+  end,
+  lag,
+  member,
+}: GroupPartitionLag): GroupPartition {
+  return {
+    topic,
+    partition,
+    committed,
+    end,
+    lag,
+    memberId: member?.memberId ?? null,
+    clientId: member?.clientId ?? null,
+    host: member?.host ?? null,
+  };
+}
+
+function memberOf({ memberId, instanceId, clientId, host, assignment }: GroupMember): Member {
+  const partitions = assignment.map(({ topic, partition }) => ({ topic, partition }));
+  return { memberId, instanceId, clientId, host, assignment: partitions };
+}
+
+function stateListing(items: readonly GroupDescriptionItem[]): Listing<GroupDescriptionItem> {
+  return {
+    items,
+    id: ({ group }) => group,
+    empty: "",
+    columns: [
+      { title: "group", of: ({ group }) => group },
+      ...groupFacts,
+      { title: "members", of: ({ members }) => members.length, right: true },
+      { title: "lag", of: ({ lag }) => lag, right: true },
+    ],
+  };
+}
+
+const groupFacts: readonly Column<GroupDescriptionItem>[] = [
+  { title: "type", of: ({ type }) => type },
+  { title: "state", of: ({ state }) => state, color: ({ state }) => stateColor(state) },
+  { title: "assignor", of: ({ assignor }) => assignor },
+  { title: "coordinator", of: ({ coordinator }) => coordinator },
+  { title: "coordinatorId", of: ({ coordinatorId }) => coordinatorId, programsOnly: true },
+];
+
+/** Prints one row per partition, or per member with `--members`. */
+function printCsv(
+  terminal: Terminal,
+  options: Options<typeof groupDescribe>,
+  items: readonly GroupDescriptionItem[],
+): Promise<void> {
+  const groups = {
+    items,
+    name: { title: "group", of: ({ group }: GroupDescriptionItem) => group },
+    facts: groupFacts,
+  };
+  if (options.members) {
+    const rowsOf = ({ members }: GroupDescriptionItem) => members;
+    const listing = nestedListing({ ...groups, rowsOf, columns: memberColumns });
+    return printItems(terminal, options, listing);
+  }
+  const rowsOf = ({ partitions }: GroupDescriptionItem) => partitions;
+  const listing = nestedListing({ ...groups, rowsOf, columns: partitionColumns });
+  return printItems(terminal, options, listing);
+}
+
+const nameColumns: readonly Column<GroupPartition>[] = [
+  { title: "topic", of: ({ topic }) => topic, shrinks: true },
+  { title: "partition", of: ({ partition }) => partition, right: true },
+];
+
+const lagColumn: Column<GroupPartition> = {
+  title: "lag",
+  of: ({ lag }) => lag,
+  color: ({ lag }) => ((lag ?? 0) > 0 ? "yellow" : undefined),
+  right: true,
+};
+
+const partitionColumns: readonly Column<GroupPartition>[] = [
+  ...nameColumns,
+  { title: "committed", of: ({ committed }) => committed, right: true },
+  { title: "end", of: ({ end }) => end, right: true },
+  lagColumn,
+  { title: "client", field: "clientId", of: ({ clientId }) => clientId, shrinks: true },
+  { title: "host", of: ({ host }) => host },
+  { title: "member", field: "memberId", of: ({ memberId }) => memberId, wide: true },
+];
+
+/** Members of a share group read the same partitions, so a partition has several. */
+function sharedColumns({ members }: GroupDescriptionItem): readonly Column<GroupPartition>[] {
+  const readers = ({ topic, partition }: GroupPartition): readonly Member[] =>
+    members.filter(({ assignment }) =>
+      assignment.some((one) => one.topic === topic && one.partition === partition),
+    );
+  return [
+    ...nameColumns,
+    { title: "start", field: "committed", of: ({ committed }) => committed, right: true },
+    lagColumn,
+    { title: "members", of: (one) => readers(one).length, right: true },
+    { title: "clients", of: (one) => clientsText(readers(one)), shrinks: true },
+  ];
+}
+
+function clientsText(members: readonly Member[]): string {
+  return [...new Set(members.map(({ clientId }) => clientId))].sort().join(", ");
+}
+
+const memberColumns: readonly Column<Member>[] = [
+  { title: "client", field: "clientId", of: ({ clientId }) => clientId },
+  { title: "host", of: ({ host }) => host },
+  { title: "instance", field: "instanceId", of: ({ instanceId }) => instanceId },
+  { title: "partitions", of: ({ assignment }) => assignment.length, right: true },
+  {
+    title: "reads",
+    field: "assignment",
+    of: ({ assignment }) => assignmentText(assignment),
+    shrinks: true,
+  },
+  { title: "member", field: "memberId", of: ({ memberId }) => memberId, wide: true },
+];
+
+/** Formats an assignment, such as `orders:0,1 users:3`. */
+export function assignmentText(assignment: readonly TopicPartition[]): string {
+  const topics = new Map<string, number[]>();
+  for (const { topic, partition } of assignment) {
+    topics.set(topic, [...(topics.get(topic) ?? []), partition]);
+  }
+  return [...topics]
+    .map(([topic, partitions]) => `${topic}:${partitions.sort((a, b) => a - b).join(",")}`)
+    .join(" ");
+}
+
+const subtopologyColumns: readonly Column<Subtopology>[] = [
+  { title: "subtopology", field: "subtopologyId", of: ({ subtopologyId }) => subtopologyId },
+  { title: "reads", field: "sources", of: ({ sources }) => sources.join(" "), shrinks: true },
+  { title: "writes", field: "sinks", of: ({ sinks }) => sinks.join(" "), shrinks: true },
+  { title: "state", field: "changelogs", of: (one) => one.changelogs.join(" "), shrinks: true },
+  { title: "tasks", field: "active", of: ({ active }) => active, right: true },
+  { title: "standby", of: ({ standby }) => standby, right: true },
+];
+
+/** The topology of a streams group, below its partitions or members. */
+function topologyInWords(
+  terminal: Terminal,
+  { subtopologies }: GroupDescriptionItem,
+  wide: boolean,
+): string {
+  if (subtopologies === null || subtopologies.length === 0) return "";
+  const listing = { items: subtopologies, columns: subtopologyColumns };
+  return `\n${renderTable(terminal, listing, wide)}`;
+}
+
+function inWords(
+  terminal: Terminal,
+  item: GroupDescriptionItem,
+  asMembers: boolean,
+  wide: boolean,
+): string {
+  const paint = paintFor(terminal, terminal.stdout);
+  const { group, type, state, assignor, coordinator, members, partitions, lag } = item;
+  const color = stateColor(state);
+  const lagText = lag === 0 ? "no lag" : paint.yellow(`lag ${lag}`);
+  const shape = [
+    color === undefined ? state : paint[color](state),
+    countText(members.length, "member"),
+    lagText,
+  ].join(", ");
+  const how = [
+    `${type.toLowerCase()} group`,
+    ...(assignor === "" ? [] : [assignor]),
+    `coordinator ${coordinator}`,
+  ];
+  const head = `${paint.bold(group)}  ${shape}  ${paint.dim(how.join(", "))}\n\n`;
+  if (asMembers) {
+    if (members.length === 0) return `${head}${paint.dim("It has no members.\n")}`;
+    const table = renderTable(terminal, { items: members, columns: memberColumns }, wide);
+    return head + table + topologyInWords(terminal, item, wide);
+  }
+  if (partitions.length === 0) {
+    return `${head}${paint.dim("It has no committed offsets and no assigned partitions.\n")}`;
+  }
+  const columns = type === "Share" ? sharedColumns(item) : partitionColumns;
+  const table = renderTable(terminal, { items: partitions, columns }, wide);
+  return head + table + topologyInWords(terminal, item, wide);
+}

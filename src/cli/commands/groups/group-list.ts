@@ -1,0 +1,86 @@
+import { listGroups } from "../../../client/admin/groups.ts";
+import type { GroupType } from "../../../client/admin/names/group-types.ts";
+import { groupLagOf, type GroupLag } from "../../../client/admin/lag.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { groupList } from "../../specs/group.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { groupFilter, stateColor } from "../../resources/group-filter.ts";
+import { outputFormat, printItems, type Listing } from "../../output/listing.ts";
+import { matching, noMatch } from "../../parsing/name-patterns.ts";
+import type { GroupRow } from "../../shapes/group.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+
+/** `moldau group list`, and `moldau streams list` with `type`. */
+export function run(
+  terminal: Terminal,
+  patterns: readonly string[],
+  options: Options<typeof groupList>,
+  type?: GroupType,
+): Promise<ExitCode> {
+  const filter = { ...groupFilter(options), ...(type === undefined ? {} : { types: [type] }) };
+  // Members and lag need requests for each group, which takes long with thousands of groups.
+  const format = outputFormat(terminal, options);
+  const withDetails = options.template !== undefined || (format !== "table" && format !== "id");
+  return withCluster(terminal, options, async (cluster) => {
+    const listed = matching(await listGroups(cluster, filter), patterns, ({ group }) => group);
+    const details = new Map<string, GroupLag>();
+    if (withDetails) {
+      const selectors = listed.map(({ group, type }) => ({ group, type }));
+      for (const { name, value } of await groupLagOf(cluster, selectors, { withMembers: true })) {
+        if (value !== undefined) details.set(name, value);
+      }
+    }
+    const rows = listed.map(({ group, type, state, protocolType }): GroupRow => {
+      const found = details.get(group);
+      const members = found?.description?.members.length ?? null;
+      return { group, type, state, protocolType, members, lag: found?.lag ?? null };
+    });
+    await printItems(
+      terminal,
+      options,
+      groupListing(rows, patterns, type !== undefined || isNarrowed(options)),
+    );
+    return ExitCode.ok;
+  });
+}
+
+function isNarrowed(options: Options<typeof groupList>): boolean {
+  return options.state !== undefined || options.type !== undefined;
+}
+
+function groupListing(
+  items: readonly GroupRow[],
+  patterns: readonly string[],
+  isNarrowed: boolean,
+): Listing<GroupRow> {
+  return {
+    items,
+    id: ({ group }) => group,
+    patterns,
+    empty: isNarrowed
+      ? "No group matches."
+      : patterns.length > 0
+        ? noMatch("group", patterns)
+        : "There are no groups yet. The first member creates one: moldau consume orders -g billing",
+    columns: [
+      { title: "group", of: ({ group }) => group, shrinks: true },
+      { title: "type", of: ({ type }) => type },
+      { title: "state", of: ({ state }) => state, color: ({ state }) => stateColor(state) },
+      {
+        title: "protocol",
+        field: "protocolType",
+        of: ({ protocolType }) => protocolType,
+        wide: true,
+      },
+      { title: "members", of: ({ members }) => members, right: true, wide: true },
+      {
+        title: "lag",
+        of: ({ lag }) => lag,
+        color: ({ lag }) => ((lag ?? 0) > 0 ? "yellow" : undefined),
+        right: true,
+        wide: true,
+      },
+    ],
+  };
+}

@@ -1,0 +1,166 @@
+import type { BrokerConfig } from "../../../config/broker-config.ts";
+import { logDirsOf, metadataLogDirOf } from "../../../config/config-checks.ts";
+import { nodeListeners } from "../../../config/listeners.ts";
+import {
+  formatStorage,
+  parseInitialControllers,
+  type FormatResult,
+  type InitialQuorum,
+} from "../../../controller/format.ts";
+import { parseScramArgument } from "../../../controller/scram-argument.ts";
+import { isReservedUuid, uuidBytes } from "../../../core/uuid.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import { randomUuid } from "../../../platform/random.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { format } from "../../specs/node.ts";
+import type { kafkaStorageFormat } from "../../specs/kafka.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { missingClusterId } from "../../start/cluster-id.ts";
+import { readNodeConfiguration } from "../../start/node-configuration.ts";
+import { isForPeople, outputFormat, stringifyJson } from "../../output/listing.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
+
+/** `moldau format` has only some of the options of Kafka's tool. */
+type FormatOptions = Partial<Options<typeof kafkaStorageFormat>>;
+
+/** `moldau format`. */
+export async function run(
+  terminal: Terminal,
+  [file]: readonly string[],
+  options: Options<typeof format>,
+): Promise<ExitCode> {
+  const { loaded, environment } = readNodeConfiguration(terminal, file, options);
+  const { config } = loaded;
+  const givenId = options["cluster-id"] ?? environment.clusterId;
+  const problem =
+    givenId === undefined ? missingClusterId(config, terminal.platform.random) : undefined;
+  if (problem !== undefined) throw problem;
+  const clusterId = givenId ?? randomUuid(terminal.platform.random);
+  if (options["dry-run"]) {
+    await write(terminal.stdout, `would format ${foldersOf(config).join(", ")} as ${clusterId}\n`);
+    return ExitCode.ok;
+  }
+  const result = formatNode(terminal.platform, config, clusterId, options);
+  const forPeople = isForPeople(outputFormat(terminal, options));
+  await write(terminal.stdout, forPeople ? inWords(result, clusterId) : asLines(result, clusterId));
+  return ExitCode.ok;
+}
+
+/** `moldau kafka-storage format`: the same with Kafka's flags and messages. */
+export async function runKafkaStorage(
+  terminal: Terminal,
+  _args: readonly string[],
+  options: Options<typeof kafkaStorageFormat>,
+): Promise<ExitCode> {
+  const file = options.config;
+  const clusterId = options["cluster-id"];
+  if (file === undefined)
+    throw usageProblem("kafka-storage format needs --config, a properties file");
+  if (clusterId === undefined) {
+    throw usageProblem(
+      "kafka-storage format needs --cluster-id",
+      "create one: moldau kafka-storage random-uuid",
+    );
+  }
+  const { loaded } = readNodeConfiguration({ ...terminal, env: {} }, file, {});
+  const result = formatNode(terminal.platform, loaded.config, clusterId, options);
+  const lines = [
+    ...(result.alreadyFormatted.length > 0 && result.formatted.size === 0
+      ? ["All of the log directories are already formatted."]
+      : []),
+    ...[...result.formatted.keys()].map(
+      (path) =>
+        `Formatting data directory ${path} with metadata.version ${result.metadataVersion}.`,
+    ),
+  ];
+  await write(terminal.stdout, lines.map((line) => `${line}\n`).join(""));
+  return ExitCode.ok;
+}
+
+/** `moldau kafka-storage random-uuid`. */
+export async function runRandomUuid(terminal: Terminal): Promise<ExitCode> {
+  await write(terminal.stdout, `${randomUuid(terminal.platform.random)}\n`);
+  return ExitCode.ok;
+}
+
+function foldersOf(config: BrokerConfig): string[] {
+  return [...new Set([metadataLogDirOf(config), ...logDirsOf(config)])];
+}
+
+function formatNode(
+  platform: Platform,
+  config: BrokerConfig,
+  clusterId: string,
+  options: FormatOptions,
+): FormatResult {
+  if (uuidBytes(clusterId) === undefined || isReservedUuid(clusterId)) {
+    throw usageProblem(
+      `"${clusterId}" is not a cluster id`,
+      "it has 22 characters; create one with: moldau kafka-storage random-uuid",
+    );
+  }
+  const isController = config.get("process.roles").includes("controller");
+  const featureLevels = new Map<string, number>();
+  for (const [name, level] of options.feature ?? []) featureLevels.set(name, Number(level));
+  const releaseVersion = options["release-version"];
+  return formatStorage({
+    platform,
+    logDirs: logDirsOf(config),
+    metadataLogDir: metadataLogDirOf(config),
+    nodeId: config.nodeId,
+    clusterId,
+    isController,
+    quorum: quorumOf(config, options),
+    ignoreFormatted: options["ignore-formatted"] === true,
+    featureLevels,
+    scramRecords: (options["add-scram"] ?? []).map((argument) =>
+      parseScramArgument(argument, platform.random),
+    ),
+    ...(releaseVersion === undefined ? {} : { releaseVersion }),
+  });
+}
+
+function quorumOf(config: BrokerConfig, options: FormatOptions): InitialQuorum {
+  const initial = options["initial-controllers"];
+  const { advertisedControllers: controllers } = nodeListeners(config);
+  const [listener] = controllers;
+  if (initial !== undefined) {
+    const parsed = parseInitialControllers(initial, listener?.name ?? "CONTROLLER");
+    return { kind: "initial-controllers", controllers: parsed };
+  }
+  if (options.standalone) {
+    const endpoints = controllers.map(({ name, host, port }) => ({
+      name,
+      host: host === "" ? "localhost" : host,
+      port,
+    }));
+    return { kind: "standalone", endpoints };
+  }
+  return { kind: options["no-initial-controllers"] ? "none" : "static" };
+}
+
+function inWords(
+  { formatted, alreadyFormatted, metadataVersion }: FormatResult,
+  clusterId: string,
+) {
+  const lines = [
+    ...[...formatted].map(([path, id]) => `formatted ${path} with directory id ${id}`),
+    ...alreadyFormatted.map((path) => `${path} is already formatted`),
+    `cluster ${clusterId}, metadata.version ${metadataVersion}`,
+  ];
+  return lines.map((line) => `${line}\n`).join("");
+}
+
+function asLines(
+  { formatted, alreadyFormatted, metadataVersion }: FormatResult,
+  clusterId: string,
+) {
+  const items = [
+    ...[...formatted].map(([path, directoryId]) => ({ path, directoryId, result: "formatted" })),
+    ...alreadyFormatted.map((path) => ({ path, result: "already formatted" })),
+  ];
+  return items
+    .map((item) => `${stringifyJson({ ...item, clusterId, metadataVersion })}\n`)
+    .join("");
+}

@@ -1,0 +1,154 @@
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { BrokerConfig } from "../../../config/broker-config.ts";
+import { logDirsOf } from "../../../config/config-checks.ts";
+import { brokersIn } from "../../../host/cluster/cluster-folder.ts";
+import { insightOf } from "../../../host/console/insight/broker-insight.ts";
+import { addressesOfNode } from "../../../host/console/node-addresses.ts";
+import type { HostedNode } from "../../../host/hosted-node.ts";
+import type { Disk } from "../../../platform/disk.ts";
+import type { Logger } from "../../../telemetry/logger.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { dev, start } from "../../specs/start.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { DATA_FOLDER, readNodeConfiguration } from "../../start/node-configuration.ts";
+import { checkConsoleOptions } from "../../console/start-console.ts";
+import { SecureFolder } from "../../secure/secure-folder.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { announce, writeReadyFile } from "../../start/announcement.ts";
+import { banner, type NodeFacts } from "../../start/banner.ts";
+import { Ending, endSoon } from "../../start/ending.ts";
+import { startOwnNode } from "../../start/own-node.ts";
+import { factsOf } from "../../start/node-facts.ts";
+import { logFormat, makeLogger } from "../../start/node-logger.ts";
+import { openHttpServers, type HttpServers } from "../../start/http-servers.ts";
+
+export function run(
+  terminal: Terminal,
+  args: readonly string[],
+  options: Options<typeof start>,
+): Promise<ExitCode> {
+  return startAndServe(terminal, args[0], options, undefined);
+}
+
+/** `moldau dev`: starts a broker with a temporary data folder. */
+export async function runDev(
+  terminal: Terminal,
+  _args: readonly string[],
+  options: Options<typeof dev>,
+): Promise<ExitCode> {
+  const folder = fs.mkdtempSync(join(tmpdir(), "moldau-dev-"));
+  const remove = (): void => fs.rmSync(folder, { recursive: true, force: true });
+  process.on("exit", remove);
+  try {
+    const set = [...DEV_SETTINGS, ...options.set];
+    return await startAndServe(terminal, undefined, { ...options, set, data: folder }, folder);
+  } finally {
+    remove();
+    process.off("exit", remove);
+  }
+}
+
+/** As in Kafka's example configuration: the first member of a group does not wait for others. */
+const DEV_SETTINGS = ["group.initial.rebalance.delay.ms=0"];
+
+async function startAndServe(
+  terminal: Terminal,
+  given: string | undefined,
+  options: Options<typeof start>,
+  temporary: string | undefined,
+): Promise<ExitCode> {
+  checkConsoleOptions(terminal.platform, options);
+  const forPeople = terminal.stdout.isTTY === true;
+  const dataFolder = temporary ?? options.data;
+  const secured =
+    given === undefined && temporary === undefined ? securedBy(terminal, dataFolder) : undefined;
+  const file = given ?? secured?.settings;
+  const configuration = readNodeConfiguration(terminal, file, options, dataFolder);
+  const { loaded, environment } = configuration;
+  const clientConfig = secured === undefined ? {} : { clientConfig: adminConfig(secured) };
+  const cluster = clusterToStart(terminal.platform.disk, loaded.config, options);
+  if (cluster !== undefined) {
+    const { startCluster } = await import("./start-cluster.ts");
+    const isTemporary = temporary !== undefined;
+    return startCluster(terminal, options, { ...cluster, ...clientConfig, file, isTemporary });
+  }
+  const logger = makeLogger(terminal, options, forPeople, environment.logLevels);
+  for (const notice of loaded.notices) logger.warn(notice.message, { settings: notice.settings });
+  const ending = new Ending(terminal.platform.clock);
+  const signal = ending.abort;
+  const hosted = await startOwnNode(terminal, { configuration, logger, signal, secured });
+  if (hosted === undefined) {
+    logger.info("stopped before it was ready");
+    return ExitCode.ok;
+  }
+  const nodeFacts = { ...factsOf(hosted, temporary !== undefined), ...clientConfig };
+  const servers = await hosted.open(() => serversOf(terminal, options, hosted, logger));
+  announceAll(terminal, options, { ...nodeFacts, ...servers.facts }, logger);
+  await hosted.serveUntil(ending.signal.then((name) => logger.info("stopping", { signal: name })));
+  logger.info("stopped");
+  endSoon();
+  const readyFile = options["ready-file"];
+  if (readyFile !== undefined) fs.rmSync(readyFile, { force: true });
+  return ExitCode.ok;
+}
+
+/** The console and the schema registry of a single node. */
+function serversOf(
+  { platform }: Terminal,
+  options: Options<typeof start>,
+  { node, config, bootstrap: [first] }: HostedNode,
+  logger: Logger,
+): Promise<HttpServers> {
+  return openHttpServers(options, {
+    source: { platform, config, addressesOf: addressesOfNode(node, config) },
+    logger,
+    bootstrap: first === undefined ? "" : `${first.host}:${first.port}`,
+    insight: insightOf(node, platform.processMeter),
+    folder: logDirsOf(config)[0] ?? ".",
+  });
+}
+
+/** Says in all places that the node is ready. */
+function announceAll(
+  terminal: Terminal,
+  options: Options<typeof start>,
+  facts: NodeFacts,
+  logger: Logger,
+): void {
+  const forPeople = terminal.stdout.isTTY === true;
+  const isJson = logFormat(options, forPeople) === "json";
+  if (forPeople && !isJson) terminal.stdout.write(banner(terminal, facts));
+  else announce(facts, logger, isJson);
+  const readyFile = options["ready-file"];
+  if (readyFile !== undefined) writeReadyFile(readyFile, facts);
+}
+
+/** The files of `moldau secure` for a data folder, unless the environment describes the node. */
+function securedBy({ env }: Terminal, dataFolder: string | undefined): SecureFolder | undefined {
+  if (env["KAFKA_PROCESS_ROLES"] !== undefined || env["KAFKA_LISTENERS"] !== undefined) return;
+  const folder = SecureFolder.of(dataFolder ?? DATA_FOLDER);
+  return folder.exists ? folder : undefined;
+}
+
+/** The client of the first user, as seen from the working directory. */
+function adminConfig(folder: SecureFolder): string {
+  return SecureFolder.shown(folder.clientOf("admin"));
+}
+
+/** The brokers of `--brokers`, or those whose data is in the folder; `undefined` for a single node. */
+function clusterToStart(
+  disk: Disk,
+  config: BrokerConfig,
+  options: Options<typeof start>,
+): { readonly brokers: number; readonly folder: string } | undefined {
+  const asked = options.brokers;
+  const [folder = "", ...others] = logDirsOf(config);
+  if (asked === undefined && (others.length > 0 || config.isExplicit("process.roles"))) return;
+  if (others.length > 0) throw usageProblem("--brokers keeps all data in one folder: give --data");
+  const known = brokersIn(disk, folder);
+  if (known !== undefined) return { brokers: asked ?? known, folder };
+  return asked === undefined || asked === 1 ? undefined : { brokers: asked, folder };
+}

@@ -1,0 +1,459 @@
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import type { ConsumeOptions } from "../../../client/consumer/consumer-options.ts";
+import { Consumer } from "../../../client/consumer/consumer.ts";
+import { KafkaError } from "../../../client/errors.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { ConnectionOptions } from "../../specs/common.ts";
+import { givenOf } from "../../specs/option.ts";
+import type { consume as consumeCommand, tail } from "../../specs/record.ts";
+import { hasRegistry } from "../../connection/settings.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { parseNumbers, wholeName } from "../../parsing/name-patterns.ts";
+import { resolvePositions, type LogPosition } from "../../../client/admin/log-positions.ts";
+import { parsePosition } from "../../parsing/log-position.ts";
+import { topicPartitionName } from "../../../core/topic-partition.ts";
+import { Problem, usageProblem } from "../../terminal/problem.ts";
+import { fetchingOf } from "../../records/client-properties.ts";
+import { filterOf, grepOf } from "../../records/filter.ts";
+import type { PrintableRecord } from "../../records/printable.ts";
+import { RecordReader, type Matches, type Prepare, type ReadLimits } from "../../records/reader.ts";
+import { makePrinter, type RecordPrinter } from "../../records/record-printer.ts";
+import { decoderOf, typesOf } from "../../records/types.ts";
+import type { SchemaDecoder } from "../../records/schema-decoder.ts";
+import { readerGone } from "../../records/pipe-reader.ts";
+import { withStop } from "../../terminal/stop-signal.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { allTopicNames, partitionNumbersOf } from "../../resources/topics.ts";
+
+/** Output is written in pieces of this size. */
+const WRITE_BYTES = 64 * 1024;
+/** Time between two commits of a group. */
+const COMMIT_INTERVAL_MS = 1_000;
+const FETCH_WAIT_NEAR_END_MS = 20;
+
+/** The options that select records. Each command that reads has some of them. */
+type ReadingOptions = Partial<
+  Pick<
+    Options<typeof consumeCommand>,
+    | "from"
+    | "until"
+    | "until-end"
+    | "count"
+    | "idle"
+    | "group"
+    | "partition"
+    | "regex"
+    | "uncommitted"
+    | "grep"
+    | "key-is"
+  >
+>;
+
+/** The records to read, as options describe them. */
+export interface Reading {
+  readonly topics: readonly string[];
+  /** Topics are patterns. */
+  readonly regex: boolean;
+  readonly group: string | undefined;
+  readonly partitions: readonly number[] | undefined;
+  readonly from: LogPosition;
+  readonly until: LogPosition | undefined;
+  readonly limits: Omit<ReadLimits, "until">;
+  readonly uncommitted: boolean;
+  readonly matches: Matches | undefined;
+  readonly prepare: Prepare | undefined;
+}
+
+/** `moldau consume`. */
+export async function run(
+  terminal: Terminal,
+  topics: readonly string[],
+  options: Options<typeof consumeCommand>,
+): Promise<ExitCode> {
+  const schemas = await schemaDecoderOf(terminal, options);
+  const reading = readingOf(terminal, topics, options, "earliest", schemas);
+  const printer = printerOf(terminal, topics, options, schemas);
+  await consume(terminal, options, reading, printer);
+  return ExitCode.ok;
+}
+
+/** `moldau tail`: prints the last records of all partitions in the order of their timestamps, then new ones. */
+export async function runTail(
+  terminal: Terminal,
+  topics: readonly string[],
+  options: Options<typeof tail>,
+): Promise<ExitCode> {
+  const schemas = await schemaDecoderOf(terminal, options);
+  const reading = tailOf(terminal, topics, options, schemas);
+  const printer = printerOf(terminal, topics, options, schemas);
+  const { from } = reading;
+  await consume(terminal, options, reading, printer, from.kind === "last" ? from.count : undefined);
+  return ExitCode.ok;
+}
+
+/** Without a position or a filter, `-n` counts from the end, as in the `tail` command for files. */
+function tailOf(
+  terminal: Terminal,
+  topics: readonly string[],
+  options: Options<typeof tail>,
+  schemas: SchemaDecoder | undefined,
+): Reading {
+  const count = options.count;
+  const isCountedFromEnd = givenOf(options, ["from", "grep", "key-is", "until"]).length === 0;
+  if (count === undefined || !isCountedFromEnd) {
+    return readingOf(terminal, topics, options, "-10", schemas);
+  }
+  const reading = readingOf(terminal, topics, options, `-${count}`, schemas);
+  return { ...reading, limits: { ...reading.limits, count: Infinity, untilEnd: true } };
+}
+
+/** The reading that the options describe; `from` is the default position. `schemas` decodes records for `--grep`. */
+export function readingOf(
+  terminal: Terminal,
+  topics: readonly string[],
+  options: ReadingOptions,
+  from: string,
+  schemas?: SchemaDecoder,
+): Reading {
+  const group = options.group;
+  const partition = options.partition;
+  if (group !== undefined && partition !== undefined) {
+    throw usageProblem(
+      "--partition cannot be used with --group",
+      "the group assigns partitions itself",
+    );
+  }
+  const nowMs = terminal.platform.clock.nowMs();
+  const until = options.until;
+  const reading = {
+    topics,
+    regex: options.regex === true,
+    group,
+    partitions: partition === undefined ? undefined : parseNumbers(partition),
+    from: parsePosition(options.from ?? from, nowMs, "from"),
+    until: until === undefined ? undefined : parsePosition(until, nowMs, "until"),
+    limits: {
+      count: options.count ?? Infinity,
+      untilEnd: options["until-end"] === true,
+      idleMs: options.idle ?? Infinity,
+    },
+    uncommitted: options.uncommitted === true,
+    matches: filterOf(options, schemas?.decoder),
+    prepare: options.grep !== undefined ? schemas?.prepare : undefined,
+  };
+  const isEnd = reading.from.kind === "earliest" || reading.from.kind === "latest";
+  if (group !== undefined && !isEnd) {
+    throw usageProblem(
+      "with --group, --from must be earliest or latest: the group starts at its committed offsets",
+      "move them with: moldau group reset",
+    );
+  }
+  return reading;
+}
+
+function printerOf(
+  terminal: Terminal,
+  topics: readonly string[],
+  options: Options<typeof consumeCommand | typeof tail>,
+  schemas: SchemaDecoder | undefined,
+): RecordPrinter {
+  const asked = options.output;
+  const types = typesOf([...options.decode, ...options.serdes], decoderOf);
+  const { key = schemas?.decoder, value = schemas?.decoder } = types;
+  const printer = makePrinter(terminal, {
+    format: asked ?? (terminal.stdout.isTTY === true ? "table" : "ndjson"),
+    template: options.template ?? options.format,
+    decoders: { key, value },
+    withTopic: topics.length > 1 || options.regex,
+    highlight: highlightOf(options),
+  });
+  return schemas === undefined ? printer : { ...printer, prepare: schemas.prepare };
+}
+
+/** Decodes messages with the schema registry, if there is one. */
+export async function schemaDecoderOf(
+  terminal: Terminal,
+  options: ConnectionOptions,
+): Promise<SchemaDecoder | undefined> {
+  if (!hasRegistry(terminal, options)) return undefined;
+  const { registryOf } = await import("../../connection/registry.ts");
+  const client = await registryOf(terminal, options);
+  if (client === undefined) return undefined;
+  const { SchemaDecoder: Loaded } = await import("../../records/schema-decoder.ts");
+  return new Loaded(client);
+}
+
+function highlightOf(options: Options<typeof consumeCommand | typeof tail>): RegExp | undefined {
+  const grep = grepOf(options);
+  return grep === undefined ? undefined : new RegExp(grep.source, "gu");
+}
+
+/**
+ * Prints records until a limit or a signal; resolves with their number. With `newest`, this many of the existing records
+ * are printed first, in the order of their timestamps.
+ */
+export async function consume(
+  terminal: Terminal,
+  options: ConnectionOptions,
+  reading: Reading,
+  printer: RecordPrinter,
+  newest?: number,
+): Promise<number> {
+  return withStop((stop) =>
+    withCluster(terminal, options, async (cluster, properties) => {
+      const signal = AbortSignal.any([stop, readerGone(terminal)]);
+      const output = new RecordOutput(terminal, printer);
+      await write(terminal.stdout, printer.begin);
+      await read({ cluster, properties, reading, signal }, sinkOf(output, newest));
+      await write(terminal.stdout, printer.end);
+      if (output.count === 0) await reportNoRecords(terminal);
+      return output.count;
+    }),
+  );
+}
+
+async function reportNoRecords(terminal: Terminal): Promise<void> {
+  if (terminal.stderr.isTTY !== true || terminal.stdout.isTTY !== true) return;
+  await write(terminal.stderr, paintFor(terminal, terminal.stderr).dim("There were no records.\n"));
+}
+
+/** Receives the records of a reading. */
+export interface RecordSink {
+  take(records: readonly PrintableRecord[]): Promise<void>;
+  /** Called after every poll. */
+  afterPoll?(atEnd: boolean): Promise<void>;
+  /** Called after the last record. */
+  end?(): Promise<void>;
+}
+
+function sinkOf(output: RecordOutput, newest: number | undefined): RecordSink {
+  if (newest !== undefined) return new NewestFirst(output, newest);
+  return { take: (records) => output.print(records) };
+}
+
+/** The cluster to read from. */
+export interface ReadingFrom {
+  readonly cluster: Cluster;
+  /** More properties for the consumer. */
+  readonly properties: ReadonlyMap<string, string>;
+  readonly reading: Reading;
+  readonly signal: AbortSignal;
+}
+
+/** Opens a consumer as the reading says, and reads until a limit or the signal. */
+export async function read(
+  { cluster, properties, reading: asked, signal }: ReadingFrom,
+  sink: RecordSink,
+): Promise<void> {
+  const { clock } = cluster.platform;
+  const fetching = fetchingOf(properties, asked.group !== undefined);
+  const uncommitted = asked.uncommitted || fetching.isolation === "read_uncommitted";
+  const reading = { ...asked, uncommitted };
+  const topics = await topicsToRead(cluster, reading);
+  const until = await endsOf(cluster, reading, topics);
+  const consumer = new Consumer(
+    cluster,
+    reading.regex ? wholeName(reading.topics.join("|")) : topics,
+    { ...soonAtEnd(reading), ...fetching, ...consumeOptions(reading) },
+  );
+  try {
+    const reader = new RecordReader(
+      consumer,
+      { ...reading.limits, until },
+      reading.matches,
+      signal,
+      reading.prepare,
+    );
+    await begun(consumer, signal);
+    let committedMs = clock.monotonicMs();
+    const commit = async (): Promise<void> => {
+      if (reading.group === undefined || reader.positions.length === 0) return;
+      committedMs = clock.monotonicMs();
+      await consumer.commit(reader.positions);
+    };
+    await reader.run(
+      clock,
+      (records) => sink.take(records),
+      async () => {
+        await sink.afterPoll?.(consumer.atEnd);
+        if (clock.monotonicMs() - committedMs >= COMMIT_INTERVAL_MS) await commit();
+      },
+    );
+    await sink.end?.();
+    await commit();
+  } catch (thrown) {
+    throw isOutOfRange(thrown) ? outOfRange(thrown, reading.from) : thrown;
+  } finally {
+    await consumer.close();
+  }
+}
+
+function isOutOfRange(thrown: unknown): thrown is KafkaError {
+  return thrown instanceof KafkaError && thrown.code === "OFFSET_OUT_OF_RANGE";
+}
+
+/** An offset of this size is most likely a timestamp. */
+const TIMESTAMP_MIN = 1e11;
+
+function outOfRange(
+  { code, message }: Pick<KafkaError, "code" | "message">,
+  from: LogPosition,
+): Problem {
+  const isTime = from.kind === "offset" && from.offset >= TIMESTAMP_MIN;
+  return new Problem(code, message, {
+    remedy: isTime
+      ? `for a timestamp use s@${from.offset}`
+      : "start at an existing record: --from earliest, or --from -10 for the last ten",
+  });
+}
+
+/** Waits for the consumer's partitions and positions: before that, it would look as if it were at the end. */
+async function begun(consumer: Consumer, signal: AbortSignal): Promise<void> {
+  const leave = (): void => void consumer.close();
+  signal.addEventListener("abort", leave);
+  try {
+    await consumer.ready();
+  } catch (thrown) {
+    if (!signal.aborted) throw thrown;
+  } finally {
+    signal.removeEventListener("abort", leave);
+  }
+}
+
+/** Shortens the fetch wait for a group that stops at the end, so that it notices the end at once. */
+function soonAtEnd({ limits, group }: Reading): ConsumeOptions {
+  return limits.untilEnd && group !== undefined ? { fetchWaitMs: FETCH_WAIT_NEAR_END_MS } : {};
+}
+
+function consumeOptions({ group, partitions, from, uncommitted }: Reading): ConsumeOptions {
+  return {
+    group,
+    ...(group === undefined ? {} : { commit: "manual" as const }),
+    partitions,
+    from: startOf(from),
+    isolation: uncommitted ? "read_uncommitted" : "read_committed",
+  };
+}
+
+function startOf(position: LogPosition): NonNullable<ConsumeOptions["from"]> {
+  switch (position.kind) {
+    case "earliest":
+    case "latest":
+      return position.kind;
+    case "offset":
+      return { offset: position.offset };
+    case "last":
+      return { last: position.count };
+    case "time":
+      return { time: position.timestampMs };
+  }
+}
+
+/** The names of the topics; throws a problem for a topic or partition that does not exist. */
+async function topicsToRead(
+  cluster: Cluster,
+  { topics, regex, partitions }: Reading,
+): Promise<readonly string[]> {
+  if (regex) return namesMatchingNow(cluster, topics);
+  for (const topic of topics) {
+    const there = await partitionNumbersOf(cluster, topic);
+    const missing = partitions?.find((number) => !there.includes(number));
+    if (missing !== undefined) {
+      throw usageProblem(`${topic} has no partition ${missing}; it has 0 to ${there.length - 1}`);
+    }
+  }
+  return topics;
+}
+
+async function namesMatchingNow(
+  cluster: Cluster,
+  patterns: readonly string[],
+): Promise<readonly string[]> {
+  const pattern = wholeName(patterns.join("|"));
+  const names = await allTopicNames(cluster);
+  return names.filter((name) => pattern.test(name));
+}
+
+/** The end offset of each partition: that of `--until`, or the current end. */
+async function endsOf(
+  cluster: Cluster,
+  { from, until, partitions, limits, group, uncommitted }: Reading,
+  topics: readonly string[],
+): Promise<ReadonlyMap<string, number> | undefined> {
+  const stop = until ?? (limits.untilEnd && group === undefined ? LATEST : undefined);
+  if (stop === undefined) return undefined;
+  const queries = [];
+  for (const topic of topics) {
+    for (const partition of partitions ?? (await partitionNumbersOf(cluster, topic))) {
+      queries.push({ topic, partition, at: stop });
+    }
+  }
+  const ends = await resolvePositions(cluster, queries, { readCommitted: !uncommitted });
+  const [beyond] = from.kind === "offset" ? ends.filter(({ offset }) => from.offset > offset) : [];
+  if (beyond !== undefined && until === undefined) {
+    const name = topicPartitionName(beyond.topic, beyond.partition);
+    const message = `partition ${name} ends at ${beyond.offset}`;
+    throw outOfRange({ code: "OFFSET_OUT_OF_RANGE", message }, from);
+  }
+  return new Map(ends.map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]));
+}
+
+const LATEST: LogPosition = { kind: "latest" };
+
+/** Writes records in batches. */
+class RecordOutput {
+  count = 0;
+  readonly #terminal: Terminal;
+  readonly #printer: RecordPrinter;
+
+  constructor(terminal: Terminal, printer: RecordPrinter) {
+    this.#terminal = terminal;
+    this.#printer = printer;
+  }
+
+  async print(received: readonly PrintableRecord[]): Promise<void> {
+    const records = (await this.#printer.prepare?.(received)) ?? received;
+    let chunks: Buffer[] = [];
+    let size = 0;
+    for (const record of records) {
+      const chunk = Buffer.from(this.#printer.text(record, this.count));
+      this.count++;
+      chunks.push(chunk);
+      size += chunk.length;
+      if (size < WRITE_BYTES) continue;
+      await write(this.#terminal.stdout, Buffer.concat(chunks));
+      chunks = [];
+      size = 0;
+    }
+    if (size > 0) await write(this.#terminal.stdout, Buffer.concat(chunks));
+  }
+}
+
+/** Collects the existing records, then prints the newest ones in the order of their timestamps. */
+class NewestFirst implements RecordSink {
+  readonly #output: RecordOutput;
+  readonly #count: number;
+  #held: PrintableRecord[] | undefined = [];
+
+  constructor(output: RecordOutput, count: number) {
+    this.#output = output;
+    this.#count = count;
+  }
+
+  async take(records: readonly PrintableRecord[]): Promise<void> {
+    if (this.#held === undefined) await this.#output.print(records);
+    else this.#held.push(...records);
+  }
+
+  async afterPoll(atEnd: boolean): Promise<void> {
+    if (atEnd) await this.end();
+  }
+
+  async end(): Promise<void> {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    const inOrder = held.sort((a, b) => a.timestamp - b.timestamp || a.offset - b.offset);
+    await this.#output.print(this.#count === 0 ? [] : inOrder.slice(-this.#count));
+  }
+}

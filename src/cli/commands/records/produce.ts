@@ -1,0 +1,359 @@
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import type {
+  RawRecord,
+  RecordMetadata,
+} from "../../../client/producer/records/producer-record.ts";
+import { Producer } from "../../../client/producer/producer.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { ConnectionOptions, OutputOptions } from "../../specs/common.ts";
+import { givenOf } from "../../specs/option.ts";
+import type { produce as produceCommand } from "../../specs/record.ts";
+import { hasRegistry } from "../../connection/settings.ts";
+import { timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import {
+  countText,
+  isForPeople,
+  outputFormat,
+  printListing,
+  stringifyJson,
+} from "../../output/listing.ts";
+import { printProblem, Problem, usageProblem } from "../../terminal/problem.ts";
+import {
+  checkedRecords,
+  Import,
+  nothingWritten,
+  partitionCheck,
+  type HowToContinue,
+} from "../../records/import.ts";
+import {
+  checkFiles,
+  InputPosition,
+  recordRunsIn,
+  type RecordCheck,
+  type RecordRuns,
+} from "../../records/input.ts";
+import { RecordMaker, type FixedParts, type InputOptions } from "../../records/record-maker.ts";
+import { timestampOf } from "../../records/timestamps.ts";
+import { encoderOf, typesOf } from "../../records/types.ts";
+import type { Encoders } from "../../records/schema-encoder.ts";
+import { unlessStopped } from "../../records/stoppable.ts";
+import { acksOf, sendingOf } from "../../records/client-properties.ts";
+import { withStop } from "../../terminal/stop-signal.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+
+/** How to send records. `replay` and Kafka's console producer have only some of these options. */
+export type SendingOptions = ConnectionOptions &
+  OutputOptions &
+  Partial<
+    Pick<
+      Options<typeof produceCommand>,
+      | "acks"
+      | "compression"
+      | "create"
+      | "dry-run"
+      | "tee"
+      | "transactional-id"
+      | "transaction-timeout"
+    >
+  > & { readonly lingerMs?: number | undefined };
+
+/** The records to send, and their source. */
+export interface Input {
+  readonly runs: RecordRuns;
+  /** The current position in files or stdin. */
+  readonly position: InputPosition;
+  /** Records to send at most. */
+  readonly count: number;
+  /** Checks the files before the first record is written. */
+  readonly check?: (check: RecordCheck) => Promise<void>;
+  readonly howToContinue: HowToContinue;
+}
+
+/** `moldau produce`. */
+export async function run(
+  terminal: Terminal,
+  [topic = "", ...values]: readonly string[],
+  options: Options<typeof produceCommand>,
+): Promise<ExitCode> {
+  let encoders: Encoders = typesOf(options.encode, encoderOf);
+  const usesSchemas = givenOf(options, ["key-schema", "value-schema"]).length > 0;
+  if (usesSchemas || hasRegistry(terminal, options)) {
+    const { withSchemas } = await import("../../records/schema-encoder.ts");
+    encoders = await withSchemas(terminal, topic, options, encoders);
+  }
+  const input = inputOptions(options, encoders);
+  refuseUseless(options, input.format, values.length > 0);
+  const position = new InputPosition();
+  const count = options.count ?? Infinity;
+  const given = givenRecords(values, options, input);
+  const files = options.file;
+  return produce(terminal, topic, options, {
+    runs: given ?? recordRunsIn(terminal, files, input, position),
+    position,
+    count,
+    check: (check) =>
+      given === undefined ? checkFiles(files, input, { count, check }) : Promise.resolve(),
+    howToContinue: (line, rest) =>
+      `continue with line ${line}: ${rest.map((file) => `-l ${file} `).join("")}--from-line ${line}`,
+  });
+}
+
+/** Refuses options that have no effect together with others. */
+function refuseUseless(
+  options: Options<typeof produceCommand>,
+  format: InputOptions["format"],
+  hasValues: boolean,
+): void {
+  const refuse = (flags: readonly (keyof typeof options)[], other: string): void => {
+    const [flag] = givenOf(options, flags);
+    if (flag !== undefined) throw usageProblem(`--${flag} has no effect with ${other}`);
+  };
+  if (format === "ndjson") refuse(["key-separator"], "--format ndjson");
+  if (format === "whole") refuse(["key-separator", "delimiter", "from-line"], "--format whole");
+  if (hasValues) refuse(["file", "delimiter", "from-line"], "values on the command line");
+}
+
+/** Sends records as the options say, and prints a summary. */
+export async function produce(
+  terminal: Terminal,
+  topic: string,
+  options: SendingOptions,
+  input: Input,
+): Promise<ExitCode> {
+  const { clock } = terminal.platform;
+  const startedMs = clock.monotonicMs();
+  return withStop((stop) =>
+    withCluster(terminal, options, async (cluster, properties) => {
+      // Before any input is read, so that a missing topic is reported before the user has typed lines.
+      const create = options.create === true && !options["dry-run"];
+      const { partitions } = await cluster.topic(topic, { create });
+      const check = partitionCheck(topic, partitions.length);
+      if (options["dry-run"]) return dryRun(terminal, topic, input, check);
+      await input.check?.(stoppable(check, stop)).catch((thrown: unknown) => {
+        throw nothingWritten(thrown);
+      });
+      const how = producerOptions(options, properties);
+      const sending = { terminal, cluster, topic, options, how, input, check, stop };
+      const tally = await (options["transactional-id"] !== undefined
+        ? sendInOneTransaction(sending)
+        : send(sending));
+      return conclude(terminal, topic, tally, clock.monotonicMs() - startedMs);
+    }),
+  );
+}
+
+function stoppable(check: RecordCheck, stop: AbortSignal): RecordCheck {
+  return (record, position) => {
+    if (stop.aborted) throw new Problem("MLD3006", "stopped");
+    check(record, position);
+  };
+}
+
+interface Sending {
+  readonly terminal: Terminal;
+  readonly cluster: Cluster;
+  readonly topic: string;
+  readonly options: SendingOptions;
+  readonly how: ReturnType<typeof producerOptions>;
+  readonly input: Input;
+  readonly check: RecordCheck;
+  readonly stop: AbortSignal;
+}
+
+/** The numbers of sent and failed records, with their problems. */
+type Tally = Pick<Import, "sent" | "failed" | "problems" | "stopped">;
+
+/** Sends all records in one transaction. Their offsets are printed after the commit. */
+async function sendInOneTransaction(sending: Sending): Promise<Tally> {
+  const { terminal, cluster, topic, options, how, input, check, stop } = sending;
+  const { acks, idempotent: _idempotent, ...rest } = how;
+  if (acks !== -1) throw usageProblem("a transaction needs --acks all");
+  const { sendInTransaction } = await import("../../records/transaction.ts");
+  const records = checkedRecords(input, check, teeOf(terminal, options));
+  const sent = await sendInTransaction(cluster, {
+    transactionalId: options["transactional-id"] ?? "",
+    topic,
+    records: unlessStopped(terminal, records, stop),
+    timeoutMs: timeoutMsOf(options),
+    options: rest,
+  });
+  if (options.output !== undefined) sent.forEach(makeReport(terminal, options));
+  return { sent: sent.length, failed: 0, problems: new Map(), stopped: undefined };
+}
+
+async function send(sending: Sending): Promise<Tally> {
+  const { terminal, cluster, topic, options, how, input, check, stop } = sending;
+  const { transactionTimeoutMs: _timeout, ...rest } = how;
+  const importing = new Import({
+    topic,
+    position: input.position,
+    count: input.count,
+    check,
+    howToContinue: input.howToContinue,
+    before: teeOf(terminal, options),
+    after: options.output !== undefined ? makeReport(terminal, options) : undefined,
+  });
+  await importing.run(terminal, new Producer(cluster, rest), input.runs, stop);
+  return importing;
+}
+
+function teeOf(
+  terminal: Terminal,
+  options: SendingOptions,
+): ((record: RawRecord) => Promise<void>) | undefined {
+  if (!options.tee) return undefined;
+  return ({ value }) => write(terminal.stdout, Buffer.concat([Buffer.from(value ?? ""), NEWLINE]));
+}
+
+const NEWLINE = Buffer.from("\n");
+
+/** The options of the producer: flags take precedence over properties. */
+export function producerOptions(options: SendingOptions, properties: ReadonlyMap<string, string>) {
+  const configured = sendingOf(properties);
+  const { acks, lingerMs, timeout, "transaction-timeout": transactionTimeoutMs } = options;
+  return {
+    deliveryTimeoutMs: timeoutMsOf(options),
+    ...configured,
+    acks: acks === undefined ? (configured.acks ?? -1) : acksOf(acks),
+    compression: options.compression ?? configured.compression ?? "none",
+    createTopics: options.create === true,
+    ...(lingerMs === undefined ? {} : { lingerMs }),
+    ...(timeout === undefined ? {} : { deliveryTimeoutMs: timeout }),
+    ...(transactionTimeoutMs === undefined ? {} : { transactionTimeoutMs }),
+  } as const;
+}
+
+/** Reads all records without sending them. */
+async function dryRun(
+  terminal: Terminal,
+  topic: string,
+  input: Input,
+  check: RecordCheck,
+): Promise<ExitCode> {
+  let count = 0;
+  let bytes = 0;
+  for await (const { key, value } of checkedRecords(input, check)) {
+    count++;
+    bytes += Buffer.byteLength(key ?? "") + Buffer.byteLength(value ?? "");
+  }
+  await write(
+    terminal.stderr,
+    `would send ${countText(count, "record")} to ${topic}, ${bytes} bytes of keys and values\n`,
+  );
+  return ExitCode.ok;
+}
+
+/** Creates the function that prints each acknowledged record. */
+function makeReport(
+  terminal: Terminal,
+  options: OutputOptions,
+): (metadata: RecordMetadata) => void {
+  const format = outputFormat(terminal, options);
+  if (isForPeople(format)) {
+    return ({ partition, offset }) => terminal.stdout.write(`${partition}@${offset}\n`);
+  }
+  if (format === "ndjson" || format === "json") {
+    return (metadata) => terminal.stdout.write(`${stringifyJson(metadata)}\n`);
+  }
+  return (metadata) =>
+    void printListing(terminal, format, {
+      items: [metadata],
+      id: ({ topic, partition, offset }) => `${topic}-${partition}@${offset}`,
+      empty: "",
+      columns: [
+        { title: "topic", of: ({ topic }) => topic },
+        { title: "partition", of: ({ partition }) => partition },
+        { title: "offset", of: ({ offset }) => offset },
+        { title: "timestamp", of: ({ timestamp }) => timestamp },
+      ],
+    });
+}
+
+async function conclude(
+  terminal: Terminal,
+  topic: string,
+  tally: Tally,
+  elapsedMs: number,
+): Promise<ExitCode> {
+  for (const problem of tally.problems.values()) printProblem(terminal, problem, false);
+  if (terminal.stderr.isTTY === true) {
+    const { dim } = paintFor(terminal, terminal.stderr);
+    const failed = tally.failed === 0 ? "" : `, ${tally.failed} failed`;
+    const text = `${countText(tally.sent, "record")} sent to ${topic} in ${Math.round(elapsedMs)} ms`;
+    await write(terminal.stderr, dim(`${text}${failed}\n`));
+  }
+  if (tally.stopped !== undefined) {
+    printProblem(terminal, tally.stopped, false);
+    return tally.stopped.exitCode;
+  }
+  if (tally.failed === 0) return ExitCode.ok;
+  const [first] = tally.problems.values();
+  return tally.sent > 0 ? ExitCode.partial : (first?.exitCode ?? ExitCode.failed);
+}
+
+/** The records from arguments, or the tombstone; undefined if the records come from input. */
+function givenRecords(
+  values: readonly string[],
+  options: Options<typeof produceCommand>,
+  input: InputOptions,
+): RecordRuns | undefined {
+  if (options.tombstone) {
+    const { key } = input.fixed;
+    if (key === undefined || key === null)
+      throw usageProblem("--tombstone needs the --key to delete");
+    return inOneRun([{ ...new RecordMaker(input).value(Buffer.alloc(0)), value: null }]);
+  }
+  return values.length === 0 ? undefined : inOneRun(recordsOf(values, input));
+}
+
+async function* inOneRun(records: Iterable<RawRecord>): AsyncGenerator<Iterable<RawRecord>> {
+  yield await Promise.resolve(records);
+}
+
+function* recordsOf(values: readonly string[], input: InputOptions): Generator<RawRecord> {
+  const maker = new RecordMaker(input);
+  for (const value of values) {
+    const bytes = Buffer.from(value);
+    if (input.format === "ndjson") yield maker.json(bytes, value);
+    else if (input.keySeparator === undefined) yield maker.value(bytes);
+    else {
+      const record = maker.line(bytes, `"${value}"`);
+      if (record !== undefined) yield record;
+    }
+  }
+}
+
+function inputOptions(options: Options<typeof produceCommand>, encoders: Encoders): InputOptions {
+  return {
+    format: options.format ?? "lines",
+    delimiter: options.delimiter,
+    keySeparator: options["key-separator"],
+    headers: undefined,
+    fixed: fixedParts(options, encoders.key),
+    encodeKey: encoders.key,
+    encodeValue: encoders.value,
+    emptyIsNull: options["empty-is-null"],
+    nullMarker: options.null,
+    lenient: false,
+    fromLine: options["from-line"],
+  };
+}
+
+function fixedParts(
+  options: Options<typeof produceCommand>,
+  encodeKey: InputOptions["encodeKey"],
+): FixedParts {
+  const key = options.key;
+  const headers = options.header.map((entry) => {
+    const equals = entry.indexOf("=");
+    if (equals <= 0) throw usageProblem(`--header takes name=value, not "${entry}"`);
+    return [entry.slice(0, equals), entry.slice(equals + 1)] as const;
+  });
+  return {
+    key: key === undefined ? undefined : (encodeKey ?? Buffer.from)(key),
+    headers,
+    partition: options.partition,
+    timestamp: timestampOf(options.timestamp),
+  };
+}

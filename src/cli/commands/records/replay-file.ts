@@ -1,0 +1,135 @@
+import type { RawRecord } from "../../../client/producer/records/producer-record.ts";
+import { Producer } from "../../../client/producer/producer.ts";
+import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
+import { headersToWrite } from "../../../client/topics/headers.ts";
+import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { replay } from "../../specs/record.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import type { ExitCode } from "../../terminal/exit-code.ts";
+import { filterOf } from "../../records/filter.ts";
+import { checkedRecords, Import, nothingWritten, partitionCheck } from "../../records/import.ts";
+import { checkFiles, InputPosition, recordRunsIn, type RecordRuns } from "../../records/input.ts";
+import type { PrintableRecord } from "../../records/printable.ts";
+import { PLAIN_INPUT, type InputOptions } from "../../records/record-maker.ts";
+import { withStop } from "../../terminal/stop-signal.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { producerOptions } from "./produce.ts";
+
+/** `moldau replay --from-file`: sends the records of a file of ndjson to a topic. */
+export function fromFile(
+  terminal: Terminal,
+  file: string,
+  target: string,
+  options: Options<typeof replay>,
+): Promise<ExitCode> {
+  const input: InputOptions = {
+    ...PLAIN_INPUT,
+    format: "ndjson",
+    keepPartitions: options["keep-partitions"],
+    fromLine: options["from-line"],
+  };
+  const count = options.count ?? Infinity;
+  const position = new InputPosition();
+  const runs = selected(recordRunsIn(terminal, [file], input, position), selectionOf(options));
+  return withStop((stop) =>
+    withCluster(terminal, options, async (cluster, properties) => {
+      const isDry = options["dry-run"];
+      const create = options.create && !isDry;
+      const { partitions } = await cluster.topic(target, { create });
+      const check = partitionCheck(target, partitions.length);
+      if (isDry) {
+        let found = 0;
+        for await (const _record of checkedRecords({ runs, position, count }, check)) found++;
+        return printPlan(terminal, options, target, found);
+      }
+      await checkFiles([file], input, { count, check }).catch((thrown: unknown) => {
+        throw nothingWritten(thrown);
+      });
+      const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
+      const perSecond = options.rate ?? Infinity;
+      const rate = new RateLimit(cluster.platform.clock, perSecond);
+      const importing = new Import({
+        topic: target,
+        position,
+        count,
+        check,
+        howToContinue: (line) => `continue with line ${line}: --from-line ${line}`,
+        before: () => rate.next(stop),
+      });
+      return carryOut(terminal, options, {
+        changes: [changeOf(target, [])],
+        apply: async () => {
+          await importing.run(terminal, new Producer(cluster, how), runs, stop);
+          return [outcomeOf(importing)];
+        },
+      });
+    }),
+  );
+}
+
+function outcomeOf({ sent, stopped, problems }: Import): Outcome {
+  const [failed] = problems.values();
+  const error = stopped ?? failed;
+  const differences = [difference("records", null, `+${sent}`)];
+  return error === undefined ? { differences } : { differences, error };
+}
+
+/** The change of a topic that gets copied records. */
+export function changeOf(topic: string, differences: Change["differences"]): Change {
+  return { kind: "topic", name: topic, action: "alter", differences };
+}
+
+/** Prints the number of records for `--dry-run`. */
+export function printPlan(
+  terminal: Terminal,
+  options: Options<typeof replay>,
+  topic: string,
+  count: number,
+): Promise<ExitCode> {
+  const changes = [changeOf(topic, [difference("records", null, count)])];
+  return carryOut(terminal, options, { changes, apply: () => Promise.resolve([]) });
+}
+
+/** Returns the record to send, or `undefined` to skip it. */
+type Selection = (record: RawRecord) => RawRecord | undefined;
+
+function selectionOf(options: Options<typeof replay>): Selection {
+  const matches = filterOf(options);
+  const fresh = options["new-timestamps"];
+  return (record) => {
+    if (matches !== undefined && !matches(printableOf(record))) return undefined;
+    return fresh ? { ...record, timestamp: undefined } : record;
+  };
+}
+
+async function* selected(runs: RecordRuns, select: Selection): AsyncGenerator<Iterable<RawRecord>> {
+  for await (const run of runs) yield selectedOf(run, select);
+}
+
+function* selectedOf(run: Iterable<RawRecord>, select: Selection): Generator<RawRecord> {
+  for (const record of run) {
+    const found = select(record);
+    if (found !== undefined) yield found;
+  }
+}
+
+/** The record in the form that filters expect. */
+function printableOf({ key = null, value, headers, timestamp = -1 }: RawRecord): PrintableRecord {
+  const bytes = (field: Uint8Array | string | null): Buffer | null =>
+    field === null ? null : Buffer.from(field);
+  return {
+    topic: "",
+    partition: -1,
+    offset: -1,
+    timestamp,
+    timestampType: "CreateTime",
+    leaderEpoch: -1,
+    key: bytes(key),
+    value: bytes(value),
+    headers: headersToWrite(headers).map((one) => ({
+      key: String(one.key),
+      value: bytes(one.value),
+    })),
+  };
+}

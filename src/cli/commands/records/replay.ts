@@ -1,0 +1,154 @@
+import { createTopicLike } from "../../../client/admin/create-topic-like.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { Producer } from "../../../client/producer/producer.ts";
+import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
+import { copyOfRecord } from "../../../client/producer/copying/record-copy.ts";
+import { TopicWriter } from "../../../client/producer/copying/topic-writer.ts";
+import { carryOut, difference, type Outcome } from "../change-plan.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import { givenOf } from "../../specs/option.ts";
+import type { replay } from "../../specs/record.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { countText, stringifyJson } from "../../output/listing.ts";
+import { mayWriteTo, OutputFile } from "../../files/write-file.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import type { SchemaDecoder } from "../../records/schema-decoder.ts";
+import { recordToJson } from "../../records/record-json.ts";
+import { withStop } from "../../terminal/stop-signal.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { read, readingOf, schemaDecoderOf, type Reading } from "./consume.ts";
+import { producerOptions } from "./produce.ts";
+import { changeOf, fromFile, printPlan } from "./replay-file.ts";
+
+/** Flags that only apply to a topic, not to a file. */
+const TOPIC_FLAGS = ["from", "until", "partition", "uncommitted", "follow"] as const;
+
+/** `moldau replay`. */
+export function run(
+  terminal: Terminal,
+  [source = "", target]: readonly string[],
+  options: Options<typeof replay>,
+): Promise<ExitCode> {
+  const file = options["to-file"];
+  if ((target === undefined) === (file === undefined)) {
+    throw usageProblem("name a target: a topic, or --to-file");
+  }
+  if (options["from-file"]) {
+    const wrong = file === undefined ? givenOf(options, TOPIC_FLAGS)[0] : "to-file";
+    if (wrong !== undefined) throw usageProblem(`--${wrong} cannot be used with --from-file`);
+    return fromFile(terminal, source, target ?? "", options);
+  }
+  if (options["from-line"] !== undefined) throw usageProblem("--from-line needs --from-file");
+  return withStop((signal) =>
+    withCluster(terminal, options, async (cluster, properties) => {
+      const schemas =
+        options.grep !== undefined ? await schemaDecoderOf(terminal, options) : undefined;
+      const reading = boundedReading(terminal, source, options, schemas);
+      const perSecond = options.rate;
+      const replay = { terminal, options, properties, cluster, source, reading, perSecond, signal };
+      return target === undefined ? toFile(replay, file ?? "") : toTopic(replay, target);
+    }),
+  );
+}
+
+interface Replay {
+  readonly terminal: Terminal;
+  readonly options: Options<typeof replay>;
+  readonly properties: ReadonlyMap<string, string>;
+  readonly cluster: Cluster;
+  readonly source: string;
+  readonly reading: Reading;
+  readonly perSecond: number | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** Reads up to the current end, unless there is `--follow`: a topic can be copied into itself. */
+function boundedReading(
+  terminal: Terminal,
+  source: string,
+  options: Options<typeof replay>,
+  schemas: SchemaDecoder | undefined,
+): Reading {
+  const reading = readingOf(terminal, [source], options, "earliest", schemas);
+  if (options.follow || reading.until !== undefined) return reading;
+  return { ...reading, until: { kind: "latest" } };
+}
+
+async function toFile(replay: Replay, file: string): Promise<ExitCode> {
+  const { terminal, options, cluster, properties, reading, signal, perSecond = Infinity } = replay;
+  const isDry = options["dry-run"];
+  const rate = new RateLimit(cluster.platform.clock, isDry ? Infinity : perSecond);
+  const isStdout = file === "-";
+  if (!isStdout && !isDry && !(await mayWriteTo(terminal, options, file))) return ExitCode.failed;
+  const out = isStdout || isDry ? undefined : new OutputFile(file);
+  let count = 0;
+  await read(
+    { cluster, properties, reading, signal },
+    {
+      async take(records) {
+        for (const record of records) {
+          await rate.next(signal);
+          if (signal.aborted) return;
+          count++;
+          const line = `${stringifyJson(recordToJson(record))}\n`;
+          if (isStdout && !isDry) await write(terminal.stdout, line);
+          else await out?.write(line);
+        }
+      },
+    },
+  );
+  await out?.close();
+  const what = `${countText(count, "record")} of ${replay.source}`;
+  const done = isDry ? `would write ${what} to ${file}` : `wrote ${what} to ${file}`;
+  await write(terminal.stderr, `${paintFor(terminal, terminal.stderr).dim(done)}\n`);
+  return ExitCode.ok;
+}
+
+/** Copies the records, and reports the target topic as a change. */
+async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
+  const { terminal, options, properties, cluster, source, reading, perSecond, signal } = replay;
+  if (options["dry-run"]) {
+    let count = 0;
+    await read(
+      { cluster, properties, reading, signal },
+      { take: (records) => Promise.resolve(void (count += records.length)) },
+    );
+    return printPlan(terminal, options, target, count);
+  }
+  if (options.create) await createTopicLike(cluster, { source, target });
+  await cluster.topic(target);
+  const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
+  const producer = new Producer(cluster, { ...how, createTopics: false });
+  const { clock } = cluster.platform;
+  const writer = new TopicWriter({ producer, topic: target, clock, perSecond, signal });
+  return carryOut(terminal, options, {
+    changes: [changeOf(target, [])],
+    apply: async (): Promise<readonly Outcome[]> => {
+      const error = await copy(replay, writer).catch((thrown: unknown) => thrown);
+      await writer.close();
+      const differences = [difference("records", null, `+${writer.written}`)];
+      const failure = error ?? writer.error;
+      return [failure === undefined ? { differences } : { differences, error: failure }];
+    },
+  });
+}
+
+/** Writes every record of the source until the signal. */
+async function copy(replay: Replay, writer: TopicWriter): Promise<void> {
+  const { options, properties, cluster, reading, signal } = replay;
+  const how = {
+    keepPartition: options["keep-partitions"],
+    newTimestamp: options["new-timestamps"],
+  };
+  await read(
+    { cluster, properties, reading, signal },
+    {
+      async take(records) {
+        for (const record of records) {
+          if (!(await writer.write(copyOfRecord(record, how)))) return;
+        }
+      },
+    },
+  );
+}

@@ -1,0 +1,260 @@
+import {
+  COMPATIBILITY_LEVELS,
+  orMissing,
+  type RegistryClient,
+} from "../../../schemas/registry-client.ts";
+import { type SchemaReference, type SchemaText } from "../../../schemas/schema-format.ts";
+import { neededRegistry } from "../../connection/registry.ts";
+import { printItems } from "../../output/listing.ts";
+import { wholeName } from "../../parsing/name-patterns.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type {
+  schemaCheck,
+  schemaCompatibility,
+  schemaDelete,
+  schemaList,
+  schemaRegister,
+  schemaShow,
+  schemaTypes,
+} from "../../specs/schema.ts";
+import { schemaInFile } from "../../records/schema-encoder.ts";
+import type { LevelRow, SchemaProblemRow, SchemaRow, SubjectRow } from "../../shapes/schema.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
+import { carryOut, difference, type Change } from "../change-plan.ts";
+
+/** Requests at the same time. */
+const REQUESTS_MAX = 20;
+
+/** `moldau schema list`. */
+export async function runList(
+  terminal: Terminal,
+  patterns: readonly string[],
+  options: Options<typeof schemaList>,
+): Promise<ExitCode> {
+  const client = await neededRegistry(terminal, options);
+  const wanted = patterns.map((pattern) => wholeName(pattern));
+  const all = await client.subjects();
+  const names = all.filter((name) => wanted.length === 0 || wanted.some((one) => one.test(name)));
+  const items: SubjectRow[] = [];
+  for (let at = 0; at < names.length; at += REQUESTS_MAX) {
+    const versions = names
+      .slice(at, at + REQUESTS_MAX)
+      .map((name) => client.version(name, "latest"));
+    for (const { subject, version, id, schemaType: type } of await Promise.all(versions)) {
+      items.push({ subject, version, id, type });
+    }
+  }
+  await printItems<SubjectRow>(terminal, options, {
+    items,
+    id: ({ subject }) => subject,
+    empty: "There are no such subjects.",
+    patterns,
+    columns: [
+      { title: "subject", of: ({ subject }) => subject },
+      { title: "version", of: ({ version }) => version, right: true },
+      { title: "id", of: ({ id }) => id, right: true },
+      { title: "type", of: ({ type }) => type },
+    ],
+  });
+  return ExitCode.ok;
+}
+
+/** `moldau schema show`. */
+export async function runShow(
+  terminal: Terminal,
+  [subject = ""]: readonly string[],
+  options: Options<typeof schemaShow>,
+): Promise<ExitCode> {
+  const client = await neededRegistry(terminal, options);
+  const { schemaType: type, ...found } = await client.version(subject, versionOf(options));
+  const row: SchemaRow = { ...found, type, references: [...found.references] };
+  const listing = {
+    items: [row],
+    single: true,
+    id: () => subject,
+    empty: "",
+    columns: [
+      { title: "subject", of: () => row.subject },
+      { title: "version", of: () => row.version },
+      { title: "id", of: () => row.id },
+      { title: "type", of: () => row.type },
+      { title: "schema", of: () => row.schema },
+    ],
+  };
+  await printItems(terminal, options, listing, () => `${readable(row)}\n`);
+  return ExitCode.ok;
+}
+
+/** JSON with line breaks; the text of a .proto file has them already. */
+function readable({ type, schema }: SchemaRow): string {
+  return type === "PROTOBUF" ? schema.trimEnd() : JSON.stringify(JSON.parse(schema), null, 2);
+}
+
+function versionOf(options: Options<typeof schemaShow | typeof schemaTypes>): number | "latest" {
+  return options.version ?? "latest";
+}
+
+/** `moldau schema register`. */
+export async function runRegister(
+  terminal: Terminal,
+  [subject = "", file = ""]: readonly string[],
+  options: Options<typeof schemaRegister>,
+): Promise<ExitCode> {
+  const client = await neededRegistry(terminal, options);
+  const schema = schemaOf(file, options);
+  const before = await latestOf(client, subject);
+  const known = before === undefined ? undefined : await versionWith(client, subject, schema);
+  const next = known ?? "new";
+  const change: Change = {
+    kind: "schema",
+    name: subject,
+    action: before === undefined ? "create" : "alter",
+    differences: [difference("version", before, next)],
+    ...(known === undefined ? {} : { settled: { result: "unchanged" } }),
+  };
+  return carryOut(terminal, options, {
+    changes: [change],
+    apply: async () => {
+      const id = await client.register(subject, schema);
+      const version = await versionWith(client, subject, schema);
+      return [
+        { differences: [difference("version", before, version), difference("id", null, id)] },
+      ];
+    },
+  });
+}
+
+async function latestOf(client: RegistryClient, subject: string): Promise<number | undefined> {
+  return orMissing(async () => (await client.version(subject, "latest")).version);
+}
+
+async function versionWith(
+  client: RegistryClient,
+  subject: string,
+  schema: SchemaText,
+): Promise<number | undefined> {
+  return orMissing(async () => (await client.lookup(subject, schema)).version);
+}
+
+function schemaOf(
+  file: string,
+  options: Options<typeof schemaCheck | typeof schemaRegister>,
+): SchemaText {
+  const type = options.type;
+  const references = options.reference.map((text): SchemaReference => {
+    const [, name, subject, version] = /^([^=]+)=(.+):(\d+)$/.exec(text) ?? [];
+    if (name === undefined || subject === undefined) {
+      throw usageProblem(`--reference takes name=subject:version, not "${text}"`);
+    }
+    return { name, subject, version: Number(version) };
+  });
+  return { ...schemaInFile(file, type), references };
+}
+
+/** `moldau schema check`. */
+export async function runCheck(
+  terminal: Terminal,
+  [subject = "", file = ""]: readonly string[],
+  options: Options<typeof schemaCheck>,
+): Promise<ExitCode> {
+  const client = await neededRegistry(terminal, options);
+  const problems = await client.incompatibilities(subject, schemaOf(file, options));
+  await printItems<SchemaProblemRow>(terminal, options, {
+    items: problems.map((problem) => ({ subject, problem })),
+    id: ({ problem }) => problem,
+    empty: `The schema is compatible with ${subject}.`,
+    columns: [
+      { title: "subject", of: () => subject },
+      { title: "problem", of: ({ problem }) => problem },
+    ],
+  });
+  return problems.length === 0 ? ExitCode.ok : ExitCode.failed;
+}
+
+/** `moldau schema delete`. */
+export async function runDelete(
+  terminal: Terminal,
+  subjects: readonly string[],
+  options: Options<typeof schemaDelete>,
+): Promise<ExitCode> {
+  const client = await neededRegistry(terminal, options);
+  const version = options.version;
+  const permanent = options.permanent;
+  if (version !== undefined && subjects.length > 1)
+    throw usageProblem("--version takes one subject");
+  const which = version === undefined ? "" : ` version ${version}`;
+  return carryOut(terminal, options, {
+    changes: subjects.map((name) => ({
+      kind: "schema",
+      name: `${name}${which}`,
+      action: "delete",
+      differences: [],
+    })),
+    question: `Delete ${subjects.join(", ")}${which}${permanent ? " for ever" : ""}?`,
+    apply: () =>
+      Promise.all(
+        subjects.map((name) =>
+          client.delete(name, { version, permanent }).then(
+            (versions) => ({ differences: [difference("versions", versions.join(", "), null)] }),
+            (error: unknown) => ({ error }),
+          ),
+        ),
+      ),
+  });
+}
+
+/** `moldau schema compatibility`. */
+export async function runCompatibility(
+  terminal: Terminal,
+  [name = "-", asked]: readonly string[],
+  options: Options<typeof schemaCompatibility>,
+): Promise<ExitCode> {
+  const client = await neededRegistry(terminal, options);
+  const subject = name === "-" ? undefined : name;
+  if (asked !== undefined) {
+    const level = COMPATIBILITY_LEVELS.find((one) => one === asked.toUpperCase());
+    if (level === undefined) {
+      throw usageProblem(
+        `there is no level "${asked}"`,
+        `use one of ${COMPATIBILITY_LEVELS.join(", ")}`,
+      );
+    }
+    await client.setCompatibility(subject, level);
+  }
+  const row = { subject: subject ?? "", compatibility: await client.compatibility(subject) };
+  await printItems<LevelRow>(terminal, options, {
+    items: [row],
+    single: true,
+    id: ({ compatibility }) => compatibility,
+    empty: "",
+    columns: [
+      { title: "subject", of: ({ subject: of }) => of },
+      { title: "compatibility", of: ({ compatibility }) => compatibility },
+    ],
+  });
+  return ExitCode.ok;
+}
+
+/** `moldau schema types`. */
+export async function runTypes(
+  terminal: Terminal,
+  [subject = ""]: readonly string[],
+  options: Options<typeof schemaTypes>,
+): Promise<ExitCode> {
+  const client = await neededRegistry(terminal, options);
+  const [{ SchemaSerde }, { typescriptTypes }] = await Promise.all([
+    import("../../../schemas/schema-serde.ts"),
+    import("../../../schemas/types/typescript-types.ts"),
+  ]);
+  const found = await client.version(subject, versionOf(options));
+  const references = await new SchemaSerde(client).references(found.references);
+  const name = subject.replace(/-(?:value|key)$/, "");
+  const types = await typescriptTypes(found.schemaType, found.schema, references, name);
+  await write(
+    terminal.stdout,
+    `// ${subject}, version ${found.version}: moldau schema types\n\n${types}`,
+  );
+  return ExitCode.ok;
+}
