@@ -1,44 +1,46 @@
+import { Document, Scalar, visit, type ScalarTag } from "yaml";
 import { isRawNumber } from "../../core/exact-json.ts";
 
-// oxlint-disable no-control-regex -- control characters are what is looked for
-/** Texts that need quotes: YAML would read them as another type, or they contain special characters. */
-const needsQuotes =
-  /^$|^[\s\-?:,[\]{}#&*!|>'"%@`]|[:#]\s|\s$|:$|[\u0000-\u001f]|^(?:true|false|yes|no|on|off|null|~)$|^[+-]?[\d.]/i;
+/** Characters that YAML allows only as escapes, or that YAML 1.1 takes for line breaks. JSON leaves them as they are. */
+const UNESCAPED = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/gu;
 
-/** Plain data as YAML in block style. */
+/**
+ * Texts that get double quotes, whatever the library would choose: those that begin like a number or with an indicator,
+ * those with control characters, and the words that readers of YAML 1.1 such as PyYAML give another meaning.
+ */
+const QUOTED = new RegExp(
+  String.raw`^[\s\-?:,[\]{}#&*!|>'"%@${"`"}]|^[+]?[\d.]|#\s|\s$|[\p{Cc}\p{Cs}]|${UNESCAPED.source}|` +
+    "^(?:true|false|yes|no|on|off|null|~|<<|=)$",
+  "iu",
+);
+
+/** Numbers as JSON has them, so that none loses digits. YAML 1.1 needs a point and a sign around an exponent. */
+const numbers: ScalarTag = {
+  tag: "tag:yaml.org,2002:float",
+  default: true,
+  identify: (value) => typeof value === "number" || isRawNumber(value),
+  test: /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i,
+  resolve: Number,
+  stringify: ({ value }) =>
+    JSON.stringify(value)
+      .replace(/^(-?\d+)(?=e)/i, "$1.0")
+      .replace(/e(?=\d)/i, "e+"),
+};
+
+/** Plain data as YAML in block style, which readers of YAML 1.1 and 1.2 read alike. */
 export function stringifyYaml(value: unknown): string {
-  const text = render(value, "");
-  return text.startsWith("\n") ? text.slice(1) : `${text.trimStart()}\n`;
-}
-
-function render(value: unknown, indent: string): string {
-  if (Array.isArray(value)) {
-    if (value.length === 0) return " []";
-    return value
-      .map((item: unknown) => `\n${indent}-${renderItem(item, indent)}`)
-      .join("")
-      .concat(indent === "" ? "\n" : "");
-  }
-  if (typeof value === "object" && value !== null && !isRawNumber(value)) {
-    const entries = Object.entries(value).filter(([, inner]) => inner !== undefined);
-    if (entries.length === 0) return " {}";
-    const lines = entries.map(
-      ([key, inner]) => `\n${indent}${scalar(key)}:${render(inner, `${indent}  `)}`,
-    );
-    return lines.join("").concat(indent === "" ? "\n" : "");
-  }
-  return ` ${scalar(value)}`;
-}
-
-/** The text after a dash; a mapping starts on the same line. */
-function renderItem(item: unknown, indent: string): string {
-  const text = render(item, `${indent}  `);
-  return text.startsWith("\n") ? ` ${text.slice(1).trimStart()}` : text;
-}
-
-function scalar(value: unknown): string {
-  if (isRawNumber(value)) return JSON.stringify(value);
-  if (typeof value === "string") return needsQuotes.test(value) ? JSON.stringify(value) : value;
-  if (typeof value === "bigint") return value.toString();
-  return JSON.stringify(value) ?? "null";
+  const document = new Document(value, {
+    compat: "yaml-1.1",
+    aliasDuplicateObjects: false,
+    customTags: (tags) => [numbers, ...tags],
+  });
+  visit(document, {
+    Scalar(_key, node) {
+      if (typeof node.value === "string" && QUOTED.test(node.value))
+        node.type = Scalar.QUOTE_DOUBLE;
+    },
+  });
+  return document
+    .toString({ lineWidth: 0, doubleQuotedAsJSON: true, singleQuote: false })
+    .replace(UNESCAPED, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

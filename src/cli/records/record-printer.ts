@@ -3,7 +3,6 @@ import { stringifyJson } from "../output/listing.ts";
 import type { RECORD_FORMATS } from "../parsing/choices.ts";
 import { csvField } from "../../core/csv.ts";
 import { paintFor, type Terminal } from "../terminal/terminal.ts";
-import { stringifyYaml } from "../output/yaml.ts";
 import { headerText, type PrintableRecord } from "./printable.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { NO_DECODERS, recordToJson, utf8Text, type Decoders } from "./record-json.ts";
@@ -35,7 +34,10 @@ export interface PrinterOptions {
 
 const NEWLINE = Buffer.from("\n");
 
-export function makePrinter(terminal: Terminal, options: PrinterOptions): RecordPrinter {
+export async function makePrinter(
+  terminal: Terminal,
+  options: PrinterOptions,
+): Promise<RecordPrinter> {
   const { format, template, decoders = NO_DECODERS } = options;
   const plain = (text: RecordPrinter["text"]): RecordPrinter => ({ begin: "", text, end: "" });
   if (template !== undefined) return plain(compileTemplate(template, decoders));
@@ -52,8 +54,10 @@ export function makePrinter(terminal: Terminal, options: PrinterOptions): Record
       };
     case "ndjson":
       return plain((record) => `${stringifyJson(recordToJson(record, decoders))}\n`);
-    case "yaml":
+    case "yaml": {
+      const { stringifyYaml } = await import("../output/yaml.ts");
       return plain((record) => stringifyYaml([recordToJson(record, decoders)]));
+    }
     case "csv":
       return {
         ...plain((record) => csvLine(record, decoders)),

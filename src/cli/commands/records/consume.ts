@@ -73,7 +73,7 @@ export async function run(
 ): Promise<ExitCode> {
   const schemas = await schemaDecoderOf(terminal, options);
   const reading = readingOf(terminal, topics, options, "earliest", schemas);
-  const printer = printerOf(terminal, topics, options, schemas);
+  const printer = await printerOf(terminal, topics, options, schemas);
   await consume(terminal, options, reading, printer);
   return ExitCode.ok;
 }
@@ -86,7 +86,7 @@ export async function runTail(
 ): Promise<ExitCode> {
   const schemas = await schemaDecoderOf(terminal, options);
   const reading = tailOf(terminal, topics, options, schemas);
-  const printer = printerOf(terminal, topics, options, schemas);
+  const printer = await printerOf(terminal, topics, options, schemas);
   const { from } = reading;
   await consume(terminal, options, reading, printer, from.kind === "last" ? from.count : undefined);
   return ExitCode.ok;
@@ -152,16 +152,16 @@ export function readingOf(
   return reading;
 }
 
-function printerOf(
+async function printerOf(
   terminal: Terminal,
   topics: readonly string[],
   options: Options<typeof consumeCommand | typeof tail>,
   schemas: SchemaDecoder | undefined,
-): RecordPrinter {
+): Promise<RecordPrinter> {
   const asked = options.output;
   const types = typesOf([...options.decode, ...options.serdes], decoderOf);
   const { key = schemas?.decoder, value = schemas?.decoder } = types;
-  const printer = makePrinter(terminal, {
+  const printer = await makePrinter(terminal, {
     format: asked ?? (terminal.stdout.isTTY === true ? "table" : "ndjson"),
     template: options.template ?? options.format,
     decoders: { key, value },
