@@ -68,6 +68,21 @@ function namesOf(flags: string): string[] {
     : [`--${name}`, `-${letter}`];
 }
 
+/**
+ * In `topic create`, `-r` takes the number of replicas. In the other commands for topics it is `--regex`, and a number
+ * after it would silently be one more pattern. Returns the advice for such a command line, or `undefined`.
+ */
+export function adviceForCount(
+  { name, options }: CommandSpec,
+  flag: string,
+  next: string | undefined,
+): string | undefined {
+  if (flag !== "-r" || !name.startsWith("topic ") || !/^\d+$/.test(next ?? "")) return undefined;
+  const hasReplicas = options.some(({ flags }) => parseFlags(flags).name === "replicas");
+  const command = hasReplicas ? "" : "moldau topic alter <topic> ";
+  return `for the number of replicas: ${command}--replicas ${next}; for a pattern: --regex ${next}`;
+}
+
 const POSITION = /^(?:-?\d+|beginning|end|stored|earliest|latest|start|[se]@\d+)$/;
 
 /**

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { allCommands } from "./catalog.ts";
-import { parseFlags } from "../specs/command-spec.ts";
+import { parseFlags, type CommandSpec } from "../specs/command-spec.ts";
 import { parseCommandLine, type Parsed } from "./parse.ts";
 import { propertiesOfOptions } from "../connection/settings.ts";
 import { connectionOptions } from "../specs/common.ts";
@@ -205,4 +205,49 @@ test("--key is the key of a certificate, except where it is the key of a record"
     const properties = propertiesOfOptions(readOptions(connectionOptions, given));
     assert.equal(properties.get("ssl.key.location"), file, command);
   }
+});
+
+test("-r is the number of replicas in topic create, and refuses a number where it is --regex", async () => {
+  assert.equal((await read("topic create orders -r 1")).given.get("replicas"), "1");
+  for (const line of ["topic alter orders -r 1 -p 2", "topic alter orders -yr 1"]) {
+    await assert.rejects(read(line), {
+      code: "MLD2001",
+      message: 'in "moldau topic alter" -r is --regex, so 1 would be a pattern for names',
+      remedy: "for the number of replicas: --replicas 1; for a pattern: --regex 1",
+    });
+  }
+  await assert.rejects(read("topic move orders -r 3"), {
+    remedy: /: moldau topic alter <topic> --replicas 3;/,
+  });
+  for (const [line, pattern] of [
+    ["topic alter -r tmp-.* -p 2", "tmp-.*"],
+    ["topic alter -r 1.* -p 2", "1.*"],
+    ["topic alter -p 2 1 -r", "1"],
+    ["topic alter --regex 1 -p 2", "1"],
+    ["group delete -r 1", "1"],
+  ] as const) {
+    const { args, given } = await read(line);
+    assert.deepEqual([args, given.get("regex")], [[pattern], true], line);
+  }
+});
+
+test("a letter that takes a value in one verb of a noun never passes it on as an argument in another", async () => {
+  const commands = await allCommands();
+  const lettersOf = ({ options }: CommandSpec, hasValue: boolean): string[] =>
+    options
+      .map(({ flags }) => parseFlags(flags))
+      .flatMap(({ letter, value }) => ((value !== undefined) === hasValue ? (letter ?? []) : []));
+  const checked: string[] = [];
+  for (const spec of commands) {
+    const [noun] = spec.name.split(" ");
+    const withValue = commands
+      .filter(({ name }) => name.startsWith(`${noun} `))
+      .flatMap((other) => lettersOf(other, true));
+    for (const letter of lettersOf(spec, false).filter((one) => withValue.includes(one))) {
+      const line = `${spec.name} orders -${letter} 3`;
+      await assert.rejects(read(line), { code: "MLD2001" }, line);
+      checked.push(line);
+    }
+  }
+  assert.ok(checked.includes("topic delete orders -r 3"));
 });

@@ -8,7 +8,7 @@ import {
 } from "../specs/command-spec.ts";
 import type { Given } from "../specs/option.ts";
 import { elsewhere, withoutRunClass } from "../kafka/names.ts";
-import { adviceFor, everywhere, foreignFlagsOf } from "./foreign-flags.ts";
+import { adviceFor, adviceForCount, everywhere, foreignFlagsOf } from "./foreign-flags.ts";
 import { usageProblem, type Problem } from "../terminal/problem.ts";
 import { nearest } from "../parsing/nearest-word.ts";
 
@@ -274,6 +274,7 @@ class Reading {
       const option = this.#byFlag.get(flag);
       if (option === undefined) throw this.#unknown(i === 1 ? arg.slice(0, 2) : flag);
       if (option.flags.value === undefined) {
+        if (i === arg.length - 1) this.#refuseCount(option, flag);
         this.#put(option, true);
         continue;
       }
@@ -281,6 +282,16 @@ class Reading {
       this.#take(option, flag, glued === "" ? undefined : glued);
       return;
     }
+  }
+
+  #refuseCount({ flags }: KnownOption, flag: string): void {
+    const next = this.#argv[this.#at];
+    const advice = adviceForCount(this.#spec, flag, next);
+    if (advice === undefined) return;
+    throw usageProblem(
+      `in "moldau ${this.#spec.name}" ${flag} is --${flags.name}, so ${next} would be a pattern for names`,
+      advice,
+    );
   }
 
   #take(option: KnownOption, flag: string, glued: string | undefined): void {
