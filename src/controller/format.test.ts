@@ -4,10 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { decodeClusterRecord } from "../metadata/record-codec.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
+import { nodeDisk } from "../platform/node/disk.ts";
 import { readControlRecords } from "../raft/control-records.ts";
 import { BOOTSTRAP_SNAPSHOT, readSnapshot } from "../raft/snapshot.ts";
 import { batchesIn } from "../records/record-batch.ts";
+import { SimClock } from "../simulator/sim-clock.ts";
 import {
   formatStorage,
   parseInitialControllers,
@@ -25,7 +26,7 @@ function optionsFor(t: TestContext, change: Partial<FormatOptions> = {}): Format
   const folder = fs.mkdtempSync(join(tmpdir(), "format-"));
   t.after(() => fs.rmSync(folder, { recursive: true }));
   return {
-    platform: nodePlatform,
+    platform: { disk: nodeDisk, clock: new SimClock(), random: seededRandom(1) },
     logDirs: [join(folder, "a"), join(folder, "b")],
     metadataLogDir: join(folder, "a"),
     nodeId: 1,
