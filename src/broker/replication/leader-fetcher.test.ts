@@ -434,3 +434,20 @@ for (const moment of ["connects", "fetches", "is about to interrupt a fetch", "p
     assert.deepEqual([leader.server.connections, clock.nextAtMs, host.lines], [[], undefined, []]);
   });
 }
+
+for (const cause of ["has failed", "has not begun"]) {
+  test(`a fetch that waited for the flush of one partition leaves out another whose flush ${cause}`, async () => {
+    const { host, clock, leader, follow } = await fetcherWith();
+    const config = { flushMessages: 1 };
+    follow({ config });
+    if (cause === "has failed") follow({ config, partition: 1 });
+    const fetch = await leader.next();
+    host.disk.delays = { ...host.disk.delays, syncMs: [100, 100] };
+    const path = "orders-1/leader-epoch";
+    host.disk.faults.plan({ operation: "write", path, kind: "full", times: Infinity });
+    await fetch.answer(recordsFrom(0, 5), { partitionIndex: 1, ...recordsFrom(0, 5) });
+    await clock.advance(50);
+    if (cause === "has not begun") follow({ config, partition: 1, records: [4] });
+    assert.deepEqual((await leader.next()).wanted, ["0@1"]);
+  });
+}

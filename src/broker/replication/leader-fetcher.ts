@@ -153,6 +153,7 @@ export class LeaderFetcher {
     while (!this.#isClosed && this.#followed.size > 0) {
       await this.#flushAppended();
       const due = this.#due();
+      this.#removeUnflushed(due);
       const hasThrottled = this.#removeThrottled(due);
       if (due.size === 0) {
         await this.#pause(hasThrottled ? THROTTLED_PAUSE_MS : this.#nextRetryMs());
@@ -169,6 +170,14 @@ export class LeaderFetcher {
       if (followed.retryAtMs <= nowMs && !followed.partition.isOffline) due.set(key, followed);
     }
     return due;
+  }
+
+  /**
+   * Leaves out replicas that became due during the flush of the others, and still need their own. The leader would commit
+   * the records that a fetch reports, and a loss of power could take them from this replica.
+   */
+  #removeUnflushed(due: Map<string, Followed>): void {
+    for (const [key, { partition }] of due) if (mustFlush(partition)) due.delete(key);
   }
 
   /** Leaves out replicas that have used up the quota, unless they are in sync. Returns whether there are any. */
