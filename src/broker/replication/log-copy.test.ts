@@ -77,3 +77,24 @@ for (const [event, fault, reason] of faults) {
     });
   });
 }
+
+test("a copy loses an epoch that is newer than all that the log has after a truncation", () => {
+  for (const [records, copied] of [
+    [
+      [1, 2, 2, 2],
+      [1, 3, 3],
+    ],
+    [
+      [1, 1, 1],
+      [1, 3, 3],
+    ],
+    [
+      [2, 2, 2],
+      [1, 3],
+    ],
+  ] as const) {
+    const { log, copy } = logsOf(records, copied);
+    copyPart(log, copy, 0);
+    assert.deepEqual(epochsOf(copy), records);
+  }
+});

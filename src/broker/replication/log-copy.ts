@@ -28,13 +28,17 @@ export function copyPart(log: Log, copy: Log, nowMs: number): number {
   }
 }
 
-/** The log may have been truncated, or lost its oldest records, since the last part. */
+/**
+ * The log may have been truncated, or lost its oldest records, since the last part. Records that stayed in the copy would take
+ * the place of those that the log has at their offsets now.
+ */
 function matchEnds(log: Log, copy: Log): void {
   for (;;) {
     moveIntoRange(copy, { start: log.logStartOffset, end: log.logEndOffset });
     const epoch = lastRecordEpoch(copy);
     if (epoch === undefined) return;
-    const end = log.endOffsetForEpoch(epoch);
+    // After a truncation the log may have only older epochs than the copy.
+    const end = log.endOffsetForEpoch(Math.min(epoch, log.leaderEpochs.latestEpoch ?? epoch));
     if (end === undefined || (end.epoch === epoch && end.endOffset >= copy.logEndOffset)) return;
     truncateToLeader(copy, end);
   }
