@@ -98,3 +98,13 @@ test("a copy loses an epoch that is newer than all that the log has after a trun
     assert.deepEqual(epochsOf(copy), records);
   }
 });
+
+for (const operation of ["read", "truncate", "sync"] as const) {
+  test(`copying fails if a ${operation} fails while the copy is cut`, () => {
+    const { host, log, copy } = logsOf([1, 3, 3, 3, 5], [1, 2, 2, 4]);
+    host.disk.faults.plan({ operation, path: "/b/" });
+    assert.throws(() => copyPart(log, copy, 0), {
+      message: /cannot take orders-0: the copy cannot be truncated$/,
+    });
+  });
+}

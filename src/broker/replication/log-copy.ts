@@ -40,7 +40,9 @@ function matchEnds(log: Log, copy: Log): void {
     // After a truncation the log may have only older epochs than the copy.
     const end = log.endOffsetForEpoch(Math.min(epoch, log.leaderEpochs.latestEpoch ?? epoch));
     if (end === undefined || (end.epoch === epoch && end.endOffset >= copy.logEndOffset)) return;
+    const { logEndOffset } = copy;
     truncateToLeader(copy, end);
+    if (copy.logEndOffset === logEndOffset) throw failed(copy, "the copy cannot be truncated");
   }
 }
 
