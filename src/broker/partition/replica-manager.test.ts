@@ -270,3 +270,23 @@ test("logs without settings of their own share those of the broker, and follow t
   assert.equal(first?.retentionMs, 7000);
   assert.equal(second, first);
 });
+
+for (const [event, count] of [
+  ["after it could not be opened", 1],
+  ["while it waits to be opened", MANY],
+] as const) {
+  test(`a replica whose log may be in an offline directory gets no empty one if it is elected ${event}`, async () => {
+    const host = new ManagedReplicas();
+    host.directory("/a").fail(new Error("the disk has failed"));
+    host.beginToApply(...topicRecords(count, { leader: -1 }));
+    const partitionId = count - 1;
+    await host.apply(changeRecord({ partitionId, leader: NODE }));
+    await host.clock.advance(REOPEN_MS);
+    assert.equal(host.replicas.partitionOf("orders", partitionId)?.log.folder, undefined);
+    const errorCode = host.replicas.missingReplicaError("orders", partitionId);
+    assert.equal(errorName(errorCode), "KAFKA_STORAGE_ERROR");
+    // A topic of the same name has no log anywhere.
+    await host.apply(removal, ...topicRecords(count, { topicId: OTHER_TOPIC_ID }));
+    assert.equal(host.replicas.partitionOf("orders", partitionId)?.log.directory.path, "/b");
+  });
+}

@@ -50,8 +50,6 @@ const REOPEN_INTERVAL_MS = 1000;
 interface UnopenedReplica {
   readonly topicId: Uuid;
   readonly partition: number;
-  /** It has no log yet, in no directory. */
-  readonly isNew: boolean;
 }
 
 /** The partitions that this broker leads now, and those that it led before. */
@@ -78,6 +76,11 @@ export class ReplicaManager {
   #image: MetadataImage | undefined;
   /** The metadata of the start were applied: replicas that come later are new. */
   #hasStarted = false;
+  /**
+   * The replicas from before the start, by folder name. Their records may be in a directory that is offline,
+   * and a leader with an empty log in another directory would lose them.
+   */
+  readonly #mayHaveRecords = new Set<string>();
   /** For topics without settings of their own. */
   #defaultLogConfig: LogConfig | undefined;
   #reopenTimer: Timer | undefined;
@@ -182,7 +185,8 @@ export class ReplicaManager {
     }
     const known = this.#openedOf(topic.name, index);
     if (known === undefined || known.topicId !== topic.id) {
-      this.#openSoon(topic, index, this.#hasStarted);
+      if (!this.#hasStarted) this.#mayHaveRecords.add(topicPartitionName(topic.name, index));
+      this.#openSoon(topic, index);
       return;
     }
     const wasLeader = known.isLeader;
@@ -197,13 +201,13 @@ export class ReplicaManager {
     }
   }
 
-  #openSoon({ id, name }: TopicImage, index: number, isNew: boolean): void {
+  #openSoon({ id, name }: TopicImage, index: number): void {
     this.#work.add(topicPartitionName(name, index), () => {
       const image = this.#image;
       // The metadata may have changed since.
       const topic = image?.topicById(id);
       if (image === undefined || topic === undefined) return;
-      const opened = this.#open(image, topic, index, isNew);
+      const opened = this.#open(image, topic, index);
       if (opened?.isLeader === true) this.#elected.push(opened);
     });
   }
@@ -219,12 +223,7 @@ export class ReplicaManager {
     this.#options.onLeadership(changes);
   }
 
-  #open(
-    image: MetadataImage,
-    topic: TopicImage,
-    index: number,
-    isNew: boolean,
-  ): Partition | undefined {
+  #open(image: MetadataImage, topic: TopicImage, index: number): Partition | undefined {
     const { logManager, nodeId, logger, clock, replication, directories } = this.#options;
     const state = topic.partitions[index]!;
     const topicPartition = { topic: topic.name, partition: index };
@@ -243,7 +242,7 @@ export class ReplicaManager {
         logManager.createLog(topicPartition, {
           topicId: topic.id,
           config: this.#logConfig(image, topic.name),
-          isNew,
+          isNew: !this.#mayHaveRecords.has(name),
           ...(directory === undefined ? {} : { directoryId: directory }),
         });
       const partition = new Partition({
@@ -270,7 +269,7 @@ export class ReplicaManager {
     } catch (error) {
       if (!(error instanceof MoldauError)) throw error;
       if (!this.#unopened.has(name)) logger.error(`cannot open ${name}: ${error.message}`);
-      this.#unopened.set(name, { topicId: topic.id, partition: index, isNew });
+      this.#unopened.set(name, { topicId: topic.id, partition: index });
       this.#reopenTimer ??= clock.setTimer(REOPEN_INTERVAL_MS, () => this.#reopen());
       return undefined;
     }
@@ -278,9 +277,9 @@ export class ReplicaManager {
 
   #reopen(): void {
     this.#reopenTimer = undefined;
-    for (const { topicId, partition, isNew } of this.#unopened.values()) {
+    for (const { topicId, partition } of this.#unopened.values()) {
       const topic = this.#image?.topicById(topicId);
-      if (topic !== undefined) this.#openSoon(topic, partition, isNew);
+      if (topic !== undefined) this.#openSoon(topic, partition);
     }
     this.#work.run();
   }
@@ -295,6 +294,7 @@ export class ReplicaManager {
   #remove(topic: TopicImage, index: number, resigned: Partition[]): void {
     const name = topicPartitionName(topic.name, index);
     this.#unopened.delete(name);
+    this.#mayHaveRecords.delete(name);
     this.#work.drop(name);
     const partitions = this.#topics.get(topic.name);
     const partition = partitions?.[index];
