@@ -290,3 +290,31 @@ for (const [event, count] of [
     assert.equal(host.replicas.partitionOf("orders", partitionId)?.log.directory.path, "/b");
   });
 }
+
+for (const [event, records, topicId] of [
+  ["its topic is deleted", [removal], undefined],
+  ["it is reassigned", [moveTo(2, LAST)], undefined],
+  [
+    "its topic is created again",
+    [removal, ...topicRecords(MANY, { topicId: OTHER_TOPIC_ID })],
+    OTHER_TOPIC_ID,
+  ],
+] as const) {
+  test(`the log of a replica that waits to be opened is deleted when ${event}`, async () => {
+    const host = new ManagedReplicas();
+    const log = host.log({ partition: LAST, records: [0] });
+    host.beginToApply(...topicRecords(MANY));
+    await host.apply(...records);
+    assert.equal(host.logs.logOf(log)?.topicId, topicId);
+    assert.equal(log.isOffline, true);
+  });
+}
+
+test("metadata that are older than the logs of the start delete none of them", async () => {
+  const host = new ManagedReplicas();
+  const assignedLater = host.log({ records: [0] });
+  const createdLater = host.log({ partition: LAST, topicId: OTHER_TOPIC_ID, records: [0] });
+  host.beginToApply(...topicRecords(MANY), moveTo(2, 0));
+  await host.apply(removal);
+  assert.deepEqual([assignedLater.isOffline, createdLater.isOffline], [false, false]);
+});

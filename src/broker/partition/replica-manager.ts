@@ -8,6 +8,7 @@ import { ConfigResourceType, type MetadataImage, type TopicImage } from "../../m
 import type { MetadataDelta } from "../../metadata/delta.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
+import type { Log } from "../../storage/log.ts";
 import type { Logger } from "../../telemetry/logger.ts";
 import { Partition, type FollowerRules } from "./partition.ts";
 import { TurnQueue } from "../turns/turn-queue.ts";
@@ -295,7 +296,9 @@ export class ReplicaManager {
     const name = topicPartitionName(topic.name, index);
     this.#unopened.delete(name);
     this.#mayHaveRecords.delete(name);
-    this.#work.drop(name);
+    const log = this.#options.logManager.logOf({ topic: topic.name, partition: index });
+    // If the replica waited to be opened, a later topic of the same name must not get its records.
+    if (this.#work.drop(name) && log?.topicId === topic.id) this.#deleteLogSoon(log);
     const partitions = this.#topics.get(topic.name);
     const partition = partitions?.[index];
     if (partitions === undefined || partition?.topicId !== topic.id) return;
@@ -304,7 +307,10 @@ export class ReplicaManager {
     this.#options.directories.remove(partition);
     if (partition.isLeader) resigned.push(partition);
     partition.endWaits();
-    const { log } = partition;
+    this.#deleteLogSoon(partition.log);
+  }
+
+  #deleteLogSoon(log: Log): void {
     this.#work.add(log, () => this.#options.logManager.deleteLog(log));
   }
 
