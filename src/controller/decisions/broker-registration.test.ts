@@ -59,6 +59,7 @@ function register(cluster: Cluster, change: Partial<BrokerRegistrationRequest>) 
 const checks: readonly [string, Cluster, Partial<BrokerRegistrationRequest>, keyof typeof ErrorCode][] = [
   ["of another cluster", {}, { clusterId: directoryOf(9) }, "INCONSISTENT_CLUSTER_ID"],
   ["whose id an active process has", { brokers: {} }, {}, "DUPLICATE_BROKER_REGISTRATION"],
+  ["that migrates from ZooKeeper", {}, { isMigratingZkBroker: true }, "BROKER_ID_NOT_REGISTERED"],
   ["without directories", {}, { logDirs: [] }, "INVALID_REGISTRATION"],
   ["without directories at 3.7-IV2", { metadataVersion: 17 }, { logDirs: [] }, "INVALID_REGISTRATION"],
   ["without directories before 3.7-IV2", { metadataVersion: 16 }, { logDirs: [] }, "NONE"],
@@ -74,6 +75,8 @@ const checks: readonly [string, Cluster, Partial<BrokerRegistrationRequest>, key
   ["that is too old for a feature in use", {}, { features: [versions, feature(ELR, 0, 0)] }, "UNSUPPORTED_VERSION"],
   ["that does not know a feature that is off", { features: {} }, { features: [versions] }, "NONE"],
   ["that knows a feature which the cluster does not", {}, { features: [versions, elr, feature("future.version", 0, 3)] }, "NONE"],
+  ["that needs a feature which is off", {}, { features: [versions, elr, feature("group.version", 1, 1)] }, "UNSUPPORTED_VERSION"],
+  ["that needs a kraft.version, which the quorum keeps", {}, { features: [versions, elr, feature("kraft.version", 1, 1)] }, "NONE"],
   ["that names no kraft.version, which the quorum keeps", { features: { "kraft.version": 1 } }, {}, "NONE"],
 ];
 for (const [broker, cluster, change, error] of checks) {

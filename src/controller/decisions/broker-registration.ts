@@ -87,7 +87,7 @@ function refusal(
   const isOther = before !== undefined && before.incarnationId !== request.incarnationId;
   // An unfenced broker is alive as far as the controller knows.
   if (isOther && !before.fenced) return ErrorCode.DUPLICATE_BROKER_REGISTRATION;
-  if (request.isMigratingZkBroker) return ErrorCode.INVALID_REQUEST;
+  if (request.isMigratingZkBroker) return ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!hasGoodDirectories(image, request)) return ErrorCode.INVALID_REGISTRATION;
   return supportsFeatures(image, request) ? undefined : ErrorCode.UNSUPPORTED_VERSION;
 }
@@ -103,7 +103,7 @@ function hasGoodDirectories(image: MetadataImage, request: BrokerRegistrationReq
   return true;
 }
 
-/** The broker must support the finalised level of every feature. */
+/** The broker must support the finalised level of every feature, which is 0 for one that is off. */
 function supportsFeatures(image: MetadataImage, request: BrokerRegistrationRequest): boolean {
   const covers = (name: string, level: number): boolean =>
     request.features.some(
@@ -113,10 +113,13 @@ function supportsFeatures(image: MetadataImage, request: BrokerRegistrationReque
         level <= feature.maxSupportedVersion,
     );
   if (!covers(METADATA_VERSION, metadataVersionOf(image))) return false;
-  for (const [name, level] of image.features.levels) {
-    if (name !== KRAFT_VERSION && !covers(name, level)) return false;
-  }
-  return true;
+  const names = new Set([
+    ...image.features.levels.keys(),
+    ...request.features.map(({ name }) => name),
+  ]);
+  names.delete(METADATA_VERSION);
+  names.delete(KRAFT_VERSION);
+  return [...names].every((name) => covers(name, image.featureLevel(name)));
 }
 
 function response(errorCode: ErrorCode, brokerEpoch: number): BrokerRegistrationResponse {
