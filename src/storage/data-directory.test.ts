@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
+import { gunzipSync } from "node:zlib";
 import type { LogConfig } from "../config/log-config.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
+import { nodeDisk } from "../platform/node/disk.ts";
 import { batchesIn, type RecordBatchView } from "../records/record-batch.ts";
 import { OffsetIndex } from "./offset-index.ts";
 import { decodeProducerSnapshot } from "./producer-snapshot.ts";
@@ -15,7 +15,13 @@ import { LogSegment } from "./log-segment.ts";
 import { OpenFiles } from "./log-file.ts";
 import type { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
-import { foundNow, logConfig, openManager, temporaryFolder } from "./storage.fixture.ts";
+import {
+  foundNow,
+  logConfig,
+  openManager,
+  realFilesPlatform,
+  temporaryFolder,
+} from "./storage.fixture.ts";
 import { silentLogger } from "../telemetry/logger.ts";
 import { TimeIndex } from "./time-index.ts";
 
@@ -94,16 +100,32 @@ const expected: Expected = JSON.parse(
   fs.readFileSync(path.join(fixtures, "data-directory.json"), "utf8"),
 );
 
+const TAR_BLOCK_BYTES = 512;
+const archive = gunzipSync(fs.readFileSync(path.join(fixtures, "data-directory.tar.gz")));
+
+/** Copies a tree out of the tar archive, which has only folders and plain files with short names. */
 function unpack(t: TestContext, tree: "clean" | "killed"): string {
   const folder = temporaryFolder(t);
-  const archive = path.join(fixtures, "data-directory.tar.gz");
-  execFileSync("tar", ["--sparse", "-xzf", archive, "-C", folder, tree]);
+  const field = (at: number, length: number): string =>
+    archive.toString("latin1", at, at + length).split("\0")[0]!;
+  for (let at = 0; archive[at] !== 0;) {
+    const name = field(at, 100);
+    const sizeBytes = Number.parseInt(field(at + 124, 12), 8);
+    const modifiedSeconds = Number.parseInt(field(at + 136, 12), 8);
+    const isFolder = field(at + 156, 1) === "5";
+    const content = archive.subarray(at + TAR_BLOCK_BYTES, at + TAR_BLOCK_BYTES + sizeBytes);
+    at += TAR_BLOCK_BYTES * (1 + Math.ceil(sizeBytes / TAR_BLOCK_BYTES));
+    if (!name.startsWith(tree)) continue;
+    const file = path.join(folder, name);
+    if (isFolder) fs.mkdirSync(file, { recursive: true });
+    else fs.writeFileSync(file, content);
+    fs.utimesSync(file, modifiedSeconds, modifiedSeconds);
+  }
   return path.join(folder, tree);
 }
 
 function open(t: TestContext, folder: string, tree: Tree): LogManager {
-  const clock = { ...nodePlatform.clock, nowMs: () => tree.lastWriteMs };
-  return openManager(t, folder, { platform: { ...nodePlatform, clock } });
+  return openManager(t, folder, { platform: realFilesPlatform(tree.lastWriteMs) });
 }
 
 /** The settings of the topics in the metadata. */
@@ -248,7 +270,7 @@ test("a directory that Kafka closed opens with everything that Kafka finds in it
   const tree = expected.trees.clean;
   const folder = unpack(t, "clean");
   const { "directory.id": id, "cluster.id": clusterId } = tree.metaProperties;
-  assert.deepEqual(readMetaProperties(nodePlatform.disk, folder), {
+  assert.deepEqual(readMetaProperties(nodeDisk, folder), {
     version: 1,
     nodeId: 1,
     directoryId: id,
@@ -314,7 +336,7 @@ test("a rebuilt index is the one that Kafka wrote", async (t) => {
     const topic = name.slice(0, name.lastIndexOf("-"));
     for (const base of want.segments) {
       const place = {
-        disk: nodePlatform.disk,
+        disk: nodeDisk,
         openFiles: new OpenFiles(),
         logger: silentLogger,
         folder: path.join(folder, name),

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { test } from "node:test";
-import { nodePlatform } from "../platform/node/platform.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
 import { SimTrace } from "../simulator/sim-trace.ts";
 import { silentLogger } from "../telemetry/logger.ts";
@@ -14,6 +13,7 @@ import {
   foundNow,
   logConfig,
   openManager,
+  realFilesPlatform,
   settings,
   temporaryFolder,
   TOPIC_ID,
@@ -41,7 +41,7 @@ test("a new directory is formatted, and refused for another node", async (t) => 
   assert.throws(
     () =>
       LogManager.open({
-        platform: nodePlatform,
+        platform: realFilesPlatform(),
         logger: silentLogger,
         settings: settings(folder),
         nodeId: 1,

@@ -4,10 +4,17 @@ import * as path from "node:path";
 import { test, type TestContext } from "node:test";
 import { RecordBatchView } from "../records/record-batch.ts";
 import type { Log } from "./log.ts";
-import { batchOf, logConfig, openManager, temporaryFolder, TOPIC_ID } from "./storage.fixture.ts";
+import {
+  batchOf,
+  logConfig,
+  NOW_MS,
+  openManager,
+  temporaryFolder,
+  TOPIC_ID,
+} from "./storage.fixture.ts";
 
 /** Producers of records older than a day would be forgotten. */
-const timestamp = Date.now();
+const timestamp = NOW_MS;
 const client = { origin: "client", nowMs: timestamp } as const;
 const place = { topic: "orders", partition: 0 };
 const config = logConfig({ indexIntervalBytes: 500 });

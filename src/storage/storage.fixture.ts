@@ -5,15 +5,38 @@ import * as path from "node:path";
 import type { TestContext } from "node:test";
 import type { LogConfig } from "../config/log-config.ts";
 import type { Platform } from "../platform/platform.ts";
-import { nodePlatform } from "../platform/node/platform.ts";
+import { nodeDisk } from "../platform/node/disk.ts";
+import { nodeRandom } from "../platform/node/random.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { buildBatch, buildControlBatch, type BatchOptions } from "../records/build.ts";
+import { promisesSettled } from "../simulator/sim-clock.ts";
+import { SimWorld } from "../simulator/sim-platform.ts";
 import { silentLogger } from "../telemetry/logger.ts";
 import { LogManager, type LogManagerOptions } from "./log-manager.ts";
 import type { TimestampLookup } from "./log-timestamps.ts";
 import type { StorageSettings } from "./storage-settings.ts";
 
 export const TOPIC_ID = "HE14e3UeSH6ELAgpE2hYkQ";
+/** The time of the records that tests write. */
+export const NOW_MS = 1_700_000_000_000;
+
+/**
+ * Real files, and a clock that stands still. Its timers never fire, so a test runs periodic tasks itself. Deferred
+ * work runs in the next turn of the event loop.
+ */
+export function realFilesPlatform(nowMs = NOW_MS): Platform {
+  return {
+    disk: nodeDisk,
+    random: nodeRandom,
+    network: new SimWorld({ seed: 1 }).host("storage").start().platform.network,
+    clock: {
+      nowMs: () => nowMs,
+      monotonicMs: () => 0,
+      setTimer: () => ({ cancel: () => undefined }),
+      defer: (fire) => void promisesSettled().then(fire),
+    },
+  };
+}
 
 /** A topic's configuration with Kafka's defaults, small indexes, and what the test wants. */
 export function logConfig(changes: Partial<LogConfig> = {}): LogConfig {
@@ -90,7 +113,7 @@ export function openManager(
   changes: Partial<LogManagerOptions> & { readonly platform?: Platform } = {},
 ): LogManager {
   const manager = LogManager.open({
-    platform: nodePlatform,
+    platform: realFilesPlatform(),
     logger: silentLogger,
     settings: settings(logDir),
     nodeId: 1,
@@ -116,7 +139,7 @@ export function batchOf(
   count: number,
   options: BatchOptions & { readonly valueBytes?: number; readonly timestamp?: number } = {},
 ): Buffer {
-  const { valueBytes = 10, timestamp = 1_700_000_000_000, ...rest } = options;
+  const { valueBytes = 10, timestamp = NOW_MS, ...rest } = options;
   const records = Array.from({ length: count }, (_, index) => ({
     timestamp: timestamp + index,
     key: Buffer.from(`key-${index}`),
@@ -131,7 +154,7 @@ export function marker(type: "abort" | "commit", epoch: number, coordinatorEpoch
   const value = Buffer.alloc(6);
   value.writeInt32BE(coordinatorEpoch, 2);
   return buildControlBatch(
-    { timestamp: 1_700_000_000_000, key, value },
+    { timestamp: NOW_MS, key, value },
     { producerId: 7, producerEpoch: epoch, isTransactional: true },
   );
 }
