@@ -1,5 +1,5 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../records/record-batch.ts";
+import { NO_PRODUCER_ID } from "../../records/record-batch.ts";
 import { NO_DECISION, type Decision } from "../runtime/coordinator-machine.ts";
 import type { TransactionMachine } from "./transaction-machine.ts";
 import { isPrepared, NO_START_TIME, type TransactionMetadata } from "./transaction-metadata.ts";
@@ -71,7 +71,6 @@ export function decideCompletion(
           producerId: known.nextProducerId,
           producerEpoch: 0,
           previousProducerId: known.producerId,
-          lastProducerEpoch: NO_PRODUCER_EPOCH,
         }
       : {}),
     nextProducerId: NO_PRODUCER_ID,

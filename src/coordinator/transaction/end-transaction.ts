@@ -14,6 +14,7 @@ import { NEEDS_PRODUCER_ID } from "./init-producer-id.ts";
 import type { TransactionMachine } from "./transaction-machine.ts";
 import {
   isComplete,
+  isNextProducerId,
   isPrepared,
   LAST_EPOCH,
   type TransactionMetadata,
@@ -44,6 +45,7 @@ export function decideEndTransaction(
 ): EndDecision {
   const known = machine.get(end.transactionalId);
   if (known === undefined) return refuse(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  if (isNextProducerId(known, end.producerId)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS);
   const isRepeated = end.hasEpochs && isRepetition(known, end);
   if (known.producerId !== end.producerId && !isRepeated) {
     return refuse(ErrorCode.INVALID_PRODUCER_ID_MAPPING);

@@ -10,6 +10,7 @@ import type { Decision } from "../runtime/coordinator-machine.ts";
 import { decideOutcome } from "./decide-outcome.ts";
 import type { TransactionMachine } from "./transaction-machine.ts";
 import {
+  isNextProducerId,
   isPrepared,
   LAST_EPOCH,
   newTransactionalId,
@@ -49,6 +50,7 @@ export function decideInitProducerId(
     if (newProducerId === undefined) return { records: [], reply: NEEDS_PRODUCER_ID };
     return store(newTransactionalId(transactionalId, newProducerId, timeoutMs, nowMs));
   }
+  if (isNextProducerId(known, init.producerId)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS);
   if (!isOwn(known, init)) return refuse(ErrorCode.PRODUCER_FENCED);
   if (isPrepared(known)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS);
   if (known.state === "Ongoing") {

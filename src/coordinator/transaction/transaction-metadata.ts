@@ -83,6 +83,14 @@ export function isComplete({ state }: TransactionMetadata): boolean {
   return state === "CompleteCommit" || state === "CompleteAbort";
 }
 
+/**
+ * Whether this is the producer id that follows when the markers of the last epoch are written. The producer knows it
+ * from EndTxn already. It has to wait, because INVALID_PRODUCER_ID_MAPPING would end it for good.
+ */
+export function isNextProducerId(known: TransactionMetadata, producerId: number): boolean {
+  return producerId !== NO_PRODUCER_ID && producerId === known.nextProducerId;
+}
+
 export function hasPartition(
   { partitions }: TransactionMetadata,
   { topic, partition }: TransactionPartition,
