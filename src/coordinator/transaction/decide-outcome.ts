@@ -2,21 +2,38 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { NO_PRODUCER_ID } from "../../records/record-batch.ts";
 import { NO_DECISION, type Decision } from "../runtime/coordinator-machine.ts";
 import type { TransactionMachine } from "./transaction-machine.ts";
-import { isPrepared, NO_START_TIME, type TransactionMetadata } from "./transaction-metadata.ts";
+import {
+  isExhausted,
+  isPrepared,
+  LAST_EPOCH,
+  NO_START_TIME,
+  type TransactionMetadata,
+} from "./transaction-metadata.ts";
 import type { TransactionRecord } from "./transaction-records.ts";
 
-/** The greatest epoch. After it the next transaction has another producer id. */
-const EPOCH_MAX = 32_767;
+/** The greatest epoch. Only markers have it, and the next transaction has another producer id. */
+const EPOCH_MAX = LAST_EPOCH + 1;
+
+/** The decision needs a new producer id, which the caller has to allocate. */
+export const NEEDS_PRODUCER_ID = "needs a producer id";
 
 export interface Outcome {
   readonly commit: boolean;
-  /** Epoch of the markers, and of the next transaction. */
-  readonly producerEpoch: number;
-  /** The producer id of the next transaction, when the epochs of this one are exhausted. */
-  readonly nextProducerId?: number;
+  /** The markers get the next epoch, so that no late batch of the transaction can follow them. */
+  readonly bumpsEpoch: boolean;
+  /** A new producer id, after the first decision returned {@link NEEDS_PRODUCER_ID}. */
+  readonly newProducerId: number | undefined;
   readonly clientVersion?: number;
   readonly nowMs: number;
 }
+
+/** The id and the epoch of the producer's next transaction. */
+export interface NextProducer {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+}
+
+export type OutcomeReply = NextProducer | typeof NEEDS_PRODUCER_ID;
 
 /**
  * Decides to commit or abort a transaction. After the commit of that record its partitions get their markers, and
@@ -26,25 +43,29 @@ export function decideOutcome(
   machine: TransactionMachine,
   transaction: TransactionMetadata,
   outcome: Outcome,
-): Decision<TransactionRecord, undefined> {
-  const { transactionalId } = transaction;
+): Decision<TransactionRecord, OutcomeReply> {
+  const { transactionalId, producerId, producerEpoch } = transaction;
+  const changesId = outcome.bumpsEpoch && isExhausted(producerEpoch);
+  const nextProducerId = changesId ? outcome.newProducerId : NO_PRODUCER_ID;
+  if (nextProducerId === undefined) return { records: [], reply: NEEDS_PRODUCER_ID };
   const value: TransactionMetadata = {
     ...transaction,
     state: outcome.commit ? "PrepareCommit" : "PrepareAbort",
-    producerEpoch: outcome.producerEpoch,
-    lastProducerEpoch:
-      outcome.producerEpoch === transaction.producerEpoch
-        ? transaction.lastProducerEpoch
-        : transaction.producerEpoch,
-    nextProducerId: outcome.nextProducerId ?? NO_PRODUCER_ID,
+    ...(outcome.bumpsEpoch
+      ? { producerEpoch: Math.min(producerEpoch + 1, EPOCH_MAX), lastProducerEpoch: producerEpoch }
+      : {}),
+    nextProducerId,
     clientVersion: outcome.clientVersion ?? transaction.clientVersion,
     startMs: transaction.startMs === NO_START_TIME ? outcome.nowMs : transaction.startMs,
     lastUpdateMs: outcome.nowMs,
   };
   return {
     records: [{ transactionalId, value }],
-    reply: undefined,
+    reply: changesId
+      ? { producerId: nextProducerId, producerEpoch: 0 }
+      : { producerId, producerEpoch: value.producerEpoch },
     onAppended: (error) => {
+      // Markers of a decision that the next coordinator does not find could commit a part of a transaction.
       if (error === ErrorCode.NONE) machine.sendMarkers(value);
     },
   };

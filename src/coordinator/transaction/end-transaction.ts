@@ -9,8 +9,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../records/record-batch.ts";
 import type { Decision } from "../runtime/coordinator-machine.ts";
 import type { TransactionalWriter } from "./add-partitions.ts";
-import { decideOutcome } from "./decide-outcome.ts";
-import { NEEDS_PRODUCER_ID } from "./init-producer-id.ts";
+import { decideOutcome, NEEDS_PRODUCER_ID, type NextProducer } from "./decide-outcome.ts";
 import type { TransactionMachine } from "./transaction-machine.ts";
 import {
   isComplete,
@@ -92,25 +91,19 @@ function conclude(
   end: EndTransaction,
 ): EndDecision {
   const { commit, hasEpochs, newProducerId, nowMs } = end;
-  const isExhausted = hasEpochs && known.producerEpoch >= LAST_EPOCH;
-  if (isExhausted && newProducerId === undefined) return { records: [], reply: NEEDS_PRODUCER_ID };
-  const producerEpoch = hasEpochs ? known.producerEpoch + 1 : known.producerEpoch;
-  const { records, onAppended } = decideOutcome(machine, known, {
+  const decision = decideOutcome(machine, known, {
     commit,
-    producerEpoch,
-    ...(isExhausted && newProducerId !== undefined ? { nextProducerId: newProducerId } : {}),
+    bumpsEpoch: hasEpochs,
+    newProducerId,
     ...(hasEpochs ? { clientVersion: 2 } : {}),
     nowMs,
   });
-  const next =
-    isExhausted && newProducerId !== undefined
-      ? { producerId: newProducerId, producerEpoch: 0 }
-      : { producerId: known.producerId, producerEpoch };
-  return { ...succeed(next, end), records, onAppended };
+  if (decision.reply === NEEDS_PRODUCER_ID) return { records: [], reply: NEEDS_PRODUCER_ID };
+  return { ...decision, reply: succeed(decision.reply, end).reply };
 }
 
 function succeed(
-  { producerId, producerEpoch }: { readonly producerId: number; readonly producerEpoch: number },
+  { producerId, producerEpoch }: NextProducer,
   { hasEpochs }: EndTransaction,
 ): EndDecision {
   const next = hasEpochs

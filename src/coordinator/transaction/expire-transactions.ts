@@ -1,8 +1,8 @@
 import type { Clock } from "../../platform/clock.ts";
-import type { Decision } from "../runtime/coordinator-machine.ts";
-import { decideOutcome } from "./decide-outcome.ts";
+import { NO_DECISION, type Decision } from "../runtime/coordinator-machine.ts";
+import { decideOutcome, type Outcome, type OutcomeReply } from "./decide-outcome.ts";
 import type { TransactionMachine } from "./transaction-machine.ts";
-import { isComplete, LAST_EPOCH, type TransactionMetadata } from "./transaction-metadata.ts";
+import { isComplete, type TransactionMetadata } from "./transaction-metadata.ts";
 import type { TransactionRecord } from "./transaction-records.ts";
 
 /** Finds the transactions that are open for longer than their timeout. */
@@ -33,13 +33,16 @@ export class TransactionTimeouts {
 export function decideTimeout(
   machine: TransactionMachine,
   transaction: TransactionMetadata,
-  nowMs: number,
-): Decision<TransactionRecord, undefined> {
-  const known = machine.get(transaction.transactionalId);
-  if (known === undefined || known !== transaction) return { records: [], reply: undefined };
-  // No producer gets the greatest epoch, so it fences too.
-  const producerEpoch = Math.min(known.producerEpoch, LAST_EPOCH) + 1;
-  return decideOutcome(machine, known, { commit: false, producerEpoch, nowMs });
+  { newProducerId, nowMs }: Pick<Outcome, "newProducerId" | "nowMs">,
+): Decision<TransactionRecord, OutcomeReply | undefined> {
+  // An abort after a decided commit would take the records from some of the partitions.
+  if (machine.get(transaction.transactionalId) !== transaction) return NO_DECISION;
+  return decideOutcome(machine, transaction, {
+    commit: false,
+    bumpsEpoch: true,
+    newProducerId,
+    nowMs,
+  });
 }
 
 /** Deletes ids that were not used for `expirationMs`. */

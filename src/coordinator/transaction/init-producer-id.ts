@@ -7,12 +7,12 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../records/record-batch.ts";
 import type { Decision } from "../runtime/coordinator-machine.ts";
-import { decideOutcome } from "./decide-outcome.ts";
+import { decideOutcome, NEEDS_PRODUCER_ID } from "./decide-outcome.ts";
 import type { TransactionMachine } from "./transaction-machine.ts";
 import {
+  isExhausted,
   isNextProducerId,
   isPrepared,
-  LAST_EPOCH,
   newTransactionalId,
   type TransactionMetadata,
 } from "./transaction-metadata.ts";
@@ -35,9 +35,6 @@ export interface InitializedProducer {
   readonly producerEpoch: number;
 }
 
-/** The decision needs a new producer id, which the caller has to allocate. */
-export const NEEDS_PRODUCER_ID = "needs a producer id";
-
 export type InitReply = InitializedProducer | typeof NEEDS_PRODUCER_ID;
 
 export function decideInitProducerId(
@@ -55,12 +52,14 @@ export function decideInitProducerId(
   if (isPrepared(known)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS);
   if (known.state === "Ongoing") {
     // The next epoch fences the old producer. The client retries until the transaction is aborted.
-    const { records, onAppended } = decideOutcome(machine, known, {
+    const abort = decideOutcome(machine, known, {
       commit: false,
-      producerEpoch: known.producerEpoch + 1,
+      bumpsEpoch: true,
+      newProducerId,
       nowMs,
     });
-    return { ...refuse(ErrorCode.CONCURRENT_TRANSACTIONS), records, onAppended };
+    if (abort.reply === NEEDS_PRODUCER_ID) return { records: [], reply: NEEDS_PRODUCER_ID };
+    return { ...abort, reply: refuse(ErrorCode.CONCURRENT_TRANSACTIONS).reply };
   }
   const isSame =
     init.producerEpoch === NO_PRODUCER_EPOCH || init.producerEpoch === known.producerEpoch;
@@ -70,7 +69,7 @@ export function decideInitProducerId(
   const lastProducerEpoch =
     init.producerEpoch === NO_PRODUCER_EPOCH ? NO_PRODUCER_EPOCH : known.producerEpoch;
   const next = { ...known, timeoutMs, lastProducerEpoch, ...emptyAt(nowMs) };
-  if (known.producerEpoch < LAST_EPOCH) {
+  if (!isExhausted(known.producerEpoch)) {
     return store({ ...next, producerEpoch: known.producerEpoch + 1 });
   }
   if (newProducerId === undefined) return { records: [], reply: NEEDS_PRODUCER_ID };
@@ -85,7 +84,7 @@ function emptyAt(nowMs: number): Partial<TransactionMetadata> {
 /** Whether the transactional id has this producer id, or had it until its epochs were exhausted. */
 function isOwn(known: TransactionMetadata, { producerId, producerEpoch }: InitProducerId): boolean {
   if (producerId === NO_PRODUCER_ID || producerId === known.producerId) return true;
-  return producerId === known.previousProducerId && producerEpoch >= LAST_EPOCH;
+  return producerId === known.previousProducerId && isExhausted(producerEpoch);
 }
 
 function store(value: TransactionMetadata): Decision<TransactionRecord, InitReply> {

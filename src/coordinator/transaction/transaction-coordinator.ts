@@ -1,3 +1,4 @@
+import { assert } from "../../core/assert.ts";
 import type { MetadataDelta } from "../../metadata/delta.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
@@ -12,7 +13,7 @@ import {
   type AddPartitions,
   type TransactionalWriter,
 } from "./add-partitions.ts";
-import { decideCompletion } from "./decide-outcome.ts";
+import { decideCompletion, NEEDS_PRODUCER_ID } from "./decide-outcome.ts";
 import {
   decideEndTransaction,
   type EndedTransaction,
@@ -21,7 +22,6 @@ import {
 import { decideExpiry, decideTimeout, TransactionTimeouts } from "./expire-transactions.ts";
 import {
   decideInitProducerId,
-  NEEDS_PRODUCER_ID,
   type InitializedProducer,
   type InitProducerId,
 } from "./init-producer-id.ts";
@@ -50,6 +50,12 @@ export interface TransactionCoordinatorOptions {
 const COMPLETION_RETRY_MS = 100;
 
 type Decide<T> = (machine: TransactionMachine) => Decision<TransactionRecord, T>;
+
+/** The reply of a decision whose records are committed, or an error. */
+interface Written<T> {
+  readonly error: ErrorCode;
+  readonly value?: T | undefined;
+}
 
 /** The transactional ids whose partition of `__transaction_state` this broker leads. */
 export class TransactionCoordinator {
@@ -122,9 +128,10 @@ export class TransactionCoordinator {
     if (timeoutMs <= 0 || timeoutMs > this.#options.settings.timeoutMaxMs) {
       return failed(ErrorCode.INVALID_TRANSACTION_TIMEOUT);
     }
-    return this.#withProducerId(transactionalId, (newProducerId) => (machine) => {
-      return decideInitProducerId(machine, { ...init, newProducerId, nowMs: this.#nowMs });
-    });
+    const reply = await this.#withProducerId(transactionalId, (machine, newProducerId) =>
+      decideInitProducerId(machine, { ...init, newProducerId, nowMs: this.#nowMs }),
+    );
+    return reply.value ?? failed(reply.error);
   }
 
   /** Adds partitions to a transaction. */
@@ -146,9 +153,10 @@ export class TransactionCoordinator {
   async endTransaction(
     end: Omit<EndTransaction, "newProducerId" | "nowMs">,
   ): Promise<EndedTransaction> {
-    return this.#withProducerId(end.transactionalId, (newProducerId) => (machine) => {
-      return decideEndTransaction(machine, { ...end, newProducerId, nowMs: this.#nowMs });
-    });
+    const reply = await this.#withProducerId(end.transactionalId, (machine, newProducerId) =>
+      decideEndTransaction(machine, { ...end, newProducerId, nowMs: this.#nowMs }),
+    );
+    return reply.value ?? failed(reply.error);
   }
 
   /** The state of an id, or an error. */
@@ -184,28 +192,25 @@ export class TransactionCoordinator {
   }
 
   /** Runs a decision. If it needs a new producer id, runs it again with one. */
-  async #withProducerId(
+  async #withProducerId<T>(
     transactionalId: string,
-    decideWith: (
+    decide: (
+      machine: TransactionMachine,
       newProducerId: number | undefined,
-    ) => Decide<InitializedProducer | typeof NEEDS_PRODUCER_ID>,
-  ): Promise<InitializedProducer> {
-    const first = await this.#write(transactionalId, decideWith(undefined));
-    if (first.value === undefined) return failed(first.error);
-    if (first.value !== NEEDS_PRODUCER_ID) return first.value;
-    const producerId = await this.#options.newProducerId();
-    if (producerId === undefined) return failed(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
-    const second = await this.#write(transactionalId, decideWith(producerId));
-    if (second.value === undefined) return failed(second.error);
-    return second.value === NEEDS_PRODUCER_ID
-      ? failed(ErrorCode.CONCURRENT_TRANSACTIONS)
-      : second.value;
+    ) => Decision<TransactionRecord, T | typeof NEEDS_PRODUCER_ID>,
+  ): Promise<Written<T>> {
+    for (let newProducerId: number | undefined; ;) {
+      const { error, value } = await this.#write(transactionalId, (machine) =>
+        decide(machine, newProducerId),
+      );
+      if (value !== NEEDS_PRODUCER_ID) return { error, value };
+      assert(newProducerId === undefined, "a decision needs one producer id at most");
+      newProducerId = await this.#options.newProducerId();
+      if (newProducerId === undefined) return { error: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS };
+    }
   }
 
-  #write<T>(
-    transactionalId: string,
-    decide: Decide<T>,
-  ): Promise<{ readonly error: ErrorCode; readonly value?: T }> {
+  #write<T>(transactionalId: string, decide: Decide<T>): Promise<Written<T>> {
     const partition = this.partitionFor(transactionalId);
     if (partition === undefined) {
       return Promise.resolve({ error: ErrorCode.COORDINATOR_NOT_AVAILABLE });
@@ -213,10 +218,7 @@ export class TransactionCoordinator {
     return this.#writeTo(partition, decide);
   }
 
-  #writeTo<T>(
-    partition: number,
-    decide: Decide<T>,
-  ): Promise<{ readonly error: ErrorCode; readonly value?: T }> {
+  #writeTo<T>(partition: number, decide: Decide<T>): Promise<Written<T>> {
     return new Promise((resolve) => {
       this.#runtime.write<T>(partition, {
         decide,
@@ -267,8 +269,8 @@ export class TransactionCoordinator {
       if (!(machine instanceof TransactionMachine)) continue;
       this.#completeForgotten(machine);
       for (const transaction of this.#timeouts.expired(machine)) {
-        await this.#writeTo(partition, (current) =>
-          decideTimeout(current, transaction, this.#nowMs),
+        await this.#withProducerId(transaction.transactionalId, (current, newProducerId) =>
+          decideTimeout(current, transaction, { newProducerId, nowMs: this.#nowMs }),
         );
       }
     }

@@ -75,6 +75,14 @@ export function newTransactionalId(
   };
 }
 
+/**
+ * Whether a producer with this epoch needs a new id instead of the next epoch. A producer with the greatest epoch could
+ * not be fenced, so its late batches would join later transactions.
+ */
+export function isExhausted(producerEpoch: number): boolean {
+  return producerEpoch >= LAST_EPOCH;
+}
+
 export function isPrepared({ state }: TransactionMetadata): boolean {
   return state === "PrepareCommit" || state === "PrepareAbort";
 }
