@@ -6,7 +6,6 @@ import {
   isExhausted,
   isPrepared,
   LAST_EPOCH,
-  NO_START_TIME,
   type TransactionMetadata,
 } from "./transaction-metadata.ts";
 import type { TransactionRecord } from "./transaction-records.ts";
@@ -56,7 +55,7 @@ export function decideOutcome(
       : {}),
     nextProducerId,
     clientVersion: outcome.clientVersion ?? transaction.clientVersion,
-    startMs: transaction.startMs === NO_START_TIME ? outcome.nowMs : transaction.startMs,
+    startMs: transaction.state === "Ongoing" ? transaction.startMs : outcome.nowMs,
     lastUpdateMs: outcome.nowMs,
   };
   return {

@@ -14,6 +14,7 @@ import {
   isNextProducerId,
   isPrepared,
   newTransactionalId,
+  NO_START_TIME,
   type TransactionMetadata,
 } from "./transaction-metadata.ts";
 import type { TransactionRecord } from "./transaction-records.ts";
@@ -78,7 +79,7 @@ export function decideInitProducerId(
 }
 
 function emptyAt(nowMs: number): Partial<TransactionMetadata> {
-  return { state: "Empty", partitions: [], startMs: -1, lastUpdateMs: nowMs };
+  return { state: "Empty", partitions: [], startMs: NO_START_TIME, lastUpdateMs: nowMs };
 }
 
 /** Whether the transactional id has this producer id, or had it until its epochs were exhausted. */
