@@ -2,30 +2,33 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { buildBatch } from "../../records/build.ts";
+import { SimClock } from "../../simulator/sim-clock.ts";
 import { silentLogger } from "../../telemetry/logger.ts";
 import { MemoryLog } from "../runtime/memory-log.fixture.ts";
-import { START_MS, TestClock } from "../runtime/test-clock.fixture.ts";
 import type { TransactionMarker } from "./marker-sender.ts";
-import { newTransactionalId } from "./transaction-metadata.ts";
-import { encodeTransactionRecord } from "./transaction-records.ts";
 import { TransactionCoordinator } from "./transaction-coordinator.ts";
+import { ID, idIn, INVOICES, ORDERS, TIMEOUT_MS } from "./transaction-machine.fixture.ts";
+import { newTransactionalId, type TransactionMetadata } from "./transaction-metadata.ts";
+import { encodeTransactionRecord } from "./transaction-records.ts";
 
-const ID = "payments";
-const ORDERS = { topic: "orders", partition: 0 };
-const TIMEOUT_MS = 60_000;
-const DAY_MS = 86_400_000;
+const START_MS = 1_700_000_000_000;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const LAST_EPOCH = 32_766;
 
 /** A coordinator of one partition, and the markers that it sends. */
 class Setting {
-  readonly clock = new TestClock();
+  readonly clock = new SimClock({ startMs: START_MS });
   readonly log: MemoryLog;
   readonly coordinator: TransactionCoordinator;
   readonly markers: TransactionMarker[] = [];
   /** Errors of the next markers. */
   readonly markerErrors: ErrorCode[] = [];
+  /** Allocates a producer id. */
+  allocate = (): number | undefined => this.#nextProducerId++;
   #nextProducerId = 1000;
 
-  constructor(log = new MemoryLog()) {
+  constructor(log = new MemoryLog(), { isElected = true } = {}) {
     this.log = log;
     this.coordinator = new TransactionCoordinator({
       clock: this.clock,
@@ -40,46 +43,50 @@ class Setting {
         },
         timeoutMaxMs: 900_000,
         timeoutCheckIntervalMs: 10_000,
-        idExpirationMs: 7 * DAY_MS,
-        idExpirationCheckIntervalMs: 3_600_000,
+        idExpirationMs: 2 * HOUR_MS,
+        idExpirationCheckIntervalMs: HOUR_MS,
       },
-      newProducerId: () => Promise.resolve(this.#nextProducerId++),
+      newProducerId: () => Promise.resolve(this.allocate()),
       writeMarker: (_partition, marker) => {
         const error = this.markerErrors.shift() ?? ErrorCode.NONE;
         if (error === ErrorCode.NONE) this.markers.push(marker);
         return Promise.resolve(error);
       },
     });
+    if (!isElected) return;
     this.coordinator.start(1);
     this.coordinator.onElected(0, 5);
-    this.clock.advance();
   }
 
-  /** Advances the time until a request has its result. */
-  async done<T>(request: Promise<T>): Promise<T> {
-    let isDone = false;
-    void request.finally(() => (isDone = true));
-    while (!isDone) await this.pass(0);
-    return request;
+  /** Sends a request after all that is due now, and advances the time until it has its result. */
+  async done<T>(request: () => Promise<T>): Promise<T> {
+    await this.pass(0);
+    return this.clock.wait(request(), 1000);
   }
 
   async pass(durationMs: number): Promise<void> {
-    for (let i = 0; i < 10; i++) await Promise.resolve();
-    this.clock.advance(durationMs);
-    for (let i = 0; i < 10; i++) await Promise.resolve();
-    this.clock.advance(0);
+    await this.clock.advance(durationMs);
   }
 
-  async init(producerId = -1, producerEpoch = -1): Promise<[string, number, number]> {
-    const init = { transactionalId: ID, timeoutMs: TIMEOUT_MS, producerId, producerEpoch };
-    const result = await this.done(this.coordinator.initProducerId(init));
+  /** No partition takes its marker until {@link markerErrors} is emptied. */
+  refuseMarkers(): void {
+    this.markerErrors.push(...Array<ErrorCode>(1000).fill(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+  }
+
+  async init(
+    producerId = -1,
+    producerEpoch = -1,
+    timeoutMs = TIMEOUT_MS,
+  ): Promise<[string, number, number]> {
+    const init = { transactionalId: ID, timeoutMs, producerId, producerEpoch };
+    const result = await this.done(() => this.coordinator.initProducerId(init));
     return [errorName(result.errorCode), result.producerId, result.producerEpoch];
   }
 
   async add(producerId: number, producerEpoch: number): Promise<string> {
     const writer = { transactionalId: ID, producerId, producerEpoch };
     const add = { ...writer, partitions: [ORDERS], clientVersion: 2 };
-    return errorName(await this.done(this.coordinator.addPartitions(add)));
+    return errorName(await this.done(() => this.coordinator.addPartitions(add)));
   }
 
   async end(
@@ -89,7 +96,7 @@ class Setting {
   ): Promise<[string, number, number]> {
     const { commit = true, hasEpochs = true } = options;
     const end = { transactionalId: ID, producerId, producerEpoch, commit, hasEpochs };
-    const result = await this.done(this.coordinator.endTransaction(end));
+    const result = await this.done(() => this.coordinator.endTransaction(end));
     return [errorName(result.errorCode), result.producerId, result.producerEpoch];
   }
 
@@ -97,6 +104,32 @@ class Setting {
     const known = this.coordinator.describe(ID);
     return typeof known === "number" ? errorName(known) : known.state;
   }
+}
+
+/** A log in which an earlier coordinator has left a state. */
+function logWith(value: TransactionMetadata): MemoryLog {
+  const log = new MemoryLog();
+  log.put(
+    0,
+    buildBatch([{ timestamp: 0, ...encodeTransactionRecord({ transactionalId: ID, value }) }]),
+  );
+  return log;
+}
+
+/** Producer 900 has an open transaction with its last epoch. */
+async function inLastEpoch(): Promise<Setting> {
+  const known = newTransactionalId(ID, 900, TIMEOUT_MS, START_MS);
+  const setting = new Setting(logWith({ ...known, producerEpoch: LAST_EPOCH }));
+  assert.equal(await setting.add(900, LAST_EPOCH), "NONE");
+  return setting;
+}
+
+/** Producer 1000 has an open transaction with epoch 0. */
+async function inTransaction(): Promise<Setting> {
+  const setting = new Setting();
+  await setting.init();
+  assert.equal(await setting.add(1000, 0), "NONE");
+  return setting;
 }
 
 test("a transaction starts with its first partition and ends with a marker of the next epoch", async () => {
@@ -135,10 +168,8 @@ test("producers before KIP-890 keep their epoch", async () => {
 });
 
 test("the next transaction can be aborted while the markers of the last one are written", async () => {
-  const setting = new Setting();
-  await setting.init();
-  await setting.add(1000, 0);
-  setting.markerErrors.push(...Array<ErrorCode>(1000).fill(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+  const setting = await inTransaction();
+  setting.refuseMarkers();
   assert.deepEqual(await setting.end(1000, 0), ["NONE", 1000, 1]);
   assert.equal(setting.state, "PrepareCommit");
   assert.deepEqual(await setting.end(1000, 1, { commit: false }), [
@@ -153,9 +184,7 @@ test("the next transaction can be aborted while the markers of the last one are 
 });
 
 test("a new producer aborts the transaction of the old one and fences it", async () => {
-  const setting = new Setting();
-  await setting.init();
-  await setting.add(1000, 0);
+  const setting = await inTransaction();
   assert.deepEqual(await setting.init(), ["CONCURRENT_TRANSACTIONS", -1, -1]);
   await setting.pass(0);
   assert.deepEqual(
@@ -178,10 +207,8 @@ test("a repeated request gets the same epoch, and other producers are fenced (KI
 });
 
 test("markers are sent until every partition has one, also by the next coordinator", async () => {
-  const setting = new Setting();
-  await setting.init();
-  await setting.add(1000, 0);
-  setting.markerErrors.push(...Array<ErrorCode>(1000).fill(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+  const setting = await inTransaction();
+  setting.refuseMarkers();
   await setting.end(1000, 0);
   await setting.pass(1000);
   assert.equal(setting.state, "PrepareCommit");
@@ -197,9 +224,7 @@ test("markers are sent until every partition has one, also by the next coordinat
 });
 
 test("a transaction is aborted after its timeout, and its producer is fenced", async () => {
-  const setting = new Setting();
-  await setting.init();
-  await setting.add(1000, 0);
+  const setting = await inTransaction();
   await setting.pass(TIMEOUT_MS - 1000);
   assert.equal(setting.state, "Ongoing");
   for (let i = 0; i < 3; i++) await setting.pass(10_000);
@@ -209,39 +234,200 @@ test("a transaction is aborted after its timeout, and its producer is fenced", a
 });
 
 test("a transaction is aborted after its timeout, also if the wall clock was set back", async () => {
-  const setting = new Setting();
-  await setting.init();
-  await setting.add(1000, 0);
-  setting.clock.setBackMs = DAY_MS;
+  const setting = await inTransaction();
+  setting.clock.shiftWallClock(-DAY_MS);
   await setting.pass(TIMEOUT_MS);
   assert.equal(setting.state, "Ongoing");
   for (let i = 0; i < 3; i++) await setting.pass(10_000);
   assert.equal(setting.state, "CompleteAbort");
 });
 
-test("a producer with exhausted epochs gets a new id", async () => {
-  const epoch = 32_766;
-  const known = newTransactionalId(ID, 900, TIMEOUT_MS, START_MS);
-  const value = { ...known, producerEpoch: epoch };
-  const { key, value: body } = encodeTransactionRecord({ transactionalId: ID, value });
-  const log = new MemoryLog();
-  log.put(0, buildBatch([{ timestamp: 0, key, value: body }]));
-  const setting = new Setting(log);
-  await setting.add(900, epoch);
-  const [error, nextId, nextEpoch] = await setting.end(900, epoch);
-  assert.deepEqual([error, nextId === 1000, nextEpoch], ["NONE", true, 0]);
-  await setting.pass(0);
+test("a producer with exhausted epochs gets a new id, and can use it when the markers are written", async () => {
+  const setting = await inLastEpoch();
+  setting.refuseMarkers();
+  assert.deepEqual(await setting.end(900, LAST_EPOCH), ["NONE", 1000, 0]);
+  assert.equal(await setting.add(1000, 0), "CONCURRENT_TRANSACTIONS");
+  setting.markerErrors.length = 0;
+  await setting.pass(100);
   assert.equal(setting.markers[0]?.producerEpoch, 32_767);
-  assert.deepEqual(await setting.end(900, epoch), ["NONE", nextId, 0]);
-  assert.equal(await setting.add(nextId, 0), "NONE");
+  assert.deepEqual(await setting.end(900, LAST_EPOCH), ["NONE", 1000, 0]);
+  assert.deepEqual(await setting.init(900, LAST_EPOCH), ["NONE", 1000, 0]);
+  assert.equal(await setting.add(1000, 0), "NONE");
+});
+
+test("a producer whose last epoch has timed out continues with a new id", async () => {
+  const setting = await inLastEpoch();
+  await setting.pass(TIMEOUT_MS + 10_000);
+  assert.deepEqual(await setting.end(900, LAST_EPOCH, { commit: false }), ["NONE", 1000, 0]);
+  assert.equal(await setting.add(1000, 0), "NONE");
+  assert.deepEqual(await setting.end(1000, 0), ["NONE", 1000, 1]);
 });
 
 test("unused ids are deleted", async () => {
   const setting = new Setting();
   await setting.init();
-  await setting.pass(3_600_000);
+  await setting.pass(2 * HOUR_MS - 1);
   assert.equal(setting.state, "Empty");
-  for (let hour = 0; hour < 7 * 24 + 1; hour++) await setting.pass(3_600_000);
+  await setting.pass(1);
   assert.equal(setting.state, "TRANSACTIONAL_ID_NOT_FOUND");
   assert.equal(await setting.add(1000, 0), "INVALID_PRODUCER_ID_MAPPING");
+});
+
+for (const [timeoutMs, answer] of [
+  [-1, "INVALID_TRANSACTION_TIMEOUT"],
+  [0, "INVALID_TRANSACTION_TIMEOUT"],
+  [1, "NONE"],
+  [900_000, "NONE"],
+  [900_001, "INVALID_TRANSACTION_TIMEOUT"],
+] as const) {
+  test(`a transaction timeout of ${timeoutMs} ms, where 900000 are allowed: ${answer}`, async () => {
+    assert.equal((await new Setting().init(-1, -1, timeoutMs))[0], answer);
+  });
+}
+
+const writer = { transactionalId: ID, producerId: 1000, producerEpoch: 0 };
+
+function elect(coordinator: TransactionCoordinator): void {
+  coordinator.start(1);
+  coordinator.onElected(0, 5);
+}
+
+// prettier-ignore
+const absences: [string, (coordinator: TransactionCoordinator) => void, string, unknown][] = [
+  ["has not started", (coordinator) => coordinator.onElected(0, 5), "COORDINATOR_NOT_AVAILABLE", ErrorCode.COORDINATOR_NOT_AVAILABLE],
+  ["does not lead the partition", (coordinator) => coordinator.start(1), "NOT_COORDINATOR", []],
+  ["is loading the partition", elect, "COORDINATOR_LOAD_IN_PROGRESS", ErrorCode.COORDINATOR_LOAD_IN_PROGRESS],
+  ["has resigned", (coordinator) => (elect(coordinator), coordinator.onResigned(0, 6)), "NOT_COORDINATOR", []],
+  ["is closed", (coordinator) => (elect(coordinator), coordinator.close()), "COORDINATOR_NOT_AVAILABLE", []],
+];
+for (const [name, prepare, answer, listed] of absences) {
+  test(`a coordinator that ${name} answers every request with ${answer}`, async () => {
+    const setting = new Setting(logWith(idIn("Ongoing")), { isElected: false });
+    const { coordinator } = setting;
+    prepare(coordinator);
+    assert.deepEqual(coordinator.list(), listed);
+    assert.equal(setting.state, answer);
+    assert.equal(errorName(coordinator.verify(writer, ORDERS)), answer);
+    const [added, ...others] = await setting.clock.wait(
+      Promise.all([
+        coordinator.addPartitions({ ...writer, partitions: [ORDERS], clientVersion: 2 }),
+        coordinator.initProducerId({ ...writer, timeoutMs: TIMEOUT_MS }),
+        coordinator.endTransaction({ ...writer, commit: true, hasEpochs: true }),
+      ]),
+    );
+    assert.equal(errorName(added), answer);
+    const failure = { errorCode: added, producerId: -1, producerEpoch: -1 };
+    assert.deepEqual(others, [failure, failure]);
+  });
+}
+
+test("a loaded coordinator lists, describes and verifies what the one before it has left", async () => {
+  const known = idIn("Ongoing", { ...writer, startMs: START_MS });
+  const setting = new Setting(logWith(known));
+  const { coordinator } = setting;
+  await setting.pass(0);
+  assert.deepEqual([coordinator.list(), coordinator.describe(ID)], [[known], known]);
+  assert.equal(coordinator.verify(writer, ORDERS), ErrorCode.NONE);
+  assert.equal(coordinator.verify(writer, INVOICES), ErrorCode.TRANSACTION_ABORTABLE);
+});
+
+test("a dead id is not found", async () => {
+  const setting = new Setting(logWith(idIn("Dead")));
+  await setting.pass(0);
+  assert.equal(setting.state, "TRANSACTIONAL_ID_NOT_FOUND");
+});
+
+test("a producer has to ask again while no producer id can be allocated", async () => {
+  const setting = new Setting();
+  setting.allocate = () => undefined;
+  assert.deepEqual(await setting.init(), ["COORDINATOR_LOAD_IN_PROGRESS", -1, -1]);
+  assert.equal(setting.log.appends, 0);
+});
+
+test("a coordinator that resigns while it allocates a producer id does not give it out", async () => {
+  const setting = new Setting();
+  setting.allocate = () => (setting.coordinator.onResigned(0, 6), 1000);
+  assert.deepEqual(await setting.init(), ["NOT_COORDINATOR", -1, -1]);
+});
+
+test("an abort that could not be written fences nobody, and sends no marker", async () => {
+  const setting = await inTransaction();
+  setting.log.failNextAppend = ErrorCode.NOT_ENOUGH_REPLICAS;
+  assert.deepEqual(await setting.init(), ["COORDINATOR_NOT_AVAILABLE", -1, -1]);
+  assert.deepEqual([setting.state, setting.markers], ["Ongoing", []]);
+  assert.deepEqual(await setting.end(1000, 0), ["NONE", 1000, 1]);
+});
+
+test("a completion that could not be written is tried again, without further markers", async () => {
+  const setting = await inTransaction();
+  setting.markerErrors.push(ErrorCode.REQUEST_TIMED_OUT);
+  await setting.end(1000, 0);
+  setting.log.failNextAppend = ErrorCode.NOT_ENOUGH_REPLICAS;
+  await setting.pass(199);
+  assert.equal(setting.state, "PrepareCommit");
+  await setting.pass(1);
+  assert.deepEqual([setting.state, setting.markers.length], ["CompleteCommit", 1]);
+});
+
+test("a decision that is committed after its request has timed out gets its markers", async () => {
+  const setting = await inTransaction();
+  await setting.end(1000, 0);
+  await setting.add(1000, 1);
+  setting.log.commitAtOnce = false;
+  assert.deepEqual(await setting.end(1000, 1), ["COORDINATOR_NOT_AVAILABLE", -1, -1]);
+  await setting.pass(10_000);
+  assert.deepEqual([setting.state, setting.markers.length], ["Ongoing", 1]);
+  setting.log.commitAtOnce = true;
+  setting.log.commitAll();
+  await setting.pass(10_000);
+  assert.deepEqual([setting.state, setting.markers.length], ["CompleteCommit", 2]);
+});
+
+test("a partition that was away for long gets its marker once", async () => {
+  const setting = await inTransaction();
+  setting.refuseMarkers();
+  await setting.end(1000, 0);
+  await setting.pass(25_000);
+  setting.markerErrors.length = 0;
+  await setting.pass(1000);
+  assert.deepEqual([setting.state, setting.markers.length], ["CompleteCommit", 1]);
+});
+
+test("a transaction whose marker was fenced is not completed", async () => {
+  const setting = await inTransaction();
+  setting.markerErrors.push(ErrorCode.TRANSACTION_COORDINATOR_FENCED);
+  await setting.end(1000, 0);
+  await setting.pass(1000);
+  assert.equal(setting.state, "PrepareCommit");
+});
+
+// prettier-ignore
+const changesOfRole: [string, (coordinator: TransactionCoordinator) => void, number[]][] = [
+  ["has resigned sends no markers", (coordinator) => coordinator.onResigned(0, 6), []],
+  ["is closed sends no markers", (coordinator) => coordinator.close(), []],
+  ["is elected again sends the markers with its new epoch only", (coordinator) => coordinator.onElected(0, 7), [7]],
+];
+for (const [name, change, epochs] of changesOfRole) {
+  test(`a coordinator that ${name}`, async () => {
+    const setting = await inTransaction();
+    setting.refuseMarkers();
+    await setting.end(1000, 0);
+    change(setting.coordinator);
+    setting.markerErrors.length = 0;
+    await setting.pass(30_000);
+    assert.deepEqual(
+      setting.markers.map(({ coordinatorEpoch }) => coordinatorEpoch),
+      epochs,
+    );
+  });
+}
+
+test("a closed coordinator leaves no timer, also if it was aborting a transaction", async () => {
+  const setting = await inTransaction();
+  setting.log.commitAtOnce = false;
+  await setting.pass(TIMEOUT_MS + 10_000);
+  assert.equal(setting.log.isCommitted(0), false);
+  setting.coordinator.close();
+  await setting.pass(0);
+  assert.equal(setting.clock.nextAtMs, undefined);
 });

@@ -1,7 +1,7 @@
 /** Records of `__transaction_state`: the complete state of an id, or null for a tombstone. */
 
 import { MoldauError } from "../../core/errors.ts";
-import { codecOf, decodeMessage, encodeMessage } from "../../protocol/codec.ts";
+import { decodeMessage, encodeMessage } from "../../protocol/codec.ts";
 import {
   transactionLogKey,
   transactionLogValue,
@@ -74,7 +74,6 @@ export function decodeTransactionRecord(
       `version ${version} of the transactional id ${transactionalId}`,
     );
   }
-  codecOf(transactionLogValue, version);
   const stored = decodeMessage(transactionLogValue, version, value.subarray(NUMBER_BYTES));
   const state = transactionStates[stored.transactionStatus];
   if (state === undefined) {
