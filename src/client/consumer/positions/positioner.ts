@@ -225,9 +225,9 @@ export class Positioner {
     if ("offset" in place) return new Map(partitions.map((one) => [one, place]));
     if ("offsets" in place) return this.#findAmong(partitions, place.offsets);
     if ("last" in place) return this.#findLast(partitions, place.last);
-    const { nowMs } = this.#context.cluster.platform.clock;
+    const { clock } = this.#context.cluster.platform;
     const timestamp =
-      "time" in place ? Number(place.time) : Math.max(0, nowMs() - place.durationMs);
+      "time" in place ? Number(place.time) : Math.max(0, clock.nowMs() - place.durationMs);
     return this.#findTime(partitions, timestamp);
   }
 
