@@ -387,13 +387,13 @@ export class ProducerEngine {
     { signal, timeoutMs }: FlushOptions = {},
     failures: FailureReports = this.#failures,
   ): Promise<void> {
-    await this.#bounded(this.#accumulator.flush(), "flushed", { signal, timeoutMs });
+    await this.#bounded(this.#flushed(), "flushed", { signal, timeoutMs });
     failures.throwNew();
   }
 
   /** Does the same without reporting posted records. */
   drain(): Promise<void> {
-    return this.#accumulator.flush();
+    return this.#flushed();
   }
 
   get isClosed(): boolean {
@@ -414,7 +414,7 @@ export class ProducerEngine {
   async #close({ drainMs, signal }: CloseOptions, failures: FailureReports): Promise<void> {
     try {
       if (drainMs !== 0) {
-        const drained = this.#accumulator.flush();
+        const drained = this.#flushed();
         await this.#bounded(drained, "drained", { signal, timeoutMs: drainMs });
       }
     } catch (thrown) {
@@ -428,6 +428,12 @@ export class ProducerEngine {
       this.#cluster.metrics.remove(this.metrics);
     }
     failures.throwNew();
+  }
+
+  /** Resolves when all current records are acknowledged or have failed; with acks 0, when they have left the process. */
+  #flushed(): Promise<void> {
+    const flushed = this.#accumulator.flush();
+    return this.options.acks === 0 ? flushed.then(() => this.#sender.posted()) : flushed;
   }
 
   /** Fails all records that were not sent. Resolves when those in flight are answered. */

@@ -348,6 +348,21 @@ export class Sender {
     }
   }
 
+  /**
+   * Resolves when the requests without a response have left the process, or after the request timeout. A connection
+   * that is closed earlier drops them, although their records count as sent.
+   */
+  posted(): Promise<void> {
+    const writing = [...this.#links.values()].flatMap((link) => link.connection?.posted() ?? []);
+    return new Promise((resolve) => {
+      const timer = this.#clock.setTimer(this.#parts.options.requestTimeoutMs, resolve);
+      void Promise.all(writing).then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+
   #answered(link: BrokerLink, request: ProduceRequest, response: ProduceResponse): void {
     if (this.#isClosed) return;
     link.inFlight--;
