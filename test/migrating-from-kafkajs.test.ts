@@ -7,8 +7,9 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import * as moldau from "../src/index.ts";
 import { scratchFolder } from "./cli/moldau.fixture.ts";
-import { eventually } from "./client/consumer-scene.ts";
-import { startTarget, uniqueName, type Target } from "./client/target.ts";
+import { eventually } from "../src/simulator/eventually.fixture.ts";
+import { uniqueName, type Target } from "./client/target.ts";
+import { startRealTarget } from "./real-time/client/real-target.fixture.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const page = fs.readFileSync(join(root, "docs", "migrating-from-kafkajs.md"), "utf8");
@@ -20,7 +21,7 @@ const BLOCK_TIMEOUT_MS = 60_000;
 let target: Target;
 
 before(async () => {
-  target = await startTarget();
+  target = await startRealTarget();
 });
 
 after(async () => {
@@ -187,18 +188,18 @@ test(
       const first = read();
       if (!oldFirst) await first.ready();
       const old = oldFirst || (await joinWithKafkajs(group, topic));
-      await eventually("both have a part", () => {
+      await eventually(target.clock, "both have a part", () => {
         return first.assignment.length === 2 && old.partitions.length === 2;
       });
       const second = read();
       await old.disconnect();
-      await eventually("the others have all", () => {
+      await eventually(target.clock, "the others have all", () => {
         return first.assignment.length === 2 && second.assignment.length === 2;
       });
       const back = await joinWithKafkajs(group, topic);
       await first.close();
       await second.close();
-      await eventually("it has all", () => back.partitions.length === 4);
+      await eventually(target.clock, "it has all", () => back.partitions.length === 4);
       await back.disconnect();
     }
     await kafka.admin.deleteTopics([topic]);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { startTarget, uniqueName, type Target } from "../client/target.ts";
+import { uniqueName, type Target } from "../client/target.ts";
+import { startRealTarget } from "../real-time/client/real-target.fixture.ts";
 import {
   jsonLines,
   moldauHere,
@@ -17,7 +18,7 @@ export class Session {
   }
 
   static async open(settings: readonly string[] = []): Promise<Session> {
-    return new Session(await startTarget(settings));
+    return new Session(await startRealTarget(settings));
   }
 
   close(): Promise<void> {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { startAdmin, until, type AdminScene } from "./admin-scene.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { startAdmin, type AdminScene } from "./admin-scene.ts";
 import { uniqueName } from "./target.ts";
 
 let scene: AdminScene;
@@ -96,7 +97,7 @@ test("SCRAM users are created and deleted, and passwords are not sent", async ()
   await admin.alterUserScramCredentials([
     { user, mechanism: "SCRAM-SHA-512", password, iterations: 8_192 },
   ]);
-  await until(async () => {
+  await eventually(scene.clock, "the user has both credentials", async () => {
     const [found] = await admin.describeUserScramCredentials([user]);
     return found?.value?.length === 2;
   });
@@ -134,7 +135,11 @@ test("quotas are set, described and removed", async () => {
       ["ip 10.1.2.3", "INVALID_REQUEST"],
     ],
   );
-  await until(async () => (await admin.describeClientQuotas({ user })).length === 2);
+  await eventually(
+    scene.clock,
+    "both quotas are known",
+    async () => (await admin.describeClientQuotas({ user })).length === 2,
+  );
   const strict = await admin.describeClientQuotas({ user }, { strict: true });
   assert.deepEqual(strict, [{ entity: { user }, quotas: { consumer_byte_rate: 5_000 } }]);
   const any = await admin.describeClientQuotas({ user: { any: true }, "client-id": "shop" });
@@ -143,7 +148,11 @@ test("quotas are set, described and removed", async () => {
     { entity: both, quotas: { producer_byte_rate: null, request_percentage: null } },
     { entity: { user }, quotas: { consumer_byte_rate: null } },
   ]);
-  await until(async () => (await admin.describeClientQuotas({ user })).length === 0);
+  await eventually(
+    scene.clock,
+    "the quotas are removed",
+    async () => (await admin.describeClientQuotas({ user })).length === 0,
+  );
   assert.deepEqual(await admin.describeClientQuotas({ user: null }), []);
 });
 

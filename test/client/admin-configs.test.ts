@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { startAdmin, until, type AdminScene } from "./admin-scene.ts";
-import { skipOnMoldau, uniqueName } from "./target.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { startAdmin, type AdminScene } from "./admin-scene.ts";
+import { uniqueName } from "./target.ts";
 
 let scene: AdminScene;
 
@@ -16,7 +17,7 @@ test("configs have their type, source and documentation", async (t) => {
   const name = await scene.topic(t);
   const resource = { type: "topic", name } as const;
   await admin.alterConfigs(resource, { "retention.ms": 1_000 });
-  await until(async () => {
+  await eventually(scene.clock, "the config is set", async () => {
     const [entry] = await admin.describeConfigs(resource, { names: ["retention.ms"] });
     return entry?.isDefault === false;
   });
@@ -59,18 +60,26 @@ test("configs are set, appended to, subtracted from and reset", async (t) => {
     return entry?.value;
   };
   await admin.alterConfigs(resource, { "cleanup.policy": "compact" });
-  await until(async () => (await policy()) === "compact");
+  await eventually(
+    scene.clock,
+    "the policy is compact",
+    async () => (await policy()) === "compact",
+  );
   await admin.alterConfigs(resource, [
     { name: "cleanup.policy", value: "delete", operation: "append" },
   ]);
-  await until(async () => (await policy()) === "compact,delete");
+  await eventually(
+    scene.clock,
+    "delete is appended",
+    async () => (await policy()) === "compact,delete",
+  );
   await admin.alterConfigs(resource, [
     { name: "cleanup.policy", value: "compact", operation: "subtract" },
   ]);
-  await until(async () => (await policy()) === "delete");
+  await eventually(scene.clock, "compact is subtracted", async () => (await policy()) === "delete");
   await admin.alterConfigs(resource, { "cleanup.policy": "compact" }, { validateOnly: true });
   await admin.alterConfigs(resource, { "retention.ms": 1, "cleanup.policy": null });
-  await until(async () => {
+  await eventually(scene.clock, "the policy is the default again", async () => {
     const [entry] = await admin.describeConfigs(resource, { names: ["cleanup.policy"] });
     return entry?.isDefault === true;
   });
@@ -119,7 +128,7 @@ test("a group has configs", async (t) => {
   const group = { type: "group", name: uniqueName("group") } as const;
   await admin.alterConfigs(group, { "consumer.session.timeout.ms": 50_000 });
   t.after(() => admin.alterConfigs(group, { "consumer.session.timeout.ms": null }));
-  await until(async () => {
+  await eventually(scene.clock, "the group has its config", async () => {
     const names = ["consumer.session.timeout.ms"];
     const [entry] = await admin.describeConfigs(group, { names });
     return entry?.value === "50000" && entry.source === "group";
@@ -133,7 +142,7 @@ test("configs are set for one broker and for all", async (t) => {
   const names = ["max.connections.per.ip"];
   await admin.alterConfigs(all, { "max.connections.per.ip": 2000 });
   t.after(() => admin.alterConfigs(all, { "max.connections.per.ip": null }));
-  await until(async () => {
+  await eventually(scene.clock, "the default applies to the broker", async () => {
     const [entry] = await admin.describeConfigs(one, { names });
     return entry?.value === "2000" && entry.source === "brokerDefault";
   });
@@ -152,21 +161,13 @@ test("resources with configs are listed by type", async (t) => {
   assert.ok(all.some(({ type }) => type === "broker"));
 });
 
-test("loggers of a broker have levels", async (t) => {
-  if (skipOnMoldau(t, "levels of loggers")) return;
-  const { admin, cluster } = scene;
-  const resource = { type: "brokerLogger", name: String(cluster.controllerId) } as const;
-  const entries = await admin.describeConfigs(resource);
-  assert.ok(entries.some(({ name, source }) => name === "kafka.log" || source === "brokerLogger"));
-});
-
 test("client metrics subscriptions are set and listed", async (t) => {
   const { admin } = scene;
   const name = uniqueName("metrics");
   const resource = { type: "clientMetrics", name } as const;
   await admin.alterConfigs(resource, { "interval.ms": 60_000, metrics: "org.apache.kafka" });
   t.after(() => admin.alterConfigs(resource, { "interval.ms": null, metrics: null }));
-  await until(async () => {
+  await eventually(scene.clock, "the subscription is listed", async () => {
     const listed = await admin.listConfigResources(["clientMetrics"]);
     return listed.some((one) => one.name === name && one.type === "clientMetrics");
   });

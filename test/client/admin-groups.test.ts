@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { startAdmin, until, type AdminScene } from "./admin-scene.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { startAdmin, type AdminScene } from "./admin-scene.ts";
 import { joinShareGroup, joinStreamsGroup } from "./raw-members.ts";
 import type {
   ResetGroupOffsetsOptions,
   ResetPlace,
 } from "../../src/client/admin/reset-group-offsets.ts";
-import { uniqueName } from "./target.ts";
+import { onKafka, uniqueName } from "./target.ts";
 
 let scene: AdminScene;
 
@@ -34,7 +35,7 @@ async function member(topic: string, group: string, protocol: "classic" | "consu
   const reading = (async () => {
     for await (const record of consumer) assert.ok(record.offset >= 0);
   })();
-  await until(async () => {
+  await eventually(scene.clock, "the group has its members", async () => {
     const [described] = await scene.admin.describeGroups([group]);
     const { state, members = [] } = described?.value ?? {};
     return state === "Stable" && members[0]?.assignment.length === length;
@@ -168,7 +169,7 @@ test("a classic group has its members, their assignments and their lag", async (
     { topic, partition: 0 },
     { topic, partition: 1 },
   ]);
-  assert.equal(only.host, "127.0.0.1");
+  assert.equal(only.host, onKafka ? "127.0.0.1" : "test");
   assert.ok("topics" in only && only.topics.includes(topic));
   const lag = await admin.groupLag(group);
   assert.equal(lag.lag, 2);
@@ -197,7 +198,11 @@ test("a classic group has its members, their assignments and their lag", async (
   const [subscribed] = await admin.deleteGroupOffsets(group, [{ topic, partition: 0 }]);
   assert.equal(subscribed?.error?.code, "GROUP_SUBSCRIBED_TO_TOPIC");
   await reader.close();
-  await until(async () => (await admin.describeGroup(group)).state === "Empty");
+  await eventually(
+    scene.clock,
+    "the group is empty",
+    async () => (await admin.describeGroup(group)).state === "Empty",
+  );
   await admin.deleteGroup(group);
 });
 
@@ -215,12 +220,16 @@ test("members of a classic group are removed", async (t) => {
     [[before, undefined]],
   );
   // The member joins again with another id.
-  await until(async () => {
+  await eventually(scene.clock, "the member has joined again", async () => {
     const { members } = await admin.describeGroup(group);
     return members.length === 1 && members[0]?.memberId !== before;
   });
   await reader.close();
-  await until(async () => (await admin.describeGroup(group)).state === "Empty");
+  await eventually(
+    scene.clock,
+    "the group is empty",
+    async () => (await admin.describeGroup(group)).state === "Empty",
+  );
   assert.deepEqual(await admin.removeMembers(group, "all"), []);
 });
 
@@ -268,7 +277,11 @@ test("a consumer group has its epochs and assignments", async (t) => {
     code: "GROUP_ID_NOT_FOUND",
   });
   await reader.close();
-  await until(async () => (await admin.describeGroup(group)).state === "Empty");
+  await eventually(
+    scene.clock,
+    "the group is empty",
+    async () => (await admin.describeGroup(group)).state === "Empty",
+  );
   await admin.deleteGroup(group);
 });
 
@@ -278,7 +291,7 @@ test("a share group has its members and offsets, which can be set and deleted", 
   await produce(topic, 3);
   const group = uniqueName("share");
   const raw = await joinShareGroup(cluster, group, "BBBBBBBBBBBBBBBBBBBBBA", topic);
-  await until(async () => {
+  await eventually(scene.clock, "the share member has its partitions", async () => {
     await raw.beat();
     const [described] = await admin.describeGroups([group]);
     return described?.value?.members[0]?.assignment.length === 2;
@@ -298,7 +311,7 @@ test("a share group has its members and offsets, which can be set and deleted", 
     set.map(({ error }) => error?.code),
     [undefined, "UNKNOWN_TOPIC_OR_PARTITION"],
   );
-  await until(async () => {
+  await eventually(scene.clock, "the share group has its offsets", async () => {
     const [offsets] = await admin.shareGroupOffsetsOf([group]);
     const first = offsets?.value?.find(({ partition }) => partition === 0);
     return first?.startOffset === 1 && first.lag === 2;
@@ -322,7 +335,7 @@ test("a streams group has its topology, its tasks and their members", async (t) 
   const topic = await scene.topic(t, 2);
   const group = uniqueName("streams");
   const raw = await joinStreamsGroup(cluster, group, "one", topic);
-  await until(async () => {
+  await eventually(scene.clock, "the streams member has its tasks", async () => {
     await raw.beat();
     const [described] = await admin.describeGroups([group]);
     return described?.value?.members[0]?.assignment.length === 2;
@@ -348,7 +361,11 @@ test("a streams group has its topology, its tasks and their members", async (t) 
   assert.deepEqual(only.clientTags, { zone: "a" });
   assert.equal(only.userEndpoint, null);
   await raw.leave();
-  await until(async () => (await admin.describeGroup(group)).state === "Empty");
+  await eventually(
+    scene.clock,
+    "the group is empty",
+    async () => (await admin.describeGroup(group)).state === "Empty",
+  );
   await admin.alterGroupOffsets(group, [{ topic, partition: 0, offset: 0 }]);
   assert.equal((await admin.groupOffsets(group)).length, 1);
   await admin.deleteGroup(group);

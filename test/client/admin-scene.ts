@@ -1,14 +1,15 @@
 import type { TestContext } from "node:test";
 import type { Admin } from "../../src/client/admin/admin.ts";
 import type { Cluster } from "../../src/client/cluster/cluster.ts";
-import { Kafka } from "../../src/client/kafka.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
+import type { Kafka } from "../../src/client/kafka.ts";
+import type { Clock } from "../../src/platform/clock.ts";
 import { createServedTopic } from "./served-topic.ts";
 import { startTarget, uniqueName, type Target } from "./target.ts";
 
 /** A cluster and an admin client for it. */
 export interface AdminScene {
   readonly target: Target;
+  readonly clock: Clock;
   readonly kafka: Kafka;
   readonly cluster: Cluster;
   readonly admin: Admin;
@@ -19,10 +20,11 @@ export interface AdminScene {
 
 export async function startAdmin(settings: readonly string[] = []): Promise<AdminScene> {
   const target = await startTarget(settings);
-  const kafka = await Kafka.connect({ platform: nodePlatform, bootstrap: [target.bootstrap] });
+  const kafka = await target.connect();
   const { admin, cluster } = kafka;
   return {
     target,
+    clock: target.clock,
     kafka,
     cluster,
     admin,
@@ -37,15 +39,4 @@ export async function startAdmin(settings: readonly string[] = []): Promise<Admi
       await target.close();
     },
   };
-}
-
-const LOOK_MS = 20;
-
-/** Polls until `isSo` is true. */
-export async function until(isSo: () => Promise<boolean>, timeoutMs = 20_000): Promise<void> {
-  const before = performance.now();
-  while (!(await isSo())) {
-    if (performance.now() - before > timeoutMs) throw new Error(`not so after ${timeoutMs} ms`);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-  }
 }

@@ -3,8 +3,9 @@ import { after, before, test } from "node:test";
 import { TopicMismatch } from "../../src/client/admin/ensure.ts";
 import { KafkaError } from "../../src/client/errors.ts";
 import { topic } from "../../src/client/topics/topic.ts";
-import { startAdmin, until, type AdminScene } from "./admin-scene.ts";
-import { skipOnMoldau, uniqueName } from "./target.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { startAdmin, type AdminScene } from "./admin-scene.ts";
+import { uniqueName } from "./target.ts";
 
 let scene: AdminScene;
 
@@ -135,7 +136,7 @@ test("topics are deleted by name and by id", async (t) => {
       ["nothing", "UNKNOWN_TOPIC_OR_PARTITION"],
     ],
   );
-  await until(async () => {
+  await eventually(scene.clock, "both topics are gone", async () => {
     const names = (await admin.listTopics()).map(({ name }) => name);
     return !names.includes(one) && !names.includes(other);
   });
@@ -175,7 +176,7 @@ async function fill(name: string, timestamps: readonly number[]): Promise<void> 
 test("offsets are found by offset spec and by timestamp", async (t) => {
   const { admin } = scene;
   const name = await scene.topic(t, 2);
-  const start = Date.now() - 60_000;
+  const start = scene.clock.nowMs() - 60_000;
   await fill(name, [start, start + 30_000, start + 10_000]);
   const at = [
     "earliest",
@@ -205,26 +206,12 @@ test("offsets are found by offset spec and by timestamp", async (t) => {
   assert.equal(unknown?.error?.code, "UNKNOWN_TOPIC_OR_PARTITION");
 });
 
-test("offset specs of remote storage have no offset without it", async (t) => {
-  if (skipOnMoldau(t, "remote storage")) return;
-  const { admin } = scene;
-  const name = await scene.topic(t);
-  const at = ["earliestLocal", "latestTiered", "earliestPendingUpload"] as const;
-  const outcomes = await admin.listOffsets(
-    at.map((place) => ({ topic: name, partition: 0, at: place })),
-  );
-  assert.deepEqual(
-    outcomes.map(({ value }) => value?.offset),
-    [0, null, null],
-  );
-});
-
 test("records are deleted up to an offset or to the end", async (t) => {
   const { admin } = scene;
   const name = await scene.topic(t, 2);
   await fill(
     name,
-    [1, 2, 3, 4].map((i) => Date.now() + i),
+    [1, 2, 3, 4].map((i) => scene.clock.nowMs() + i),
   );
   const [first] = await admin.deleteRecords([{ topic: name, partition: 0, before: 2 }]);
   assert.equal(first?.value?.lowWatermark, 2);
@@ -278,7 +265,11 @@ test("ensureTopics creates a topic, compares it, and changes it only if allowed"
   assert.equal(mended.result, "altered");
   assert.equal(mended.differences.length, 2);
   assert.equal((await admin.describeTopic(name)).partitions.length, 3);
-  await until(async () => (await admin.ensure(other)).result === "unchanged");
+  await eventually(
+    scene.clock,
+    "the topic is as declared",
+    async () => (await admin.ensure(other)).result === "unchanged",
+  );
 });
 
 test("several programs can call ensureTopics for the same topic at once", async (t) => {
@@ -328,7 +319,7 @@ test("reassignments are started, cancelled and listed", async (t) => {
 test("log directories have their volume sizes and replicas", async (t) => {
   const { admin } = scene;
   const name = await scene.topic(t, 2);
-  await fill(name, [Date.now()]);
+  await fill(name, [scene.clock.nowMs()]);
   const [outcome, missing] = await admin.describeLogDirs([scene.cluster.controllerId, 4711]);
   assert.equal(missing?.error?.code, "BROKER_NOT_AVAILABLE");
   const [dir] = outcome?.value?.logDirs ?? [];

@@ -9,7 +9,8 @@ import {
 } from "../../src/protocol/messages/add-partitions-to-txn.ts";
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../src/records/build.ts";
-import { startAdmin, until, type AdminScene } from "./admin-scene.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { startAdmin, type AdminScene } from "./admin-scene.ts";
 import { uniqueName } from "./target.ts";
 
 /** The last versions in which a client adds partitions itself (transaction.version 1). */
@@ -57,7 +58,7 @@ async function openTransaction(topic: string): Promise<Open> {
   );
   const result = added.resultsByTopicV3AndBelow[0]?.resultsByPartition[0];
   throwOnError(result?.partitionErrorCode ?? -1, { topic });
-  const record = { timestamp: Date.now(), key: null, value: Buffer.from("open") };
+  const record = { timestamp: scene.clock.nowMs(), key: null, value: Buffer.from("open") };
   const batch = { producerId, producerEpoch, baseSequence: 0, isTransactional: true };
   // A leader may learn of its election a moment after the others.
   await deadline.retry(async () => {
@@ -89,22 +90,27 @@ test("a transaction is listed, described, and aborted by fencing its producer", 
     byId.map((one) => one.transactionalId),
     [transactionalId],
   );
-  const byPattern = await admin.listTransactions({
-    transactionalIdPattern: `^${transactionalId}$`,
-    runningLongerThanMs: 0,
+  await eventually(scene.clock, "it has run for longer than 0 ms", async () => {
+    const byPattern = await admin.listTransactions({
+      transactionalIdPattern: `^${transactionalId}$`,
+      runningLongerThanMs: 0,
+    });
+    assert.equal(byPattern.length, 1);
+    return true;
   });
-  assert.equal(byPattern.length, 1);
   const old = await admin.listTransactions({ states: ["Ongoing"], runningLongerThanMs: 3_600_000 });
   assert.ok(!old.some((one) => one.transactionalId === transactionalId));
   const [described, unknown] = await admin.describeTransactions([transactionalId, "nobody"]);
   assert.deepEqual(described?.value?.partitions, [{ topic, partition: 0 }]);
-  assert.ok(Math.abs(Date.now() - (described.value.startTimestamp ?? 0)) < 60_000);
+  assert.ok(Math.abs(scene.clock.nowMs() - (described.value.startTimestamp ?? 0)) < 60_000);
   assert.equal(described.value.producerEpoch, producerEpoch);
   assert.equal(unknown?.error?.code, "TRANSACTIONAL_ID_NOT_FOUND");
   assert.deepEqual(await startOffsets(topic), [0]);
   const [fenced] = await admin.fenceProducers([transactionalId]);
   assert.ok((fenced?.value?.producerEpoch ?? 0) > producerEpoch);
-  await until(async () => (await startOffsets(topic)).every((offset) => offset === null));
+  await eventually(scene.clock, "no transaction is open", async () =>
+    (await startOffsets(topic)).every((offset) => offset === null),
+  );
   const [after] = await admin.describeTransactions([transactionalId]);
   assert.notEqual(after?.value?.state, "Ongoing");
   assert.deepEqual(after?.value?.partitions, []);
@@ -124,7 +130,7 @@ test("a transaction is aborted in one partition by its start offset", async (t) 
   };
   assert.equal(await readable(), 0, "readers of what is committed wait for its end");
   await admin.abortTransaction({ topic, partition: 0, startOffset: 0 });
-  await until(async () => (await readable()) === 2);
+  await eventually(scene.clock, "both records can be read", async () => (await readable()) === 2);
   await admin.fenceProducers([transactionalId]);
 });
 
@@ -142,7 +148,7 @@ test("leaders describe the producers of their partitions", async (t) => {
   assert.equal(only?.lastSequence, 0);
   assert.equal(only.currentTransactionStartOffset, null);
   assert.equal(only.coordinatorEpoch, null);
-  assert.ok(Math.abs(Date.now() - only.lastTimestamp) < 60_000);
+  assert.ok(Math.abs(scene.clock.nowMs() - only.lastTimestamp) < 60_000);
   assert.equal(unknown?.error?.code, "UNKNOWN_TOPIC_OR_PARTITION");
   const brokerId = scene.cluster.controllerId;
   const [same] = await admin.describeProducers([{ topic, partition: 0 }], { brokerId });

@@ -1,26 +1,25 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Admin } from "../../src/client/admin/admin.ts";
-import { Cluster } from "../../src/client/cluster/cluster.ts";
+import type { Cluster } from "../../src/client/cluster/cluster.ts";
 import { connect } from "../../src/client/connect.ts";
 import type { ConsumerRecord } from "../../src/client/reading/consumer-record.ts";
 import { Consumer } from "../../src/client/consumer/consumer.ts";
 import { listOffsets, OffsetSpec } from "../../src/client/consumer/positions/list-offsets.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
-import { startTestBroker, type TestBroker } from "./broker.ts";
+import { startVirtualTarget, type Target } from "./target.ts";
 
-let broker: TestBroker;
+let target: Target;
 let cluster: Cluster;
 let admin: Admin;
 
 before(async () => {
-  broker = await startTestBroker();
-  cluster = broker.cluster;
+  target = await startVirtualTarget();
+  ({ cluster } = await target.connect());
   admin = new Admin(cluster);
 });
 
-after(() => broker.close());
+after(() => target.close());
 
 async function makeTopic(name: string, partitions = 1): Promise<void> {
   const [created] = await admin.createTopics([{ name, partitions, replicationFactor: 1 }]);
@@ -159,24 +158,6 @@ test("a call ends with its deadline or its signal", async () => {
   });
 });
 
-test("a closed port and a port with another protocol are different errors", async () => {
-  const listener = await nodePlatform.network.listen(
-    { host: "127.0.0.1", port: 0 },
-    (connection) => {
-      connection.start({
-        receiveBuffer: () => new Uint8Array(1024),
-        received: () => connection.write([Buffer.from("HTTP/1.1 400 Bad Request\r\n\r\n")]),
-        closed: () => undefined,
-      });
-    },
-  );
-  const connect = (port: number) =>
-    Cluster.connect({ platform: nodePlatform, bootstrap: [`127.0.0.1:${port}`] });
-  await assert.rejects(connect(listener.port), { code: "NOT_KAFKA" });
-  await listener.close();
-  await assert.rejects(connect(listener.port), { code: "BOOTSTRAP_FAILED" });
-});
-
 test("missing and invalid broker addresses are refused", async () => {
   for (const nobody of [[], JSON.parse("null"), JSON.parse("{}")]) {
     await assert.rejects(connect(nobody), {
@@ -191,16 +172,67 @@ test("missing and invalid broker addresses are refused", async () => {
   await assert.rejects(connect("9092"), { code: "INVALID_ADDRESS", remedy });
 });
 
+test("a client that finds no broker says so", async () => {
+  await using own = await startVirtualTarget();
+  await own.broker!.faults.stop();
+  await assert.rejects(own.connect(), { code: "BOOTSTRAP_FAILED" });
+});
+
 test("records wait for a stopped broker until their delivery timeout", async () => {
-  const own = await startTestBroker();
-  const ownAdmin = new Admin(own.cluster);
-  await ownAdmin.createTopics([{ name: "restart", partitions: 1, replicationFactor: 1 }]);
-  const producer = new Producer(own.cluster, { deliveryTimeoutMs: 1_000 });
+  await using own = await startVirtualTarget();
+  const kafka = await own.connect();
+  await kafka.admin.createTopic({ name: "restart", partitions: 1 });
+  const producer = kafka.producer({ deliveryTimeoutMs: 1_000 });
   await producer.send("restart", { key: null, value: Buffer.from("before") });
-  await own.node.close();
+  await own.broker!.faults.stop();
+  const sentMs = own.clock.monotonicMs();
   await assert.rejects(producer.send("restart", { key: null, value: null }), {
     retriable: true,
   });
+  assert.ok(own.clock.monotonicMs() - sentMs >= 1_000);
   await producer.close();
-  own.cluster.close();
 });
+
+test("a send that waits too long for buffer memory is refused, and its record is not written", async () => {
+  await using own = await startVirtualTarget();
+  const broker = own.broker!;
+  const kafka = await own.connect();
+  await kafka.admin.createTopic({ name: "blocked", partitions: 1 });
+  const sizes = { bufferBytes: 1, requestBytesMax: 20_000, batchBytes: 20_000 };
+  const producer = kafka.producer({ ...sizes, blockTimeoutMs: 200 });
+  await producer.send("blocked", { value: "connects" });
+  broker.faults.cut();
+  const sentMs = own.clock.monotonicMs();
+  const sends = Array.from({ length: 20 }, () =>
+    producer.send("blocked", { value: Buffer.alloc(9_000) }),
+  );
+  const outcomes = Promise.allSettled(sends);
+  await assert.rejects(sends.at(-1)!, {
+    code: "TIMED_OUT",
+    retriable: true,
+    message: "topic blocked: the record did not fit into the buffer within 0.2 s",
+  });
+  assert.equal(own.clock.monotonicMs() - sentMs, 200);
+  broker.faults.heal();
+  const written = (await outcomes).filter(({ status }) => status === "fulfilled").length;
+  assert.ok(written > 0, "the records that had memory are written");
+  const [offsets] = await kafka.admin.topicOffsets("blocked");
+  assert.equal(offsets?.latest, 1 + written);
+});
+
+for (const end of ["flush", "close"] as const) {
+  test(`with acks 0, ${end} waits until the records have left the process`, async () => {
+    await using own = await startVirtualTarget();
+    const broker = own.broker!;
+    const kafka = await own.connect();
+    await kafka.admin.createTopic({ name: "unanswered", partitions: 1 });
+    const producer = kafka.producer({ acks: 0 });
+    for (let i = 0; i < 10; i++) producer.post("unanswered", { value: String(i) });
+    await producer[end]();
+    // The process ends.
+    kafka.cluster.close();
+    await broker.settle();
+    const [offsets] = await (await own.connect()).admin.topicOffsets("unanswered");
+    assert.equal(offsets?.latest, 10);
+  });
+}

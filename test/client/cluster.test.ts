@@ -1,21 +1,16 @@
 import assert from "node:assert/strict";
-import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { after, before, test } from "node:test";
 import { apiCall } from "../../src/wire/api-call.ts";
-import { Cluster } from "../../src/client/cluster/cluster.ts";
+import type { Cluster } from "../../src/client/cluster/cluster.ts";
 import { KafkaError } from "../../src/client/errors.ts";
-import { loadNodeConfig } from "../../src/config/node-config.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { fetchRequest, fetchResponse } from "../../src/protocol/messages/fetch.ts";
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../src/records/build.ts";
-import { startNode, type RunningNode } from "../../src/server/node.ts";
-import { silentLogger } from "../../src/telemetry/logger.ts";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
+import { BrokerConnection } from "../../src/wire/connection.ts";
 import { createServedTopic } from "./served-topic.ts";
-import { onKafka, startTarget, uniqueName, type Target } from "./target.ts";
+import { startTarget, uniqueName, type Target } from "./target.ts";
 
 const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
 const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
@@ -25,7 +20,7 @@ let cluster: Cluster;
 
 before(async () => {
   target = await startTarget();
-  cluster = await Cluster.connect({ platform: nodePlatform, bootstrap: [target.bootstrap] });
+  ({ cluster } = await target.connect());
 });
 
 after(async () => {
@@ -86,8 +81,7 @@ test("coordinators of several groups are found in one request", async () => {
 
 test("a connection to the wrong broker is refused", async () => {
   const { host, port } = cluster.brokers.values().next().value!;
-  const { network, clock } = nodePlatform;
-  const { BrokerConnection } = await import("../../src/wire/connection.ts");
+  const { network, clock } = target.platform();
   const options = { network, clock, clientId: "c", timeoutMs: 10_000 };
   const wrong = { ...options, nodeId: 4711, clusterId: cluster.clusterId! };
   await assert.rejects(BrokerConnection.open({ host, port }, wrong), {
@@ -139,42 +133,4 @@ test("records pass through pipelined requests unchanged", async () => {
   for (const [i, records] of fetched.entries()) {
     assert.ok(records.includes(values[i]!), `record ${i}`);
   }
-});
-
-test("a restarted broker is found at its port or at another bootstrap address", async (t) => {
-  if (onKafka) return t.skip("the broker is not ours to stop");
-  const scratch = scratchFolder();
-  const start = (port: number): Promise<RunningNode> => {
-    const { config } = loadNodeConfig({ dataDirectory: scratch.path, flags: { port, set: [] } });
-    return startNode({ platform: nodePlatform, config, logger: silentLogger });
-  };
-  const spare = await nodePlatform.network.listen({ host: "127.0.0.1", port: 0 }, () => undefined);
-  await spare.close();
-  let node = await start(0);
-  const { port } = node;
-  const restarted = await Cluster.connect({
-    platform: nodePlatform,
-    bootstrap: [`127.0.0.1:${port}`, `127.0.0.1:${spare.port}`],
-  });
-  const events: string[] = [];
-  const listen = (event: unknown): void => void events.push((event as { kind: string }).kind);
-  subscribe("moldau:client:connection", listen);
-  await createServedTopic(restarted, "kept");
-  await restarted.topic("kept");
-  for (const next of [port, spare.port, port]) {
-    await node.close();
-    const failed = await failureOf(restarted.metadataOf(["kept"], { timeoutMs: 200 }));
-    assert.equal(failed.retriable, true);
-    const waited = restarted.metadataOf(["kept"], { timeoutMs: 20_000 });
-    node = await start(next);
-    assert.equal((await waited)[0]?.errorCode, ErrorCode.NONE);
-    const leader = await restarted.leaderOf({ topic: "kept", partition: 0 });
-    const connection = await restarted.connectionTo(leader, restarted.deadline());
-    assert.equal(connection.address.port, next);
-  }
-  unsubscribe("moldau:client:connection", listen);
-  assert.ok(events.includes("closed") && events.includes("failed") && events.includes("opened"));
-  restarted.close();
-  await node.close();
-  scratch.remove();
 });

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { connect } from "../../src/client/connect.ts";
 import type { ConsumeOptions } from "../../src/client/consumer/consumer-options.ts";
 import type { ConsumerRecord } from "../../src/client/reading/consumer-record.ts";
 import type { Consumer } from "../../src/client/consumer/consumer.ts";
 import type { Rebalance } from "../../src/client/consumer/group/rebalance-events.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { silentLogger, type LogFields, type Logger } from "../../src/telemetry/logger.ts";
-import { ConsumerScene, eventually, take, textOf, turn, values } from "./consumer-scene.ts";
+import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { ConsumerScene, take, textOf, values } from "./consumer-scene.ts";
 import { uniqueName } from "./target.ts";
 
 let scene: ConsumerScene;
@@ -26,7 +26,7 @@ const quick = { heartbeatIntervalMs: 50, fetchWaitMs: 50 } as const;
 function readInto(
   consumer: Consumer<string>,
   into: string[],
-  work: (record: ConsumerRecord) => unknown = turn,
+  work: (record: ConsumerRecord) => unknown = () => scene.turn(),
 ): Promise<void> {
   return consumer.forEach(async (record) => {
     await work(record);
@@ -44,16 +44,16 @@ test("members share a topic, and every record is read once through rebalances", 
   const producing = (async () => {
     for (let i = 0; i < 40; i++) await scene.produce(topic, 10, { partitions: 4, from: i * 10 });
   })();
-  await eventually("the first member reads", () => seen.length > 20);
+  await eventually(scene.clock, "the first member reads", () => seen.length > 20);
   const second = kafka.consume(topic, options);
   reading.push(readInto(second, seen));
-  await eventually("they share", () => second.assignment.length === 2);
+  await eventually(scene.clock, "they share", () => second.assignment.length === 2);
   const third = kafka.consume(topic, options);
   reading.push(readInto(third, seen));
-  await eventually("three share", () => third.assignment.length > 0);
+  await eventually(scene.clock, "three share", () => third.assignment.length > 0);
   await first.close();
   await producing;
-  await eventually("all is read", () => seen.length >= 400);
+  await eventually(scene.clock, "all is read", () => seen.length >= 400);
   await Promise.all([second.close(), third.close()]);
   await Promise.all(reading);
   const numbers = seen.map((text) => Number(text.slice(1))).sort((a, b) => a - b);
@@ -75,10 +75,10 @@ test("a missing topic is an error for a member that reads until the end; others 
     warnings.push(`${message} ${String(fields?.["topic"])}`);
   };
   const logger: Logger = { ...silentLogger, warn, child: () => logger };
-  const own = await connect(scene.target.bootstrap, { logger });
+  const own = await scene.target.connect({ logger });
   const waiting = own.consume(topic, { group: uniqueName("group"), ...quick });
   const taken = take(waiting, 1);
-  await eventually("it is said", () => warnings.length > 0);
+  await eventually(scene.clock, "it is said", () => warnings.length > 0);
   assert.deepEqual(warnings, [
     `the topic does not exist yet; it is read once it is created ${topic}`,
   ]);
@@ -97,21 +97,21 @@ for (const assignor of ["range", "roundrobin", "sticky"] as const) {
     const of = { group, ...quick };
     const other = kafka.consume(topic, { ...of, groupProtocol: "classic", assignors: [assignor] });
     const reading = [readInto(other, seen)];
-    await eventually("the other reads all", () => other.assignment.length === 4);
+    await eventually(scene.clock, "the other reads all", () => other.assignment.length === 4);
     const own = kafka.consume(topic, of);
     reading.push(readInto(own, seen));
-    await eventually("they share", () => own.assignment.length === 2);
+    await eventually(scene.clock, "they share", () => own.assignment.length === 2);
     await scene.produce(topic, 200, { partitions: 4 });
-    await eventually("both have read", () => seen.length === 200);
+    await eventually(scene.clock, "both have read", () => seen.length === 200);
     const third = kafka.consume(topic, of);
     reading.push(readInto(third, seen));
-    await eventually("three share", () => third.assignment.length > 0);
+    await eventually(scene.clock, "three share", () => third.assignment.length > 0);
     await other.close();
-    await eventually("its part is read on", () => {
+    await eventually(scene.clock, "its part is read on", () => {
       return own.assignment.length === 2 && third.assignment.length === 2;
     });
     await scene.produce(topic, 200, { partitions: 4, from: 200 });
-    await eventually("all is read", () => seen.length >= 400);
+    await eventually(scene.clock, "all is read", () => seen.length >= 400);
     await Promise.all([own.close(), third.close()]);
     await Promise.all(reading);
     const numbers = seen.map((text) => Number(text.slice(1))).sort((a, b) => a - b);
@@ -132,12 +132,12 @@ test("rebalances are reported to all loops", async () => {
     for await (const change of first.rebalances()) changes.push(change);
   })();
   const reading = readInto(first, []);
-  await eventually("all is assigned", () => first.assignment.length === 2);
+  await eventually(scene.clock, "all is assigned", () => first.assignment.length === 2);
   const second = kafka.consume(topic, { group, ...quick });
   const readingToo = readInto(second, []);
-  await eventually("they share", () => second.assignment.length === 1);
+  await eventually(scene.clock, "they share", () => second.assignment.length === 1);
   await second.close();
-  await eventually("all is back", () => first.assignment.length === 2);
+  await eventually(scene.clock, "all is back", () => first.assignment.length === 2);
   await first.close();
   await Promise.all([listening, reading, readingToo]);
   const numbers = changes.filter(({ partitions }) => partitions.length > 0);
@@ -164,14 +164,14 @@ test("a partition is revoked after its current record is processed and committed
   const first = kafka.consume(topic, { ...options, instanceId: "b" });
   const seen: string[] = [];
   const reading = readInto(first, seen, ({ offset }) => (offset === 3 ? gate : undefined));
-  await eventually("it works on the fourth record", () => seen.length === 3);
+  await eventually(scene.clock, "it works on the fourth record", () => seen.length === 3);
   const second = kafka.consume(topic, { ...options, instanceId: "a" });
   const taken: string[] = [];
   const readingToo = readInto(second, taken);
-  for (let i = 0; i < 20; i++) await new Promise((resolve) => setTimeout(resolve, 10));
+  await pause(scene.clock, 200);
   assert.deepEqual([seen.length, taken.length], [3, 0]);
   release();
-  await eventually("the other goes on", () => seen.length + taken.length >= 10);
+  await eventually(scene.clock, "the other goes on", () => seen.length + taken.length >= 10);
   assert.deepEqual([...seen, ...taken], values(0, 10));
   await Promise.all([first.close(), second.close()]);
   await Promise.all([reading, readingToo]);

@@ -188,7 +188,7 @@ test("every kind of loop waits for asynchronous codecs", async () => {
     name: "slow",
     encode: (value) => Buffer.from(value),
     async decode(bytes) {
-      await new Promise((resolve) => setImmediate(resolve));
+      await scene.turn();
       if (bytes.toString() === "bad") throw new Error("bad");
       return `slow ${bytes.toString()}`;
     },

@@ -1,21 +1,16 @@
-import { execFile } from "node:child_process";
-import * as fs from "node:fs";
-import { join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
-import { promisify } from "node:util";
+import { format } from "node:util";
+import { json, topic } from "../../src/index.ts";
+import type { Target } from "./target.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
+type Program = (...given: unknown[]) => Promise<void>;
+const AsyncFunction = (async () => undefined).constructor as new (...code: string[]) => Program;
 
-/** Runs a program that imports the package by its name, and returns its output. */
-export async function runProgram(name: string, program: string): Promise<string> {
-  const file = join(root, ".cache", `document-${name}-${process.pid}.mjs`);
-  fs.mkdirSync(join(root, ".cache"), { recursive: true });
-  fs.writeFileSync(file, program);
-  try {
-    const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
-    const { stdout } = await promisify(execFile)(process.execPath, ["--import", hooks, file]);
-    return stdout;
-  } finally {
-    fs.rmSync(file);
-  }
+/** Runs a program that has `kafka`, a client of the target, as well as `json` and `topic`. Returns its output. */
+export async function runProgram(target: Target, code: string): Promise<string> {
+  let output = "";
+  const log = (...values: unknown[]): void => void (output += `${format(...values)}\n`);
+  const program = new AsyncFunction("kafka", "json", "topic", "console", `"use strict";\n${code}`);
+  await using kafka = await target.connect();
+  await program(kafka, json, topic, { log });
+  return output;
 }

@@ -1,22 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../scripts/marked-blocks.ts";
-import { connect } from "../../src/client/connect.ts";
 import { runProgram } from "./documented-program.ts";
 import { configureShareGroup } from "./share-group.ts";
 import { startTarget, uniqueName } from "./target.ts";
 
-test("the share group in docs/client.md runs", async (t) => {
-  const target = await startTarget();
-  t.after(() => target.close());
-  const kafka = await connect(target.bootstrap);
+test("the share group in docs/client.md runs", async () => {
+  await using target = await startTarget();
+  const kafka = await target.connect();
   const [orders, group] = [uniqueName("documented-orders"), uniqueName("documented-mail")];
   // The block sets the same config; setting it earlier gives the brokers time to learn of it on a busy machine.
   await configureShareGroup(kafka, group);
   await kafka.close();
-  const program = `import { connect, json, topic } from "moldau";
+  const program = `
 const orders = topic("${orders}", { key: "string", value: json(), partitions: 1 });
-await using kafka = await connect("${target.bootstrap}");
 await kafka.admin.ensure(orders);
 for (const id of ["order-1", "order-2", "order-3"]) {
   await kafka.producer().send(orders, { key: "ada", value: { id } });
@@ -36,6 +33,6 @@ console.log(JSON.stringify(Object.entries(tries).toSorted()));
 const { lag } = await kafka.admin.groupLag("${group}");
 console.log(lag);
 `;
-  const output = await runProgram("share", program);
+  const output = await runProgram(target, program);
   assert.equal(output, '[["order-1",1],["order-2",2],["order-3",3]]\n0\n');
 });

@@ -4,14 +4,12 @@ import { markedBlock } from "../../scripts/marked-blocks.ts";
 import { runProgram } from "./documented-program.ts";
 import { startTarget, uniqueName } from "./target.ts";
 
-test("the transaction in docs/client.md runs", async (t) => {
-  const target = await startTarget();
-  t.after(() => target.close());
+test("the transaction in docs/client.md runs", async () => {
+  await using target = await startTarget();
   const block = markedBlock("transaction");
   const [orders, invoices] = [uniqueName("documented-orders"), uniqueName("documented-invoices")];
-  const program = `import { connect, json, topic } from "moldau";
+  const program = `
 const orders = topic("${orders}", { key: "string", value: json(), partitions: 1 });
-await using kafka = await connect("${target.bootstrap}");
 await kafka.admin.ensure(orders);
 await kafka.admin.createTopic({ name: "${invoices}", partitions: 1 });
 await kafka.producer().send(orders, { key: "ada", value: { id: "order-1" } });
@@ -23,5 +21,5 @@ for await (const { key, value } of kafka.consume("${invoices}", { until: "end" }
 const [place] = await kafka.admin.groupOffsets("${orders}");
 console.log(place?.offset);
 `;
-  assert.equal(await runProgram("transaction", program), "ada invoice for order-1\n1\n");
+  assert.equal(await runProgram(target, program), "ada invoice for order-1\n1\n");
 });

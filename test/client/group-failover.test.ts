@@ -7,7 +7,7 @@ test("a member of a streams group keeps its tasks when the coordinator is killed
   await using broker = await testBroker({ brokers: 3, clock: "virtual" });
   const kafka = await broker.connect();
   await kafka.admin.createTopic({ name: "orders", partitions: 3 });
-  const member = await StreamsMember.join(kafka, "app", "orders", () => broker.clock.advance(1000));
+  const member = await StreamsMember.join(kafka, "app", "orders", 1000);
   const { epoch } = member;
   const group = () => kafka.admin.describeGroup({ group: "app", type: "Streams" });
   const { coordinatorId } = await group();

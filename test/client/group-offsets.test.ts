@@ -5,8 +5,9 @@ import {
   fetchOffsets,
   OffsetCommitError,
 } from "../../src/client/group/group-offsets.ts";
-import { eventually, GroupScene, partitionsOf } from "./group-scene.ts";
-import { onKafka, startTarget, uniqueName, type Target } from "./target.ts";
+import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { GroupScene, partitionsOf } from "./group-scene.ts";
+import { startTarget, uniqueName, type Target } from "./target.ts";
 
 /** The member fields of a commit to a group without members. */
 const NO_MEMBER = { memberId: "", generationId: -1 };
@@ -15,8 +16,8 @@ let target: Target;
 let scene: GroupScene;
 
 before(async () => {
-  target = await startTarget(["group.min.session.timeout.ms=1000"]);
-  scene = await GroupScene.open(target.bootstrap);
+  target = await startTarget();
+  scene = await GroupScene.open(target);
 });
 
 after(async () => {
@@ -24,8 +25,7 @@ after(async () => {
   await target.close();
 });
 
-/** The protocols that the broker serves. */
-const protocols = onKafka ? (["classic", "consumer"] as const) : (["classic"] as const);
+const protocols = ["classic", "consumer"] as const;
 
 for (const protocol of protocols) {
   test(`${protocol}: committed offsets have their leader epoch and metadata`, async () => {
@@ -130,6 +130,7 @@ for (const protocol of protocols) {
           .catch((thrown: Error) => {
             if (first.numbers.includes(kept.partition)) failures.push(thrown.message);
           });
+        await pause(scene.clock, 5);
       }
     })();
     for (let i = 0; i < 3; i++) {
@@ -156,13 +157,16 @@ test("offsets of a deleted topic do not apply to a new topic with its name", asy
   const topic = await scene.newTopic(1);
   const group = uniqueName("group");
   const { admin } = scene;
-  const old = await GroupScene.open(target.bootstrap);
+  const old = await GroupScene.open(target);
   try {
     const { topicId } = await old.admin.topic(topic);
     const offsets = [{ topic, partition: 0, offset: 9, leaderEpoch: -1 }];
     await commitOffsets(old.admin, group, offsets, NO_MEMBER, old.admin.deadline());
     await scene.deleteTopic(topic);
-    await eventuallyGone(topic);
+    await eventually(scene.clock, "the topic is gone", async () => {
+      const [found] = await admin.metadataOf([topic]);
+      return found?.partitions.length === 0;
+    });
     await scene.createTopic(topic, 1);
     // The client still has the deleted topic in its cache.
     assert.equal(old.admin.knownTopic(topic)?.topicId, topicId);
@@ -176,20 +180,6 @@ test("offsets of a deleted topic do not apply to a new topic with its name", asy
     await old.close();
   }
 });
-
-async function eventuallyGone(topic: string): Promise<void> {
-  let isGone = false;
-  void (async () => {
-    while (!isGone) {
-      const [found] = await scene.admin.metadataOf([topic]);
-      isGone = found?.partitions.length === 0;
-    }
-  })();
-  await eventually(
-    () => isGone,
-    () => `${topic} is gone`,
-  );
-}
 
 test("reading the offsets of no partitions needs no request", async () => {
   const { admin } = scene;

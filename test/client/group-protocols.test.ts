@@ -6,8 +6,8 @@ import { codecOf } from "../../src/protocol/codec.ts";
 import { errorName } from "../../src/protocol/error-code.ts";
 import { consumerProtocolAssignment } from "../../src/protocol/records/common/consumer-protocol-assignment.ts";
 import { Writer } from "../../src/protocol/writer.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import {
-  eventually,
   GroupScene,
   partitionsOf,
   type SceneMember,
@@ -30,7 +30,7 @@ after(() => target.close());
 
 function inScene(about: string, run: (scene: GroupScene, group: string) => Promise<void>): void {
   test(about, async () => {
-    const scene = await GroupScene.open(target.bootstrap);
+    const scene = await GroupScene.open(target);
     const group = uniqueName("group");
     await scene.configureGroup(group, {
       "consumer.session.timeout.ms": "2000",
@@ -117,8 +117,9 @@ inScene(
     });
     const auto = await scene.member({ ...joining, protocol: "auto", later: true });
     await eventually(
+      scene.clock,
+      "the member uses the classic protocol",
       () => auto.membership.protocol === "classic",
-      () => auto.membership.protocol,
     );
     await other.leave();
     await scene.allOwned(partitionsOf(topic, 4));
@@ -145,10 +146,7 @@ inScene("a recreated topic is assigned again", async (scene, group) => {
   const member = await scene.member(joining);
   await scene.allOwned(partitionsOf(topic, 2));
   await scene.deleteTopic(topic);
-  await eventually(
-    () => member.numbers.length === 0,
-    () => scene.describe(),
-  );
+  await eventually(scene.clock, "the member has no partitions", () => member.numbers.length === 0);
   await scene.createTopic(topic, 3);
   await scene.allOwned(partitionsOf(topic, 3));
 });
@@ -159,10 +157,7 @@ inScene("a recreated topic is assigned again", async (scene, group) => {
  */
 async function knownTo(scene: GroupScene, joining: SceneMemberOptions): Promise<void> {
   const member = await scene.member({ ...joining, protocol: "consumer" });
-  await eventually(
-    () => member.numbers.length > 0,
-    () => scene.describe(),
-  );
+  await eventually(scene.clock, "the member has partitions", () => member.numbers.length > 0);
   await member.leave();
 }
 

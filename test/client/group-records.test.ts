@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { connect } from "../../src/client/connect.ts";
 import type { ConsumeOptions } from "../../src/client/consumer/consumer-options.ts";
 import type { Consumer } from "../../src/client/consumer/consumer.ts";
 import { isKafkaError } from "../../src/client/errors.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { SimRandom } from "../../src/simulator/sim-random.ts";
-import { ConsumerScene, eventually, turn } from "./consumer-scene.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { ConsumerScene } from "./consumer-scene.ts";
 import { uniqueName } from "./target.ts";
 
 const PARTITIONS = 8;
@@ -69,7 +69,7 @@ class Member {
   }
 
   static async join(topic: string, options: ConsumeOptions, witness: Witness): Promise<Member> {
-    return new Member(await connect(scene.target.bootstrap), topic, options, witness);
+    return new Member(await scene.target.connect(), topic, options, witness);
   }
 
   async #read(witness: Witness): Promise<void> {
@@ -81,7 +81,7 @@ class Member {
         if (expected !== undefined) assert.equal(offset, expected, "a record was passed over");
         this.#positions.set(partition, offset + 1);
         witness.saw(partition, offset);
-        await turn();
+        await scene.turn();
       }
     } catch (thrown) {
       if (!this.#isKilled || !isKafkaError(thrown)) throw thrown;
@@ -141,7 +141,11 @@ for (const [name, way] of Object.entries(ways)) {
         // Half of the changes happen after the members have read everything, half of them while they read.
         if (random.chance(0.5)) {
           const sofar = (step + 1) * PER_STEP;
-          await eventually("what there is so far is seen", () => witness.distinct === sofar);
+          await eventually(
+            scene.clock,
+            "what there is so far is seen",
+            () => witness.distinct === sofar,
+          );
         }
         // In the first half members only leave: no record may be read twice then.
         const mayKill = step > STEPS / 2;
@@ -163,7 +167,7 @@ for (const [name, way] of Object.entries(ways)) {
         } else await gone?.leave();
       }
       const all = STEPS * PER_STEP;
-      await eventually("every record is seen", () => witness.distinct === all);
+      await eventually(scene.clock, "every record is seen", () => witness.distinct === all);
       assert.equal(witness.repeated, 0);
       assert.ok(witness.kills > 0);
       await Promise.all(members.map((member) => member.leave()));

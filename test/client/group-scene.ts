@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { topicPartitionName, type TopicPartition } from "../../src/core/topic-partition.ts";
 import { apiCall } from "../../src/wire/api-call.ts";
-import { Cluster } from "../../src/client/cluster/cluster.ts";
+import type { Cluster } from "../../src/client/cluster/cluster.ts";
 import { brokerError, type KafkaError } from "../../src/client/errors.ts";
 import { createMembership } from "../../src/client/group/create-membership.ts";
 import type {
@@ -10,9 +10,6 @@ import type {
   OffsetToCommit,
   RevocationReason,
 } from "../../src/client/group/membership.ts";
-import { createServedTopic } from "./served-topic.ts";
-import { uniqueName } from "./target.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
 import { ErrorCode, errorName } from "../../src/protocol/error-code.ts";
 import {
@@ -27,6 +24,10 @@ import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from "../../src/protocol/messages/incremental-alter-configs.ts";
+import type { Clock } from "../../src/platform/clock.ts";
+import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { createServedTopic } from "./served-topic.ts";
+import { uniqueName, type Target } from "./target.ts";
 
 const createPartitionsCall = apiCall(
   ApiKey.CREATE_PARTITIONS,
@@ -41,25 +42,26 @@ const alterConfigsCall = apiCall(
 );
 const SET = 0;
 const GROUP_RESOURCE = 32;
-const LOOK_MS = 10;
 const REST_MS = 500;
 
 /** A cluster with group members, and which of them owns which partition. */
 export class GroupScene {
-  readonly bootstrap: string;
+  readonly target: Target;
+  readonly clock: Clock;
   readonly admin: Cluster;
   readonly owners = new Map<string, SceneMember>();
   readonly members: SceneMember[] = [];
   /** Violations of the rule that a partition has at most one owner. */
   readonly violations: string[] = [];
 
-  private constructor(bootstrap: string, admin: Cluster) {
-    this.bootstrap = bootstrap;
+  private constructor(target: Target, admin: Cluster) {
+    this.target = target;
+    this.clock = target.clock;
     this.admin = admin;
   }
 
-  static async open(bootstrap: string): Promise<GroupScene> {
-    return new GroupScene(bootstrap, await connectTo(bootstrap));
+  static async open(target: Target): Promise<GroupScene> {
+    return new GroupScene(target, (await target.connect()).cluster);
   }
 
   createTopic(name: string, partitions: number): Promise<void> {
@@ -130,36 +132,33 @@ export class GroupScene {
 
   /** Waits until any member owns a partition. */
   async someOwned(): Promise<void> {
-    await eventually(
-      () => this.owners.size > 0,
-      () => this.describe(),
-    );
+    await eventually(this.clock, "a partition has an owner", () => this.owners.size > 0);
   }
 
   /** Waits until no listener was called for a while. */
   async atRest(): Promise<void> {
-    const { clock } = nodePlatform;
+    const { clock } = this;
     let calls = -1;
     let sinceMs = clock.monotonicMs();
-    await eventually(
-      () => {
-        const now = this.members.reduce((sum, member) => sum + member.calls.length, 0);
-        if (now !== calls) sinceMs = clock.monotonicMs();
-        calls = now;
-        return clock.monotonicMs() - sinceMs > REST_MS;
-      },
-      () => this.describe(),
-    );
+    await eventually(clock, "no listener is called any more", () => {
+      const now = this.members.reduce((sum, member) => sum + member.calls.length, 0);
+      if (now !== calls) sinceMs = clock.monotonicMs();
+      calls = now;
+      return clock.monotonicMs() - sinceMs > REST_MS;
+    });
   }
 
   /** Waits until each of these partitions has an owner, and no other partition has one. */
-  async allOwned(partitions: readonly TopicPartition[], timeoutMs = 30_000): Promise<void> {
+  async allOwned(partitions: readonly TopicPartition[]): Promise<void> {
     const wanted = partitions.map(({ topic, partition }) => topicPartitionName(topic, partition));
     wanted.sort();
     await eventually(
-      () => JSON.stringify([...this.owners.keys()].sort()) === JSON.stringify(wanted),
-      () => `${wanted.join()} are to be owned; ${this.describe()}`,
-      timeoutMs,
+      this.clock,
+      `${wanted.join()} have owners`,
+      () => [...this.owners.keys()].sort(),
+      {
+        holds: (owned) => owned.join() === wanted.join(),
+      },
     );
     this.check();
   }
@@ -168,13 +167,14 @@ export class GroupScene {
   async evenlyOwned(
     partitions: readonly TopicPartition[],
     members: readonly SceneMember[],
-    timeoutMs = 60_000,
   ): Promise<void> {
     const least = Math.floor(partitions.length / members.length);
     const isEven = (): boolean =>
       this.owners.size === partitions.length &&
       members.every(({ numbers }) => numbers.length === least || numbers.length === least + 1);
-    await eventually(isEven, () => this.describe(), timeoutMs);
+    await eventually(this.clock, "the partitions are evenly distributed", () => this.describe(), {
+      holds: isEven,
+    });
     await this.allOwned(partitions);
   }
 
@@ -222,7 +222,7 @@ export class SceneMember {
   }
 
   static async create(scene: GroupScene, options: SceneMemberOptions): Promise<SceneMember> {
-    const member = new SceneMember(scene, await connectTo(scene.bootstrap), options);
+    const member = new SceneMember(scene, (await scene.target.connect()).cluster, options);
     try {
       await member.#begin();
     } catch (thrown) {
@@ -319,7 +319,7 @@ export class SceneMember {
     if (this.isKilled) return;
     this.calls.push(`revoked ${partitions.length} (${reason})`);
     const { revocationMs = 0 } = this.#options;
-    if (revocationMs > 0 && reason !== "lost") await sleep(revocationMs);
+    if (revocationMs > 0 && reason !== "lost") await pause(this.#scene.clock, revocationMs);
     for (const { topic, partition } of partitions) {
       const name = topicPartitionName(topic, partition);
       if (this.#scene.owners.get(name) === this) this.#scene.owners.delete(name);
@@ -327,30 +327,6 @@ export class SceneMember {
   }
 }
 
-export function connectTo(bootstrap: string): Promise<Cluster> {
-  return Cluster.connect({ platform: nodePlatform, bootstrap: [bootstrap] });
-}
-
 export function partitionsOf(topic: string, count: number): TopicPartition[] {
   return Array.from({ length: count }, (_, partition) => ({ topic, partition }));
-}
-
-export function sleep(delayMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    nodePlatform.clock.setTimer(delayMs, resolve);
-  });
-}
-
-/** Waits until a condition is true. */
-export async function eventually(
-  isSo: () => boolean,
-  describe: () => string,
-  timeoutMs = 30_000,
-): Promise<void> {
-  const { clock } = nodePlatform;
-  const endMs = clock.monotonicMs() + timeoutMs;
-  while (!isSo()) {
-    if (clock.monotonicMs() > endMs) assert.fail(`not so within ${timeoutMs} ms: ${describe()}`);
-    await sleep(LOOK_MS);
-  }
 }

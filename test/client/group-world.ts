@@ -1,4 +1,3 @@
-import assert from "node:assert/strict";
 import { topicPartitionName, type TopicPartition } from "../../src/core/topic-partition.ts";
 import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { createMembership } from "../../src/client/group/create-membership.ts";
@@ -7,11 +6,13 @@ import type {
   MembershipOptions,
   RevocationReason,
 } from "../../src/client/group/membership.ts";
+import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
 import type { SimHost, SimWorld } from "../../src/simulator/sim-platform.ts";
 import { SimRandom } from "../../src/simulator/sim-random.ts";
 import { silentLogger, type LogFields, type Logger } from "../../src/telemetry/logger.ts";
 
-export const BROKER = "broker";
+/** The host of the first node of a `SimulatedCluster`. */
+export const BROKER = "node-1";
 export const BROKER_PORT = 9092;
 
 /** Members in a simulated world: their hosts may be cut off or crash, and all waits use the virtual clock. */
@@ -39,12 +40,6 @@ export class GroupWorld {
     return this.members.filter((member) => member.isPresent);
   }
 
-  sleep(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.world.clock.setTimer(delayMs, resolve);
-    });
-  }
-
   /** Adds a member on its own host. */
   async join(options: WorldMemberOptions): Promise<WorldMember> {
     const host = this.world.host(`client-${this.#hosts++}`);
@@ -57,14 +52,10 @@ export class GroupWorld {
   /** Waits until each of these partitions has an owner, and no other partition has one. */
   async allOwned(partitions: readonly TopicPartition[], withinMs: number): Promise<void> {
     const wanted = new Set(partitions.map((one) => topicPartitionName(one.topic, one.partition)));
-    const endMs = this.world.clock.monotonicMs() + withinMs;
-    for (;;) {
-      const isSo =
-        this.owners.size === wanted.size && [...wanted].every((name) => this.owners.has(name));
-      if (isSo) return;
-      if (this.world.clock.monotonicMs() > endMs) assert.fail(this.describe());
-      await this.sleep(100);
-    }
+    const holds = (): boolean =>
+      this.owners.size === wanted.size && [...wanted].every((name) => this.owners.has(name));
+    const options = { holds, withinMs, everyMs: 100 };
+    await eventually(this.world.clock, "all have owners", () => this.describe(), options);
   }
 
   describe(): string {
@@ -150,7 +141,7 @@ export class WorldMember {
           logger: this.#logger(),
         });
       } catch {
-        await this.#world.sleep(500);
+        await pause(this.#world.world.clock, 500);
       }
     }
   }
@@ -164,12 +155,10 @@ export class WorldMember {
   async leave(): Promise<void> {
     this.isPresent = false;
     this.#world.note(`${this.name} leaves`);
-    const { clock } = this.#world.world;
     await this.#membership?.leave(this.#cluster!.deadline({ timeoutMs: 20_000 }));
     this.#cluster?.close();
     // Partitions whose revocation was not finished in time have no owner after the process ends.
     this.#release();
-    assert.ok(clock.monotonicMs() >= 0);
   }
 
   kill(): void {
@@ -225,6 +214,6 @@ export class WorldMember {
 
   async #work(): Promise<void> {
     const delayMs = this.#world.random.below(this.#options.listenerMs + 1);
-    if (delayMs > 0) await this.#world.sleep(delayMs);
+    if (delayMs > 0) await pause(this.#world.world.clock, delayMs);
   }
 }

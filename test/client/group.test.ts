@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { after, before, suite, test } from "node:test";
 import type { MembershipOptions } from "../../src/client/group/membership.ts";
 import { SimRandom } from "../../src/simulator/sim-random.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import {
-  eventually,
   GroupScene,
   partitionsOf,
   type SceneMember,
@@ -14,7 +14,7 @@ import { startTarget, uniqueName, type Target } from "./target.ts";
 let target: Target;
 
 before(async () => {
-  target = await startTarget(["group.min.session.timeout.ms=1000"]);
+  target = await startTarget();
 });
 
 after(() => target.close());
@@ -23,7 +23,7 @@ after(() => target.close());
 const SESSION_MS = 2_000;
 
 async function inScene(run: (scene: GroupScene) => Promise<void>): Promise<void> {
-  const scene = await GroupScene.open(target.bootstrap);
+  const scene = await GroupScene.open(target);
   try {
     await run(scene);
   } finally {
@@ -115,7 +115,7 @@ inEveryWay("up to eight members at random, with slow revocations", async (scene,
     if (present.length > 0 && random.chance(0.4)) await scene.someOwned();
   }
   if (present.length === 0) present.push(await scene.member({ ...options, topics }));
-  await scene.allOwned(all, 60_000);
+  await scene.allOwned(all);
 });
 
 inEveryWay(
@@ -149,10 +149,7 @@ inEveryWay("of two members with the same instance id one fails", async (scene, o
   if (options.protocol === "classic") {
     // The coordinator treats the newer member as a restart, and fences the older one.
     await scene.memberThatReplaces(joining, first);
-    await eventually(
-      () => first.failures.length > 0,
-      () => "the first one fails",
-    );
+    await eventually(scene.clock, "the first member fails", () => first.failures.length > 0);
     assert.equal(first.failures[0]?.code, "FENCED_INSTANCE_ID");
     assert.equal(first.failures[0]?.fatal, true);
     await scene.allOwned(partitionsOf(topic, 2));
@@ -160,10 +157,7 @@ inEveryWay("of two members with the same instance id one fails", async (scene, o
   }
   // With the consumer protocol the older member stays: the newer one waits up to a session timeout.
   const second = await scene.member({ ...joining, later: true });
-  await eventually(
-    () => second.failures.length > 0,
-    () => "the second one fails",
-  );
+  await eventually(scene.clock, "the second member fails", () => second.failures.length > 0);
   assert.equal(second.failures[0]?.code, "UNRELEASED_INSTANCE_ID");
   const third = scene.member(joining);
   first.kill();
@@ -179,10 +173,7 @@ inEveryWay(
     const joining = { ...options, topics: [topic] };
     const works = await scene.member(joining);
     const stuck = await scene.member({ ...joining, maxPollIntervalMs: 1_500 });
-    await eventually(
-      () => stuck.numbers.length > 0,
-      () => scene.describe(),
-    );
+    await eventually(scene.clock, "the slow member has partitions", () => stuck.numbers.length > 0);
     const { generationId } = stuck.membership.metadata;
     assert.ok(generationId > 0);
     await scene.evenlyOwned(all, [works]);
@@ -207,8 +198,9 @@ inEveryWay(
     await scene.allOwned([...partitionsOf(one, 2), ...partitionsOf(two, 2)]);
     second.membership.subscribe({ kind: "topics", topics: [two] });
     await eventually(
+      scene.clock,
+      "the second member has only partitions of its new topic",
       () => second.names.length > 0 && second.names.every((name) => name.startsWith(two)),
-      () => scene.describe(),
     );
     await scene.allOwned([...partitionsOf(one, 2), ...partitionsOf(two, 2)]);
     await scene.addPartitions(two, 5);
@@ -232,7 +224,7 @@ inEveryWay("a pattern includes topics created later", async (scene, options) => 
   await scene.createTopic(`${prefix}-x`, 1);
   await scene.createTopic(`${prefix}-bb`, 2);
   const both = [...partitionsOf(`${prefix}-a`, 2), ...partitionsOf(`${prefix}-bb`, 2)];
-  await scene.allOwned(both, 40_000);
+  await scene.allOwned(both);
   const wrong = { ...joining, group: uniqueName("group") };
   await assert.rejects(
     scene.member({ ...wrong, subscription: { kind: "pattern", pattern: "(" } }),
@@ -245,9 +237,8 @@ inEveryWay("the group waits for slow revocations", async (scene, options) => {
   const slow = await scene.member({ ...options, topics: [topic], revocationMs: 700 });
   await scene.allOwned(partitionsOf(topic, 4));
   const second = await scene.member({ ...options, topics: [topic], later: true });
-  await eventually(
-    () => slow.calls.some((call) => call.startsWith("revoked")),
-    () => "revoked",
+  await eventually(scene.clock, "the revocation has begun", () =>
+    slow.calls.some((call) => call.startsWith("revoked")),
   );
   // The offset of the current record is committed before the rebalance ends.
   await slow.commit([{ topic, partition: 0, offset: 7, leaderEpoch: -1 }]);

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { connect } from "../../src/client/connect.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { topic } from "../../src/client/topics/topic.ts";
 import { startTarget, uniqueName, type Target } from "./target.ts";
@@ -10,7 +9,7 @@ let kafka: Kafka;
 
 before(async () => {
   target = await startTarget();
-  kafka = await connect(target.bootstrap);
+  kafka = await target.connect();
 });
 
 after(async () => {
@@ -34,7 +33,7 @@ for (const options of [undefined, {}] as const) {
   const kind = options === undefined ? "shared" : "own";
   test(`a closing client reports posted records that were not written (${kind} producer)`, async () => {
     const topic = await makeTopic("closing");
-    const client = await connect(target.bootstrap);
+    const client = await target.connect();
     const producer = client.producer(options);
     for (let i = 0; i < 5; i++) producer.post(uniqueName("missing"), { value: `${i}` });
     producer.post(topic, { value: "written all the same" });
@@ -50,7 +49,7 @@ for (const options of [undefined, {}] as const) {
   });
 
   test(`a closing client does not repeat errors that its producer has reported (${kind} producer)`, async () => {
-    const client = await connect(target.bootstrap);
+    const client = await target.connect();
     const producer = client.producer(options);
     producer.post(uniqueName("missing"), { value: "v" });
     await assert.rejects(producer.flush(), { code: "UNKNOWN_TOPIC_OR_PARTITION" });
@@ -62,7 +61,7 @@ for (const options of [undefined, {}] as const) {
 
 test("producers without options share one and keep the order of their records", async () => {
   const topic = await makeTopic("shared", 3);
-  const client = await connect(target.bootstrap);
+  const client = await target.connect();
   const before = client.cluster.metrics.producers.size;
   const numbers = Array.from({ length: 300 }, (_, i) => i);
   await Promise.all(
@@ -75,7 +74,7 @@ test("producers without options share one and keep the order of their records", 
 
 test("closing one of the producers without options leaves the others open", async () => {
   const topic = await makeTopic("one-of-two");
-  const client = await connect(target.bootstrap);
+  const client = await target.connect();
   const first = client.producer();
   const second = client.producer();
   first.post(topic, { value: "first" });
@@ -93,7 +92,7 @@ test("closing one of the producers without options leaves the others open", asyn
 });
 
 test("each producer without options reports posted records that were not written", async () => {
-  const client = await connect(target.bootstrap);
+  const client = await target.connect();
   const first = client.producer();
   const second = client.producer();
   const missing = uniqueName("missing");

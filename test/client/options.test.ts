@@ -1,4 +1,4 @@
-/** Sends unknown options, as JavaScript programs and configuration files may have them, to a real broker. */
+/** Sends unknown options, as JavaScript programs and configuration files may have them, to a broker. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { connect } from "../../src/client/index.ts";
@@ -6,8 +6,8 @@ import { callArguments } from "../../src/client/admin/arguments.ts";
 import { SourceReader } from "../../scripts/exported-names.ts";
 import { testBroker } from "../../src/testing/index.ts";
 
-const broker = await testBroker({ network: "tcp" });
-const kafka = await connect(broker.bootstrap);
+const broker = await testBroker({ clock: "virtual" });
+const kafka = await broker.connect();
 
 after(async () => {
   await kafka.close();

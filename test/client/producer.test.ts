@@ -5,7 +5,7 @@ import { pipeline } from "node:stream/promises";
 import { after, before, test } from "node:test";
 import * as v from "valibot";
 import { Admin } from "../../src/client/admin/admin.ts";
-import { Cluster } from "../../src/client/cluster/cluster.ts";
+import type { Cluster } from "../../src/client/cluster/cluster.ts";
 import { Consumer } from "../../src/client/consumer/consumer.ts";
 import type { RecordOf } from "../../src/client/reading/topic-selection.ts";
 import type { ProducerBatchTrace, RequestTrace } from "../../src/client/diagnostics/channels.ts";
@@ -16,7 +16,7 @@ import type { RawRecord } from "../../src/client/producer/records/producer-recor
 import { Producer } from "../../src/client/producer/producer.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic } from "../../src/client/topics/topic.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
+import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
 import { createServedTopic } from "./served-topic.ts";
 import { startTarget, uniqueName, type Target } from "./target.ts";
 
@@ -26,7 +26,7 @@ let admin: Admin;
 
 before(async () => {
   target = await startTarget();
-  cluster = await Cluster.connect({ platform: nodePlatform, bootstrap: [target.bootstrap] });
+  ({ cluster } = await target.connect());
   admin = new Admin(cluster);
 });
 
@@ -126,7 +126,7 @@ test("records with an asynchronous schema keep their order", async () => {
         validate: (value: unknown) => {
           if (value === "quick") return { value };
           const result = value === "wrong" ? { issues: [{ message: "it is wrong" }] } : { value };
-          return new Promise((resolve) => setTimeout(resolve, 20, result));
+          return pause(target.clock, 20).then(() => result);
         },
       },
     }),
@@ -179,9 +179,9 @@ test("strings and bytes are written unchanged, and null is null", async () => {
 test("with LogAppendTime the result has the broker's timestamp", async () => {
   const name = await makeTopic("stamped", 1, { "message.timestamp.type": "LogAppendTime" });
   const producer = new Producer(cluster);
-  const before = Date.now();
+  const before = target.clock.nowMs();
   const { timestamp } = await producer.send(name, { value: "v", timestamp: 1_000 });
-  assert.ok(timestamp >= before - 1_000 && timestamp <= Date.now() + 1_000);
+  assert.ok(timestamp >= before - 1_000 && timestamp <= target.clock.nowMs() + 1_000);
   await producer.close();
 });
 
@@ -271,17 +271,15 @@ test("a batch waits for its linger time, or for a flush", async () => {
   const name = await makeTopic("linger");
   const producer = new Producer(cluster, { lingerMs: 60_000 });
   const sent = producer.sendAll(name, [{ value: "a" }, { value: "b" }]);
-  const requests = await countRequests(async () => {
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  });
+  const requests = await countRequests(() => pause(target.clock, 100));
   assert.equal(requests, 0);
   await producer.flush();
   assert.equal((await sent).length, 2);
   await producer.close();
   const quick = new Producer(cluster, { lingerMs: 30 });
-  const startedMs = performance.now();
+  const startedMs = target.clock.monotonicMs();
   await quick.send(name, { value: "c" });
-  assert.ok(performance.now() - startedMs >= 29);
+  assert.ok(target.clock.monotonicMs() - startedMs >= 29);
   await quick.close();
 });
 
@@ -389,14 +387,13 @@ test("at the buffer limit post throws, send waits and streams apply backpressure
   await producer.close();
 });
 
-test("a send that waits too long for buffer memory is refused", async () => {
+test("a send that waits for buffer memory ends the linger time of other batches", async () => {
   const name = await makeTopic("blocked");
   const producer = new Producer(cluster, {
     bufferBytes: 1,
     requestBytesMax: 20_000,
     batchBytes: 20_000,
     lingerMs: 100_000,
-    blockTimeoutMs: 200,
   });
   await assert.rejects(producer.send(uniqueName("absent"), { value: "v" }), {
     code: "UNKNOWN_TOPIC_OR_PARTITION",
@@ -404,29 +401,30 @@ test("a send that waits too long for buffer memory is refused", async () => {
   await assert.rejects(producer.send(name, { value: Buffer.alloc(21_000) }), {
     code: "MESSAGE_TOO_LARGE",
   });
-  // A send that waits for buffer memory ends the linger time of the other batches.
-  const values = Array.from({ length: 20 }, () =>
+  const [first, ...others] = Array.from({ length: 20 }, () =>
     producer.send(name, { value: Buffer.alloc(9_000) }),
   );
+  assert.equal((await first)?.offset, 0);
   await producer.flush();
-  await Promise.all(values);
+  assert.equal((await Promise.all(others)).at(-1)?.offset, 19);
   await producer.close();
 });
 
 test("a Node pipeline ends after all its records are acknowledged", async () => {
   const name = await makeTopic("pipeline", 2);
   const producer = new Producer(cluster, { bufferBytes: 500_000, requestBytesMax: 100_000 });
+  let most = 0;
   const source = Readable.from(
     (function* () {
-      for (let i = 0; i < 20_000; i++) yield { key: String(i), value: `${i} ${"x".repeat(80)}` };
+      for (let i = 0; i < 20_000; i++) {
+        most = Math.max(most, producer.bufferedBytes);
+        yield { key: String(i), value: `${i} ${"x".repeat(80)}` };
+      }
     })(),
   );
-  let most = 0;
-  const watch = setInterval(() => (most = Math.max(most, producer.bufferedBytes)), 1);
   await pipeline(source, producer.writable(name));
-  clearInterval(watch);
   assert.equal(producer.bufferedBytes, 0);
-  assert.ok(most <= 500_000);
+  assert.ok(most > 0 && most <= 500_000, `${most} bytes`);
   assert.equal((await readAll(name)).length, 20_000);
   const failing = pipeline(Readable.from([{ value: "v" }, 3]), producer.writable(name));
   await assert.rejects(failing, { code: "INVALID_ARGUMENT" });
@@ -554,16 +552,13 @@ test("new partitions of a topic get records", async () => {
     message: /the topic has 1 partition/,
   });
   await admin.createPartitions(name, 3);
-  const grown = async () => {
-    for (let tries = 0; ; tries++) {
-      try {
-        return await producer.send(name, { value: "v", partition: 2 });
-      } catch (thrown) {
-        if (tries > 50) throw thrown;
-      }
-    }
-  };
-  assert.equal((await grown()).partition, 2);
+  const grown = await eventually(target.clock, "the new partition accepts a record", () =>
+    producer.send(name, { value: "v", partition: 2 }).catch((thrown: unknown) => {
+      if (thrown instanceof KafkaError && thrown.code === "UNKNOWN_TOPIC_OR_PARTITION") return null;
+      throw thrown;
+    }),
+  );
+  assert.equal(grown.partition, 2);
   const used = new Set<number>();
   for (let i = 0; i < 30; i++)
     used.add((await producer.send(name, { key: String(i), value: "v" })).partition);
@@ -576,14 +571,10 @@ test("a recreated topic gets the next records", async () => {
   const producer = new Producer(cluster, { deliveryTimeoutMs: 20_000 });
   for (let i = 0; i < 5; i++) await producer.send(name, { value: `old ${i}`, partition: 0 });
   await admin.deleteTopics([name]);
-  for (let tries = 0; ; tries++) {
-    try {
-      await admin.createTopic({ name, partitions: 2, replicationFactor: 1 });
-      break;
-    } catch (thrown) {
-      if (tries > 100) throw thrown;
-    }
-  }
+  await eventually(target.clock, "the name is free", async () => {
+    const [made] = await admin.createTopics([{ name, partitions: 2, replicationFactor: 1 }]);
+    return made?.error === undefined;
+  });
   const results = await producer.sendAll(
     name,
     Array.from({ length: 10 }, (_, i) => ({ value: `new ${i}`, partition: 0 })),
@@ -610,8 +601,9 @@ test("without idempotence and with fewer acknowledgements records keep their ord
     );
     await producer.close();
     assert.equal(sent[1_999]?.offset, options.acks === 0 ? -1 : 1_999);
-    let texts = await textsIn(name);
-    for (let tries = 0; texts.length < 2_000 && tries < 100; tries++) texts = await textsIn(name);
+    const texts = await eventually(target.clock, "all are written", () => textsIn(name), {
+      holds: ({ length }) => length >= 2_000,
+    });
     assert.deepEqual(
       texts,
       Array.from({ length: 2_000 }, (_, i) => String(i)),

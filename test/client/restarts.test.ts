@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { connect } from "../../src/client/connect.ts";
 import type { ConsumeOptions } from "../../src/client/consumer/consumer-options.ts";
-import { eventually, textOf, values } from "./consumer-scene.ts";
-import { skipRestarts, startRestarting, type RestartingBroker } from "./restarting-broker.ts";
+import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { textOf, values } from "./consumer-scene.ts";
+import { startRestarting, type RestartingBroker } from "./restarting-broker.ts";
 
-const options = { skip: skipRestarts, timeout: 240_000 };
+const options = { timeout: 240_000 };
 const RESTARTS = 2;
-const TICK_MS = 1;
-const PER_TICK = 20;
+const TICK_MS = 5;
+const PER_TICK = 50;
 
 const ends = {
   "is stopped": (broker: RestartingBroker) => broker.stop(),
@@ -19,29 +19,35 @@ for (const [how, end] of Object.entries(ends)) {
   test(
     `a broker that ${how} twice under a producer has each record once and in order`,
     options,
-    async (t) => {
-      const broker = await startRestarting(t);
-      await using kafka = await connect(broker.bootstrap);
+    async () => {
+      await using broker = await startRestarting();
+      const { clock } = broker.target;
+      const kafka = await broker.target.connect();
       await kafka.admin.createTopic({ name: "t", partitions: 1 });
       const producer = kafka.producer({ batchBytes: 2_000 });
       let isOver = false;
       let count = 0;
+      using _end = { [Symbol.dispose]: () => void (isOver = true) };
       const sends: Promise<unknown>[] = [];
       const sending = (async () => {
         while (!isOver) {
           for (let i = 0; i < PER_TICK; i++) {
             sends.push(producer.send("t", { value: String(count++) }));
           }
-          await new Promise((resolve) => setTimeout(resolve, TICK_MS));
+          await pause(clock, TICK_MS);
           // While the broker is away the producer gets only enough records to show whether it keeps them.
           while (producer.bufferedBytes > 100_000 && !isOver) {
-            await new Promise((resolve) => setTimeout(resolve, TICK_MS));
+            await pause(clock, TICK_MS);
           }
         }
       })();
       for (let round = 0; round < RESTARTS; round++) {
         const before = producer.metrics.recordsSent;
-        await eventually("some are sent", () => producer.metrics.recordsSent >= before + 500);
+        await eventually(
+          clock,
+          "some are sent",
+          () => producer.metrics.recordsSent >= before + 500,
+        );
         await end(broker);
         await broker.start();
       }
@@ -66,10 +72,10 @@ const kinds: readonly ConsumeOptions[] = [{}, { group: "g", sessionTimeoutMs: 6_
 
 for (const consuming of kinds) {
   const how = consuming.group === undefined ? "alone" : "in a group";
-  test(`a loop ${how} continues after its broker was away`, options, async (t) => {
-    const broker = await startRestarting(t);
-    const kafka = await connect(broker.bootstrap);
-    t.after(() => kafka.close());
+  test(`a loop ${how} continues after its broker was away`, options, async () => {
+    await using broker = await startRestarting();
+    const { clock } = broker.target;
+    const kafka = await broker.target.connect();
     await kafka.admin.createTopic({ name: "t", partitions: 1, replicationFactor: 1 });
     const producer = kafka.producer();
     const send = (from: number, to: number) =>
@@ -83,7 +89,7 @@ for (const consuming of kinds) {
     const reading = (async () => {
       for await (const record of consumer) seen.push(textOf(record));
     })();
-    await eventually("ten are read", () => seen.length >= 10);
+    await eventually(clock, "ten are read", () => seen.length >= 10);
     if (consuming.group !== undefined) await consumer.commit();
     for (let round = 1; round <= RESTARTS; round++) {
       await (round === 1 ? broker.stop() : broker.kill());
@@ -91,7 +97,7 @@ for (const consuming of kinds) {
       await broker.start();
       await sending;
       // Some may be read twice.
-      await eventually("the next are read", () => new Set(seen).size >= round * 10 + 10);
+      await eventually(clock, "the next are read", () => new Set(seen).size >= round * 10 + 10);
     }
     await consumer.close();
     await reading;

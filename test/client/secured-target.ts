@@ -1,6 +1,7 @@
 import type { JsonWebKey } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Credential } from "../../src/platform/node/certificates.fixture.ts";
+import { machinePlatform } from "../real-time/client/machine.fixture.ts";
 import { signedToken, unsignedToken } from "../security/json-web-token.ts";
 
 /** Listeners of the broker of the security tests, by purpose. */
@@ -28,7 +29,7 @@ export const securedListeners = {
 
 export type SecuredListener = keyof typeof securedListeners;
 
-/** `connections.max.reauth.ms` of the listeners whose sessions end. */
+/** `connections.max.reauth.ms` of the listeners whose sessions end, at a broker of the interop suite. */
 export const sessionMs = 2000;
 /** The host name in the certificate of the listener `elsewhere`. */
 export const elsewhere = "kafka.elsewhere.example";
@@ -43,7 +44,7 @@ export const passwords = {
 /** What Apache Kafka has and Moldau's broker does not. */
 export type BrokerFeature = "alerts about client certificates";
 
-/** The broker under test, read from a JSON file. */
+/** The broker under test. The interop suite passes it in a JSON file. */
 export interface SecuredTarget {
   readonly lacks: readonly BrokerFeature[];
   /** `host:port` of each listener. */
@@ -68,8 +69,9 @@ export function tokenFor(
   { tokenKey }: SecuredTarget,
   subject: string,
   lifetimeSeconds: number,
+  nowMs = machinePlatform.clock.nowMs(),
 ): string {
-  const nowSeconds = Date.now() / 1000;
+  const nowSeconds = nowMs / 1000;
   const claims = { sub: subject, iat: nowSeconds - 1, exp: nowSeconds + lifetimeSeconds };
   return tokenKey === undefined
     ? unsignedToken(claims)

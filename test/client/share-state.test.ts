@@ -92,7 +92,7 @@ test("a share group reads across any gap in the offsets of a compacted log", asy
   // Gaps at the start, and behind a record that is not done yet: short and long ones.
   const offsets = [1e9, 1e9 + 10, 1e9 + 30_000, 2e9, 2e9 + 1];
   const batches = offsets.map((baseOffset) =>
-    buildBatch([{ key: null, value: null, timestamp: Date.now() }], { baseOffset }),
+    buildBatch([{ key: null, value: null, timestamp: broker.clock.nowMs() }], { baseOffset }),
   );
   const segment = join(path, `${TOPIC}-0`, `${"0".repeat(20)}.log`);
   writeFileSync(segment, Buffer.concat(batches));

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { connect } from "../../src/client/connect.ts";
 import { RecordDecodeError } from "../../src/client/reading/topic-decoder.ts";
 import { isKafkaError, type KafkaError } from "../../src/client/errors.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
@@ -8,7 +7,8 @@ import type { ShareConsumer } from "../../src/client/share/share-consumer.ts";
 import { ShareRecord } from "../../src/client/share/share-record.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic as declare } from "../../src/client/topics/topic.ts";
-import { ConsumerScene, eventually, textOf, values } from "./consumer-scene.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { ConsumerScene, textOf, values } from "./consumer-scene.ts";
 import { configureShareGroup } from "./share-group.ts";
 import { uniqueName } from "./target.ts";
 
@@ -38,7 +38,7 @@ async function makeGroup(configs: Readonly<Record<string, string | number>> = {}
 }
 
 async function newClient(): Promise<Kafka> {
-  const client = await connect(scene.target.bootstrap, { clientId: "share" });
+  const client = await scene.target.connect({ clientId: "share" });
   clients.push(client);
   return client;
 }
@@ -94,10 +94,12 @@ for (const members of [1, 2, 4]) {
         { concurrency: 3 },
       ),
     );
-    await eventually("all have partitions", () => shares.every((one) => one.assignment.length > 0));
+    await eventually(scene.clock, "all have partitions", () =>
+      shares.every((one) => one.assignment.length > 0),
+    );
     await scene.produce(topic, 1_000, { partitions: 2 });
-    await eventually("all are seen", () => seen.length >= 1_000);
-    await eventually("the group is done", async () => (await lagOf(group)) === 0);
+    await eventually(scene.clock, "all are seen", () => seen.length >= 1_000);
+    await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
     await Promise.all(shares.map((share) => share.close()));
     await Promise.all(reading);
     assert.deepEqual(seen.toSorted(), values(0, 1_000).toSorted());
@@ -117,7 +119,7 @@ test("a record counts as accepted when the next one is requested, and the last o
   }
   await share.close();
   assert.deepEqual(seen, values(0, 50));
-  await eventually("all are done", async () => (await lagOf(group)) === 0);
+  await eventually(scene.clock, "all are done", async () => (await lagOf(group)) === 0);
   const described = await scene.kafka.admin.describeGroup({ group, type: "Share" });
   assert.equal(described.state, "Empty");
 });
@@ -165,7 +167,7 @@ test("released records are delivered again, rejected ones are not, and each is a
     if (record.deliveryCount === 2) break;
   }
   assert.deepEqual(Object.fromEntries(counts), { v0: 1, v1: 2, v2: 1, v3: 1, v4: 1, v5: 1 });
-  await eventually("the group is done", async () => (await lagOf(group)) === 0);
+  await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   await share.close();
 });
 
@@ -182,7 +184,7 @@ test("a record beyond the delivery limit is not delivered again", async () => {
     if (record.deliveryCount === 2) break;
   }
   assert.deepEqual(seen, ["v0 1", "v1 1", "v0 2"]);
-  await eventually("the group is done", async () => (await lagOf(group)) === 0);
+  await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   await share.close();
 });
 
@@ -206,8 +208,8 @@ test("records that are given up go to the dead letter queue of the group", async
     else if (text === values(1, 2)[0]) await record.release();
     else await record.accept();
   });
-  await eventually("all are seen", () => counts.size === 3);
-  await eventually("the group is done", async () => (await lagOf(group)) === 0);
+  await eventually(scene.clock, "all are seen", () => counts.size === 3);
+  await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   await share.close();
   await reading;
   const letters: Record<string, string>[] = [];
@@ -269,7 +271,7 @@ test("after its lock expires a record goes to another member, unless the lock wa
   assert.equal(lateRefusal.reason.context.offset, late.offset);
   await again.accept();
   assert.equal(late.lockRemainingMs, 0);
-  await eventually("the group is done", async () => (await lagOf(group)) === 0);
+  await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   await Promise.all([slow.close(), quick.close()]);
 });
 
@@ -328,7 +330,7 @@ test("records of a reassigned partition are acknowledged by the member that has 
   assert.equal(new Set(held.map(({ partition }) => partition)).size, 2);
   const second = (await newClient()).share(topic, { group, acknowledge: "explicit" });
   await second.ready();
-  await eventually("they share", () => {
+  await eventually(scene.clock, "they share", () => {
     return first.assignment.length === 1 && second.assignment.length === 1;
   });
   // The next fetch tells the broker that the partition is no longer read.
@@ -340,7 +342,7 @@ test("records of a reassigned partition are acknowledged by the member that has 
   const all = [...held, ...more, ...others];
   assert.deepEqual(all.map(textOf).toSorted(), values(0, 20).toSorted());
   assert.ok(all.every(({ deliveryCount }) => deliveryCount === 1));
-  await eventually("the group is done", async () => (await lagOf(group)) === 0);
+  await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   await Promise.all([first.close(), second.close()]);
 });
 
@@ -372,7 +374,7 @@ test("a group with read_committed gets no records of aborted transactions", asyn
     assert.equal(seen.includes("aborted"), level === "read_uncommitted");
     // Control records are locked like others, but no consumer can accept them.
     await share.close();
-    await eventually("the group is done", async () => (await lagOf(group)) === 0);
+    await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   }
 });
 
@@ -426,11 +428,11 @@ test("new partitions of a topic are shared as well", async () => {
   const share = scene.kafka.share(topic, { group });
   const seen = new Set<number>();
   const reading = share.forEach(({ partition }) => seen.add(partition));
-  await eventually("it has the partition", () => share.assignment.length === 1);
+  await eventually(scene.clock, "it has the partition", () => share.assignment.length === 1);
   await scene.kafka.admin.createPartitions(topic, 3);
-  await eventually("it has all three", () => share.assignment.length === 3);
+  await eventually(scene.clock, "it has all three", () => share.assignment.length === 3);
   await scene.produce(topic, 30, { partitions: 3 });
-  await eventually("all are read", () => seen.size === 3);
+  await eventually(scene.clock, "all are read", () => seen.size === 3);
   await share.close();
   await reading;
 });
@@ -444,13 +446,13 @@ test("a recreated topic is shared again, and other topics in the meantime", asyn
     const producer = scene.kafka.producer();
     await producer.send(topic, { value });
     await producer.close();
-    await eventually(`${value} is read`, () => seen.includes(`${topic} ${value}`));
+    await eventually(scene.clock, `${value} is read`, () => seen.includes(`${topic} ${value}`));
   };
   await send(kept, "1");
   await send(remade, "2");
   await scene.kafka.admin.deleteTopic(remade);
   await send(kept, "3");
-  await eventually("it is gone", () => share.assignment.length === 1);
+  await eventually(scene.clock, "it is gone", () => share.assignment.length === 1);
   await scene.kafka.admin.createTopic({ name: remade, partitions: 1, replicationFactor: 1 });
   await send(remade, "4");
   await send(kept, "5");
@@ -509,7 +511,7 @@ test("an error of a record that cannot be decoded has the record, to be acknowle
   );
   assert.deepEqual(counts, [1, 2]);
   assert.deepEqual(seen, [0, 2]);
-  await eventually("the group is done", async () => (await lagOf(group)) === 0);
+  await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   await share.close();
 });
 
@@ -522,8 +524,8 @@ test("records that cannot be decoded are rejected, released or sent to a dead-le
     const share = scene.kafka.share(await makeOrders(), { group, onDecodeError });
     const seen: number[] = [];
     const reading = share.forEach(({ value }) => seen.push(value.id));
-    await eventually("the others are read", () => seen.length === 2);
-    await eventually("the group is done", async () => (await lagOf(group)) === 0);
+    await eventually(scene.clock, "the others are read", () => seen.length === 2);
+    await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
     await share.close();
     await reading;
     assert.deepEqual(seen, [0, 2]);

@@ -13,6 +13,7 @@ import {
   streamsGroupTopologyDescriptionUpdateResponse,
   type StreamsGroupTopologyDescriptionUpdateRequestInput,
 } from "../../src/protocol/messages/streams-group-topology-description-update.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import { apiCall } from "../../src/wire/api-call.ts";
 import type { BrokerConnection, RequestOptions } from "../../src/wire/connection.ts";
 
@@ -27,8 +28,6 @@ const descriptionCall = apiCall(
   streamsGroupTopologyDescriptionUpdateResponse,
 );
 const MEMBER_ID = "streams-member";
-const LOOK_MS = 50;
-const LOOKING_MAX_MS = 30_000;
 
 /** A member of a streams group without Kafka Streams: it has one subtopology, which reads `topic`. */
 export class StreamsMember {
@@ -41,12 +40,12 @@ export class StreamsMember {
     this.#group = group;
   }
 
-  /** Resolves when it has tasks. `wait` passes the time between two heartbeats; `changelogs` are topics with state. */
+  /** Resolves when it has tasks. `everyMs` is the time between two heartbeats; `changelogs` are topics with state. */
   static async join(
     kafka: Kafka,
     group: string,
     topic: string,
-    wait = () => new Promise<void>((resolve) => setTimeout(resolve, LOOK_MS)),
+    everyMs = 50,
     changelogs: readonly string[] = [],
   ): Promise<StreamsMember> {
     const member = new StreamsMember(kafka, group);
@@ -62,7 +61,7 @@ export class StreamsMember {
       repartitionSourceTopics: [],
       copartitionGroups: [],
     };
-    let tasks = await member.#beat({
+    const tasks = await member.#beat({
       topology: { epoch: 0, subtopologies: [{ ...reads, ...internal }] },
       rebalanceTimeoutMs: 10_000,
       processId: "process",
@@ -70,12 +69,10 @@ export class StreamsMember {
       standbyTasks: [],
       warmupTasks: [],
     });
-    const untilMs = performance.now() + LOOKING_MAX_MS;
-    while (tasks === 0) {
-      assert.ok(performance.now() < untilMs, "the member gets its tasks");
-      await wait();
-      tasks = await member.beat();
-    }
+    if (tasks > 0) return member;
+    const { clock } = kafka.cluster.platform;
+    const hasTasks = async (): Promise<boolean> => (await member.beat()) > 0;
+    await eventually(clock, "the member gets its tasks", hasTasks, { everyMs });
     return member;
   }
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test, type TestContext } from "node:test";
-import { Cluster } from "../../src/client/cluster/cluster.ts";
+import type { Cluster } from "../../src/client/cluster/cluster.ts";
 import { clientError } from "../../src/client/errors.ts";
 import { Consumer } from "../../src/client/consumer/consumer.ts";
 import { TransactionalProducer } from "../../src/client/producer/transactional-producer.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import { startTarget, uniqueName, type Target } from "./target.ts";
 
 let target: Target;
@@ -20,8 +20,8 @@ after(async () => {
   await target.close();
 });
 
-function connect(): Promise<Cluster> {
-  return Cluster.connect({ platform: nodePlatform, bootstrap: [target.bootstrap] });
+async function connect(): Promise<Cluster> {
+  return (await target.connect()).cluster;
 }
 
 /** Creates a topic with one partition. */
@@ -43,13 +43,10 @@ async function valuesIn(
 }
 
 /** Reads committed records until there are `count`: partitions learn of a commit a moment after its response. */
-async function committed(topic: string, count: number): Promise<string[]> {
-  const giveUpMs = Date.now() + 30_000;
-  for (;;) {
-    const values = await valuesIn(topic, "read_committed");
-    if (values.length >= count) return values;
-    assert.ok(Date.now() < giveUpMs, `${count} records are visible, not ${values.join(" ")}`);
-  }
+function committed(topic: string, count: number): Promise<string[]> {
+  const read = () => valuesIn(topic, "read_committed");
+  const holds = (values: string[]): boolean => values.length >= count;
+  return eventually(target.clock, `${count} records are visible`, read, { holds });
 }
 
 /** Runs a test with each transaction version that the broker serves. */
@@ -210,11 +207,9 @@ inBothVersions("the coordinator aborts a transaction that exceeds its timeout", 
   const producer = producerOf(topic, version, { transactionTimeoutMs: 1_000 });
   const open = await producer.begin();
   await open.send(topic, { value: "slow" });
-  const markers = async () => (await valuesIn(topic, "read_committed")).length;
   const other = producerOf(uniqueName("other"), version);
   await other.transaction((tx) => tx.send(topic, { value: "visible once the slow one is over" }));
-  const started = Date.now();
-  while ((await markers()) === 0) assert.ok(Date.now() - started < 40_000, "it is aborted");
+  await committed(topic, 1);
   await assert.rejects(open.send(topic, { value: "more" }), { code: "INVALID_PRODUCER_EPOCH" });
   await open.abort();
   await producer.transaction((tx) => tx.send(topic, { value: "in time" }));

@@ -12,7 +12,8 @@ import { ConsoleState } from "../../src/console/state/console-state.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
 import { launchBrowser, withoutBrowser } from "../browser.ts";
 import { scratchFolder } from "../cli/moldau.fixture.ts";
-import { startTarget, type Target } from "../client/target.ts";
+import type { Target } from "../client/target.ts";
+import { startRealTarget } from "../real-time/client/real-target.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
 
 const scratch = scratchFolder();
@@ -34,7 +35,7 @@ const startHost = (): Promise<ConsoleHost> =>
   });
 
 before(async () => {
-  target = await startTarget();
+  target = await startRealTarget();
   host = await startHost();
   if (withoutBrowser !== false) return;
   await buildConsolePage();

@@ -18,7 +18,8 @@ import { nodeHttp } from "../../src/platform/node/http.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
 import { launchBrowser, withoutBrowser } from "../browser.ts";
 import { scratchFolder } from "../cli/moldau.fixture.ts";
-import { startTarget, type Target } from "../client/target.ts";
+import type { Target } from "../client/target.ts";
+import { startRealTarget } from "../real-time/client/real-target.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
 import { eventually } from "./console.fixture.ts";
 
@@ -37,7 +38,7 @@ let masked: ConsoleHost;
 let browser: Browser;
 
 before(async () => {
-  target = bootstrapOfWorker === undefined ? await startTarget() : undefined;
+  target = bootstrapOfWorker === undefined ? await startRealTarget() : undefined;
   bootstrap = bootstrapOfWorker ?? target?.bootstrap ?? "";
   if (workerUrl !== undefined) {
     await using kafka = await connect(bootstrap);

@@ -12,7 +12,8 @@ import { RegistryClient } from "../../src/schemas/registry-client.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
 import { launchBrowser, withoutBrowser } from "../browser.ts";
 import { moldauHere } from "../cli/moldau.fixture.ts";
-import { startTarget, type Target } from "../client/target.ts";
+import type { Target } from "../client/target.ts";
+import { startRealTarget } from "../real-time/client/real-target.fixture.ts";
 import { avroRecord, startTestRegistry, type TestRegistry } from "../registry/registry.fixture.ts";
 
 const SECRET = "ada@example.org";
@@ -24,7 +25,7 @@ let kafka: Kafka;
 let browser: Browser;
 
 before(async () => {
-  target = await startTarget();
+  target = await startRealTarget();
   registry = await startTestRegistry(target.bootstrap);
   kafka = await connect(target.bootstrap);
   const mask = ["orders:value.*.email,orders:key", "people:value.email"];

@@ -11,7 +11,8 @@ import { RegistryClient } from "../../src/schemas/registry-client.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
 import { launchBrowser, withoutBrowser } from "../browser.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
-import { startTarget, type Target } from "../client/target.ts";
+import type { Target } from "../client/target.ts";
+import { startRealTarget } from "../real-time/client/real-target.fixture.ts";
 import { avroRecord, startTestRegistry, type TestRegistry } from "../registry/registry.fixture.ts";
 
 const skip = { skip: withoutBrowser };
@@ -24,7 +25,7 @@ let page: Page;
 before(async () => {
   if (withoutBrowser !== false) return;
   await buildConsolePage();
-  target = await startTarget();
+  target = await startRealTarget();
   registry = await startTestRegistry(target.bootstrap);
   host = await hostConsole({
     platform: nodeHostPlatform,

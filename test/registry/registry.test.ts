@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { after, before, test } from "node:test";
-import { startTarget, type Target } from "../client/target.ts";
+import type { Target } from "../client/target.ts";
+import { startRealTarget } from "../real-time/client/real-target.fixture.ts";
 import { avroRecord, startTestRegistry, type TestRegistry } from "./registry.fixture.ts";
 
 let target: Target;
 let registry: TestRegistry;
 before(async () => {
-  target = await startTarget();
+  target = await startRealTarget();
   registry = await startTestRegistry(target.bootstrap);
 });
 after(async () => {

@@ -21,7 +21,7 @@ export const clientMemoryPart: PartWithOwnBrokers = {
     });
     try {
       await report.test(name, "memory is flat while the client produces and consumes", async () => {
-        const program = join(root, "test", "client", "soak.ts");
+        const program = join(root, "test", "real-time", "client", "soak.ts");
         const args = [program, "--minutes", String(MINUTES), "--bootstrap", broker.bootstrap];
         const outcome = await run(process.execPath, args, { cwd: root, timeoutMs: TIMEOUT_MS });
         if (outcome.code === 0) return;

@@ -6,10 +6,12 @@ import { startSecuredKafka } from "../secured-kafka.ts";
 
 const name = "client-security";
 const files = [
-  join("test", "client", "security.test.ts"),
-  join("test", "client", "admin-security.test.ts"),
+  join("test", "real-time", "client", "security.test.ts"),
+  join("test", "real-time", "client", "sessions.test.ts"),
+  join("test", "real-time", "client", "admin-security.test.ts"),
   join("test", "cli", "security.test.ts"),
 ];
+const onlyAtKafka = join("test", "real-time", "client", "security.interop.test.ts");
 
 export const clientSecurityPart: PartWithOwnBrokers = {
   name,
@@ -22,7 +24,8 @@ export const clientSecurityPart: PartWithOwnBrokers = {
       const { broker, targetFile } = await startSecuredKafka(folder, product);
       try {
         const env = { MOLDAU_TEST_SECURED_KAFKA: targetFile };
-        await runNodeTests(report, name, { files, env, timeoutMs: 300_000 });
+        const all = product === "kafka" ? [...files, onlyAtKafka] : files;
+        await runNodeTests(report, name, { files: all, env, timeoutMs: 300_000 });
       } finally {
         await broker.stop();
       }

@@ -21,7 +21,7 @@ export const clientTelemetryPart: PartWithOwnBrokers = {
     });
     try {
       const env = { MOLDAU_TEST_KAFKA: broker.bootstrap, MOLDAU_TEST_TELEMETRY: file };
-      await runClientTests(context, name, ["telemetry.test.ts"], env);
+      await runClientTests(context, name, ["telemetry.interop.test.ts"], env);
     } finally {
       await broker.stop();
     }

@@ -8,14 +8,22 @@ import type { PartWithOwnBrokers } from "../part.ts";
 const name = "client";
 const folder = join("test", "client");
 /** They have a part of their own, with an Apache Kafka of its own. */
-const elsewhere: ReadonlySet<string> = new Set(["security.test.ts", "admin-security.test.ts"]);
+const elsewhere: ReadonlySet<string> = new Set([
+  "admin-brokers.test.ts",
+  "admin-methods.interop.test.ts",
+  "restarts.test.ts",
+  "telemetry.interop.test.ts",
+]);
 /** They use Moldau or no broker whatever the target is, so `npm test` has run them already. */
 const withoutKafka: ReadonlySet<string> = new Set([
   "client.test.ts",
   "group-failover.test.ts",
+  "group-sim.ci.test.ts",
+  "group-sim.test.ts",
   "memory-trend.test.ts",
   "nodes.test.ts",
   "options.test.ts",
+  "rebootstrap.test.ts",
   "regressions.test.ts",
   "share-leaders.test.ts",
   "share-state.test.ts",

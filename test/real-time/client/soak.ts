@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { startMoldau } from "../interop/moldau.ts";
-import { trendOf, type GrowthBounds, type MemorySample } from "./memory-trend.ts";
+import { startMoldau } from "../../interop/moldau.ts";
+import { trendOf, type GrowthBounds, type MemorySample } from "../../client/memory-trend.ts";
 import { SoakLoad } from "./soak-load.ts";
 
 const MB = 1024 * 1024;

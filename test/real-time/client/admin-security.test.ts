@@ -1,26 +1,17 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { connect, type Kafka } from "../../src/index.ts";
-import type { AclFilter, NewAcl } from "../../src/client/admin/acls.ts";
-import { until } from "./admin-scene.ts";
-import { passwords, readSecuredTarget } from "./secured-target.ts";
-import { uniqueName } from "./target.ts";
+import { after, test } from "node:test";
+import type { AclFilter, NewAcl } from "../../../src/client/admin/acls.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { uniqueName } from "../../client/target.ts";
+import { connectTo, plain } from "./logins.fixture.ts";
+import { startSecuredBroker } from "./secured-broker.fixture.ts";
 
-const secured = readSecuredTarget();
-const options = {
-  skip: secured === undefined && "runs in npm run interop -- client-security",
-};
-let kafka: Kafka;
+const target = await startSecuredBroker();
+const { clock } = target.platform;
+after(() => target.close());
 
-before(async () => {
-  if (secured === undefined) return;
-  const alice = { username: "alice", password: passwords.alice };
-  kafka = await connect(secured.bootstrap.sasl, { sasl: { mechanism: "PLAIN", ...alice } });
-});
-
-after(() => kafka?.close());
-
-test("ACLs are created, found by a filter, and deleted", options, async () => {
+test("ACLs are created, found by a filter, and deleted", async () => {
+  await using kafka = await connectTo(target, "sasl", { sasl: plain });
   const { admin } = kafka;
   const prefix = uniqueName("acl");
   const principal = "User:ada";
@@ -50,7 +41,11 @@ test("ACLs are created, found by a filter, and deleted", options, async () => {
     [undefined, undefined, undefined, undefined, "INVALID_REQUEST"],
   );
   const filter: AclFilter = { resourceType: "topic", principal };
-  await until(async () => (await admin.describeAcls(filter)).length === 2);
+  await eventually(
+    clock,
+    "both ACLs of topics are known",
+    async () => (await admin.describeAcls(filter)).length === 2,
+  );
   const exact = await admin.describeAcls({ resourceName: `${prefix}-a`, patternType: "literal" });
   assert.deepEqual(exact, [
     {
@@ -77,11 +72,15 @@ test("ACLs are created, found by a filter, and deleted", options, async () => {
   assert.ok(deleted.value.every(({ error }) => error === undefined));
   assert.ok(deleted.value.some(({ value }) => value?.operation === "twoPhaseCommit"));
   assert.deepEqual(none?.value, []);
-  await until(async () => (await admin.describeAcls({ principal })).length === 0);
+  await eventually(
+    clock,
+    "the ACLs are deleted",
+    async () => (await admin.describeAcls({ principal })).length === 0,
+  );
 });
 
-test("a delegation token is created, described, used, renewed and expired", options, async () => {
-  assert.ok(secured !== undefined);
+test("a delegation token is created, described, used, renewed and expired", async () => {
+  await using kafka = await connectTo(target, "sasl", { sasl: plain });
   const { admin } = kafka;
   const token = await admin.createDelegationToken({
     renewers: ["User:ada"],
@@ -90,12 +89,16 @@ test("a delegation token is created, described, used, renewed and expired", opti
   assert.equal(token.owner, "User:alice");
   assert.equal(token.requester, "User:alice");
   assert.ok(token.maxTimestamp - token.issueTimestamp <= 3_600_000);
-  await until(async () => (await admin.describeDelegationTokens()).length > 0);
+  await eventually(
+    clock,
+    "the token is known",
+    async () => (await admin.describeDelegationTokens()).length > 0,
+  );
   const found = await admin.describeDelegationTokens({ owners: ["User:alice"] });
   const same = found.find(({ tokenId }) => tokenId === token.tokenId);
   assert.deepEqual(same?.hmac, token.hmac);
   assert.deepEqual(same?.renewers, ["User:ada"]);
-  const bearer = await connect(secured.bootstrap.sasl, {
+  await using bearer = await connectTo(target, "sasl", {
     sasl: {
       mechanism: "SCRAM-SHA-256",
       username: token.tokenId,
@@ -106,12 +109,11 @@ test("a delegation token is created, described, used, renewed and expired", opti
   const code = "DELEGATION_TOKEN_REQUEST_NOT_ALLOWED";
   await assert.rejects(bearer.admin.createDelegationToken(), { code });
   assert.equal((await bearer.admin.describeCluster()).brokers.length, 1);
-  await bearer.close();
   const renewed = await admin.renewDelegationToken(token.hmac, { renewPeriodMs: 1_800_000 });
-  assert.ok(Math.abs(renewed - Date.now() - 1_800_000) < 60_000);
+  assert.ok(Math.abs(renewed - clock.nowMs() - 1_800_000) < 60_000);
   const ended = await admin.expireDelegationToken(token.hmac);
-  assert.ok(ended <= Date.now() + 1_000);
-  await until(async () => {
+  assert.ok(ended <= clock.nowMs() + 1_000);
+  await eventually(clock, "the token is gone", async () => {
     const left = await admin.describeDelegationTokens();
     return !left.some(({ tokenId }) => tokenId === token.tokenId);
   });

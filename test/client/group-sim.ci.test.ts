@@ -1,0 +1,3 @@
+import { testGroups } from "./group-sim.ts";
+
+testGroups(6);

@@ -1,0 +1,48 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { startNode, type RunningNode } from "../../../src/server/node.ts";
+import { silentLogger } from "../../../src/telemetry/logger.ts";
+import {
+  kafkaBootstrap,
+  onKafka,
+  realTarget,
+  Target,
+  targetSettings,
+} from "../../client/target.ts";
+
+/** A Moldau node in this process, with real sockets and files. */
+export interface RealNode {
+  readonly node: RunningNode;
+  /** Stops the node and removes its folder. */
+  readonly close: () => Promise<void>;
+}
+
+/** Starts a node in a temporary folder. `settingsIn` returns its settings, and may write files into the folder. */
+export async function startRealNode(
+  settingsIn: (folder: string) => readonly string[],
+  platform = nodePlatform,
+): Promise<RealNode> {
+  const folder = mkdtempSync(join(tmpdir(), "moldau-test-"));
+  const remove = (): void => rmSync(folder, { recursive: true, force: true });
+  try {
+    const set = [...settingsIn(folder)];
+    const flags = set.some((one) => one.startsWith("listeners=")) ? { set } : { port: 0, set };
+    const { config } = loadNodeConfig({ dataDirectory: join(folder, "data"), flags });
+    const node = await startNode({ platform, config, logger: silentLogger });
+    return { node, close: () => node.close().finally(remove) };
+  } catch (thrown) {
+    remove();
+    throw thrown;
+  }
+}
+
+/** A target that other processes can reach too: the Apache Kafka broker if one is configured, or a real Moldau. */
+export async function startRealTarget(settings: readonly string[] = []): Promise<Target> {
+  if (onKafka) return realTarget(kafkaBootstrap);
+  const { node, close } = await startRealNode(() => [...targetSettings, ...settings]);
+  const bootstrap = `127.0.0.1:${node.port}`;
+  return new Target({ bootstrap, newPlatform: () => nodePlatform, close });
+}
