@@ -136,8 +136,9 @@ test("a topic that was deleted and created again starts with new rates", () => {
   assert.equal(view.topicRow("orders")?.topicId, "B");
 });
 
-test("a sample with ten thousand partitions and a thousand groups takes only milliseconds", () => {
+test("among a thousand topics and groups, a sample reads only the partitions of those that changed", () => {
   const view = new ClusterView();
+  let reads = 0;
   const partitions = Array.from({ length: 10 }, (_, partition) => ({
     partition,
     leader: 1,
@@ -145,7 +146,10 @@ test("a sample with ten thousand partitions and a thousand groups takes only mil
     replicas: [1],
     isr: [1],
     startOffset: 0,
-    endOffset: 10,
+    get endOffset() {
+      reads++;
+      return 10;
+    },
   }));
   const topics = Array.from({ length: 1000 }, (_, index) => ({
     name: `topic-${index}`,
@@ -163,10 +167,23 @@ test("a sample with ten thousand partitions and a thousand groups takes only mil
     starts: 0,
     committed: new Map([[`topic-${index}`, new Map(partitions.map((p) => [p.partition, 5]))]]),
   }));
-  const first = view.apply({ atMs: 0, topics, groups });
-  assert.equal(first.topics.changed.length, 1000);
-  assert.equal(first.groups.changed.length, 1000);
-  assert.deepEqual(view.apply({ atMs: 1000, topics, groups }).topics.changed, []);
+  const apply = (atMs: number): readonly number[] => {
+    reads = 0;
+    const changes = view.apply({ atMs, topics, groups });
+    return [changes.topics.changed.length, changes.groups.changed.length];
+  };
+  assert.deepEqual(apply(0), [1000, 1000]);
+  const readsOfAll = reads;
+  assert.ok(
+    readsOfAll >= 10_000 && readsOfAll <= 100_000,
+    `${readsOfAll} reads of 10,000 partitions`,
+  );
+  // The rates of new rows need some samples to settle.
+  for (const atMs of [4000, 8000, 12_000]) apply(atMs);
+  assert.deepEqual([...apply(13_000), reads], [0, 0, 0]);
+  topics[7] = { ...topics[7]! };
+  apply(14_000);
+  assert.ok(reads > 0 && reads <= readsOfAll / 1000, `${reads} reads for one topic`);
   assert.equal(view.groupRow("group-7")?.lag, 50);
 });
 
