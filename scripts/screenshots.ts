@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
-import { launchBrowser, withoutBrowser } from "../test/browser.ts";
+import { browserPath, launchBrowser } from "../test/browser.ts";
 import { connect } from "../src/client/connect.ts";
 import type { Kafka } from "../src/client/kafka.ts";
 import { buildConsolePage } from "./console-page.ts";
@@ -21,10 +21,8 @@ const POISON = 120;
 const NARROW = { width: 360, height: 780 };
 const WAIT_MS = 180_000;
 
-if (withoutBrowser !== false) {
-  console.error(`no pictures: ${withoutBrowser}`);
-  process.exit(1);
-}
+// Without Chromium this throws before anything is started.
+browserPath();
 await buildConsolePage();
 fs.mkdirSync(images, { recursive: true });
 const data = fs.mkdtempSync(join(tmpdir(), "screenshots-"));

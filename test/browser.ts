@@ -9,14 +9,21 @@ const places = [
   "/usr/bin/google-chrome",
 ];
 
-/** The browser of this machine, or `undefined` where there is none: then tests in it are skipped by name. */
-export const browserPath = process.env["CHROMIUM"] ?? places.find((path) => existsSync(path));
-export const withoutBrowser = browserPath === undefined ? "there is no Chromium here" : false;
+/** @throws Error if this machine has no Chromium */
+export function browserPath(): string {
+  const given = process.env["CHROMIUM"];
+  const found = (given === undefined ? places : [given]).find((path) => existsSync(path));
+  if (found !== undefined) return found;
+  throw new Error(
+    `there is no Chromium at ${given ?? places.join(", ")}. ` +
+      "Install it (on Debian: apt-get install chromium-headless-shell), or set CHROMIUM to its path.",
+  );
+}
 
 /** Starts the browser without a window; nothing it does goes beyond this machine. */
-export function launchBrowser(): Promise<Browser> {
+export async function launchBrowser(): Promise<Browser> {
   return chromium.launch({
-    ...(browserPath === undefined ? {} : { executablePath: browserPath }),
+    executablePath: browserPath(),
     args: [
       "--no-sandbox",
       "--disable-gpu",

@@ -1,8 +1,6 @@
-/** The console of `moldau start --brokers`: it shows the figures of all nodes, each a process. */
+/** The console of `moldau start --brokers`: it adds up the figures of all nodes. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { connect } from "../../src/client/connect.ts";
-import type { Kafka } from "../../src/client/kafka.ts";
 import type {
   ClusterInfo,
   FlowSample,
@@ -10,39 +8,52 @@ import type {
   OverviewSample,
   RequestFigures,
 } from "../../src/console/shared/api.ts";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
-import { startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
-import { eventsFrom, eventually } from "./console.fixture.ts";
+import { ClusterInsight } from "../../src/host/console/insight/cluster-insight.ts";
+import { FiguresSource } from "../../src/host/console/insight/figures-source.ts";
+import type { RunningNode } from "../../src/server/node.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { SIM_PROCESS_USAGE } from "../../src/simulator/sim-host-platform.ts";
+import { runningNodeOf } from "../../src/testing/test-broker.ts";
+import type { ConsoleClient } from "./console-client.fixture.ts";
+import { ConsoleCluster } from "./console.fixture.ts";
 
-const scratch = scratchFolder();
-let cluster: BrokerProcess;
-let kafka: Kafka;
-let address: string;
+let cluster: ConsoleCluster;
+let console_: ConsoleClient;
+let insight: ClusterInsight;
+const sources = new WeakMap<RunningNode, FiguresSource>();
 
 before(async () => {
-  const args = ["dev", "--brokers", "3", "--port", "0", "--console", "0"];
-  cluster = await startBroker(args, { folder: scratch.path });
-  address = cluster.ready.console ?? "";
-  kafka = await connect(cluster.ready.bootstrap, { clientId: "shop" });
+  cluster = await ConsoleCluster.start({ brokers: 3 });
+  const { clock, processMeter } = cluster.serving.platform;
+  insight = new ClusterInsight({
+    clock,
+    startedMs: processMeter.startedMs,
+    nodeIds: [1, 2, 3],
+    // Answers come from another process, as copies.
+    ask: async (id, about, question) =>
+      structuredClone(await sourceOf(id)?.answer(about, question)),
+  });
+  console_ = await cluster.startConsole({ insight });
   // Each node leads a partition.
-  await kafka.admin.createTopic({ name: "orders", partitions: 3 });
+  await cluster.kafka.admin.createTopic({ name: "orders", partitions: 3 });
 });
 
 after(async () => {
-  await kafka.close();
-  const { stdout, stderr } = await cluster.stop();
-  scratch.remove();
-  assert.doesNotMatch(stdout + stderr, /the console failed|cannot be read/);
+  await cluster?.close();
+  assert.deepEqual(cluster.errors, []);
 });
 
-async function ask<T>(path: string): Promise<T> {
-  const response = await fetch(`${address}${path}`);
-  assert.equal(response.status, 200, path);
-  return (await response.json()) as T;
+/** The figures of a node while it runs. After a restart they are those of a new process. */
+function sourceOf(nodeId: number): FiguresSource | undefined {
+  const node = runningNodeOf(cluster.broker, nodeId);
+  if (node === undefined) return undefined;
+  const meter = { ...cluster.serving.platform.processMeter, startedMs: cluster.clock.nowMs() };
+  if (!sources.has(node)) sources.set(node, new FiguresSource(node, meter, cluster.logger));
+  return sources.get(node);
 }
 
 async function produce(records: number): Promise<void> {
-  const producer = kafka.producer();
+  const producer = cluster.kafka.producer();
   for (let partition = 0; partition < 3; partition++) {
     for (let index = 0; index < records; index++) {
       await producer.send("orders", { value: "x".repeat(100), partition });
@@ -53,51 +64,39 @@ async function produce(records: number): Promise<void> {
 
 /** The values of a metric, by its labels. */
 async function metric(name: string): Promise<ReadonlyMap<string, number>> {
-  const text = await (await fetch(`${address}/metrics`)).text();
+  const text = await console_.text("/metrics");
   const lines = text.matchAll(new RegExp(`^${name}(?:\\{(.*)\\})? (.+)$`, "gm"));
   return new Map(Array.from(lines, ([, labels = "", value]) => [labels, Number(value)]));
 }
 
 test("the overview has the traffic, the clients and the processes of all brokers", async () => {
-  const info = await ask<ClusterInfo>("/api/cluster");
+  const info = await console_.get<ClusterInfo>("/api/cluster");
   assert.equal(info.product, "moldau");
   assert.ok((info.startedMs ?? 0) > 0);
-  const isWorking = new AbortController();
-  const work = (async () => {
-    while (!isWorking.signal.aborted) {
-      await produce(3);
-      for await (const _ of kafka.consume("orders", { group: "billing", until: "end" }));
-    }
-  })();
+  await using _working = cluster.repeat(200, async () => {
+    await produce(3);
+    for await (const _ of cluster.kafka.consume("orders", { group: "billing", until: "end" }));
+  });
   let [isWritten, isRead] = [false, false];
-  const samples = await eventsFrom<OverviewSample>(
-    `${address}/api/live`,
+  const samples = await console_.events<OverviewSample>(
+    "/api/live",
     "overview",
-    {},
     ({ outBytes = 0, inBytes }) => {
       isWritten ||= inBytes > 0;
       isRead ||= outBytes > 0;
       return isWritten && isRead;
     },
   );
-  isWorking.abort();
-  await work;
   const { process } = samples.at(-1)!;
-  // Each process needs more than this.
-  assert.ok((process?.residentBytes ?? 0) > 3 * 40_000_000, JSON.stringify(process));
+  assert.equal(process?.residentBytes, 3 * SIM_PROCESS_USAGE.residentBytes);
   assert.ok((process?.connections ?? 0) >= 3, JSON.stringify(process));
 });
 
 test("a producer of several brokers is one on the flow page, with its library", async () => {
-  const isWorking = new AbortController();
-  const work = (async () => {
-    while (!isWorking.signal.aborted) await produce(3);
-  })();
-  const samples = await eventsFrom<FlowSample>(`${address}/api/flow`, "flow", {}, ({ edges }) =>
+  await using _working = cluster.repeat(200, () => produce(3));
+  const samples = await console_.events<FlowSample>("/api/flow", "flow", ({ edges }) =>
     edges.some(({ from, records }) => from.startsWith("producer:shop@") && records > 0),
   );
-  isWorking.abort();
-  await work;
   const { producers, edges } = samples.at(-1)!;
   assert.deepEqual(
     producers.map(({ clientId, software }) => [clientId, software?.split(" ")[0]]),
@@ -107,21 +106,24 @@ test("a producer of several brokers is one on the flow page, with its library", 
 });
 
 test("a group's page has the fetches and commits that different brokers have seen", async () => {
-  const consumer = kafka.consume("orders", { group: "reading" });
+  const consumer = cluster.kafka.consume("orders", { group: "reading" });
   const reading = (async () => {
     for await (const _ of consumer);
   })();
   await produce(1);
   // Until the group has committed the end, the page may take an earlier consumer with this client id for its member.
   const { memberRows, partitionRows } = await eventually(
+    cluster.clock,
     "fetches and commits of all partitions",
-    () => ask<GroupDetail>("/api/groups/reading"),
-    (group) =>
-      group.partitionRows.length === 3 &&
-      group.partitionRows.every(
-        ({ lastFetchMs, lastCommitMs, lag }) =>
-          lag === 0 && lastFetchMs !== undefined && lastCommitMs !== undefined,
-      ),
+    () => console_.get<GroupDetail>("/api/groups/reading"),
+    {
+      holds: (group) =>
+        group.partitionRows.length === 3 &&
+        group.partitionRows.every(
+          ({ lastFetchMs, lastCommitMs, lag }) =>
+            lag === 0 && lastFetchMs !== undefined && lastCommitMs !== undefined,
+        ),
+    },
   );
   assert.match(memberRows[0]?.software ?? "", /^moldau /);
   assert.deepEqual(
@@ -141,20 +143,20 @@ test("metrics of a process have its node, and sums do not fall when a node resta
   const before = await metric("moldau_topic_records_in_total");
   assert.deepEqual([...before.keys()], ['topic="orders"']);
   const requestsBefore = sumOf(await metric("moldau_requests_total"));
-  const rowsBefore = (await ask<RequestFigures>("/api/requests")).rows;
+  const rowsBefore = (await console_.get<RequestFigures>("/api/requests")).rows;
 
-  process.kill(cluster.ready.nodes![1]!.pid, "SIGKILL");
+  await cluster.broker.faults.kill({ broker: 2 });
   const during = await metric("moldau_topic_records_in_total");
   assert.ok(sumOf(during) >= sumOf(before));
   assert.ok(sumOf(await metric("moldau_requests_total")) >= requestsBefore);
-  await eventually(
-    "node 2 is back",
-    () => metric("moldau_connections"),
-    (values) => values.size === 3,
-  );
+  await cluster.broker.faults.start({ broker: 2 });
+  insight.restarted(2);
+  await eventually(cluster.clock, "node 2 is back", () => metric("moldau_connections"), {
+    holds: (values) => values.size === 3,
+  });
   await produce(5);
   assert.equal(sumOf(await metric("moldau_topic_records_in_total")), sumOf(before) + 15);
-  const { broker, rows } = await ask<RequestFigures>("/api/requests");
+  const { broker, rows } = await console_.get<RequestFigures>("/api/requests");
   assert.equal(broker, undefined);
   for (const { api, count } of rowsBefore) {
     assert.ok((rows.find((row) => row.api === api)?.count ?? 0) >= count, api);

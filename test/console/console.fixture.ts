@@ -1,125 +1,207 @@
+import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { inspect } from "node:util";
-import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
-import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
-import { insightOf } from "../../src/host/console/insight/broker-insight.ts";
-import { connect } from "../../src/client/connect.ts";
+import type { ClientPlatform } from "../../src/client/cluster/cluster-options.ts";
+import { connect, type ConnectOptions } from "../../src/client/connect.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
-import { loadNodeConfig } from "../../src/config/node-config.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
-import { startNode, type RunningNode } from "../../src/server/node.ts";
-import { silentLogger } from "../../src/telemetry/logger.ts";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
-import { nodeHttp } from "../../src/platform/node/http.ts";
-import { RegistryClient } from "../../src/schemas/registry-client.ts";
-import { keepsOldRecords } from "../client/target.ts";
-import { startTestRegistry } from "../registry/registry.fixture.ts";
+import { hostConsole } from "../../src/host/console/console-host.ts";
+import type {
+  ClusterAccess,
+  ConsoleHostOptions,
+  ListenOptions,
+  NamedCluster,
+} from "../../src/host/console/console-options.ts";
+import { insightOf } from "../../src/host/console/insight/broker-insight.ts";
+// The host loads it with the first request, and virtual time would run on meanwhile.
+import "../../src/host/console/open-console.ts";
+import type { Clock } from "../../src/platform/clock.ts";
+import type { HostPlatform } from "../../src/platform/host-platform.ts";
+import { nodeDisk } from "../../src/platform/node/disk.ts";
+import type { RunningNode } from "../../src/server/node.ts";
+import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { simHostPlatform } from "../../src/simulator/sim-host-platform.ts";
+import { silentLogger, type Logger } from "../../src/telemetry/logger.ts";
+import {
+  runningNodeOf,
+  testBroker,
+  type TestBroker,
+  type TestBrokerOptions,
+} from "../../src/testing/test-broker.ts";
+import { ConsoleClient, type Fetch } from "./console-client.fixture.ts";
 
-/** A broker with its console, set up like in `moldau start`, and a client. */
-export interface ConsoleUnderTest {
-  readonly node: RunningNode;
+/** Settings for a broker with ACLs, on which clients without a login may do everything. */
+export const WITH_AUTHORIZER = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users": "User:ANONYMOUS",
+} as const;
+
+/** How requests reach the servers beside a cluster. */
+export interface Serving {
+  readonly platform: HostPlatform;
+  readonly fetch: Fetch;
+  /** Default: the built page. */
+  readonly pageFolder?: string;
+}
+
+/** HTTP stays in memory, and the page is a file without content. */
+function inMemory(own: ClientPlatform, folder: string): Serving {
+  const platform = simHostPlatform({ ...own, disk: nodeDisk });
+  fs.writeFileSync(join(folder, "index.html"), "<!doctype html>");
+  return { platform, fetch: (url, init) => platform.http.fetch(url, init), pageFolder: folder };
+}
+
+/** A cluster of the test kit, on virtual time by default, with the consoles and clients that a test starts beside it. */
+export class ConsoleCluster implements AsyncDisposable {
+  readonly broker: TestBroker;
   readonly bootstrap: string;
-  /** `http://127.0.0.1:PORT`. */
-  readonly address: string;
-  readonly kafka: Kafka;
-  /** Errors that the console has logged. */
-  readonly errors: string[];
-  close(): Promise<void>;
-}
-
-export async function startConsole(
-  withInsight = true,
-  settings: readonly string[] = [],
-  withRegistry = false,
-): Promise<ConsoleUnderTest> {
-  const scratch = scratchFolder();
-  const { config } = loadNodeConfig({
-    dataDirectory: scratch.path,
-    flags: {
-      port: 0,
-      set: [
-        "group.initial.rebalance.delay.ms=0",
-        "offsets.topic.num.partitions=3",
-        keepsOldRecords,
-        ...settings,
-      ],
-    },
-  });
-  const node = await startNode({ platform: nodePlatform, config, logger: silentLogger });
-  const bootstrap = `127.0.0.1:${node.port}`;
-  const errors: string[] = [];
-  const registry = withRegistry ? await startTestRegistry(bootstrap) : undefined;
-  const host: ConsoleHost = await hostConsole({
-    platform: nodeHostPlatform,
-    host: "127.0.0.1",
-    port: 0,
-    mayMove: false,
-    logger: {
-      ...silentLogger,
-      error: (message, fields) => errors.push(`${message}: ${inspect(fields)}`),
-    },
-    connect: () => connect(bootstrap, { clientId: "moldau-console" }),
-    bootstrap,
-    insight: withInsight ? insightOf(node, nodeHostPlatform.processMeter) : undefined,
-    registry: registry && new RegistryClient({ url: registry.url }, nodeHttp),
-  });
-  const kafka = await connect(bootstrap, { clientId: "shop" });
-  return {
-    node,
-    bootstrap,
-    address: `http://127.0.0.1:${host.port}`,
-    kafka,
-    errors,
-    async close() {
-      await kafka.close();
-      await host.close();
-      await registry?.close();
-      await node.close();
-      scratch.remove();
-    },
+  readonly clock: Clock;
+  readonly serving: Serving;
+  /** A folder for the files of a test. */
+  readonly folder = fs.mkdtempSync(join(tmpdir(), "moldau-console-"));
+  /** Errors that the consoles have logged. */
+  readonly errors: string[] = [];
+  readonly logger: Logger = {
+    ...silentLogger,
+    error: (message, fields) => void this.errors.push(`${message}: ${inspect(fields)}`),
   };
-}
+  readonly #opened = new AsyncDisposableStack();
+  #kafka: Kafka | undefined;
 
-/** Repeats a request until its answer meets the condition. */
-export async function eventually<T>(
-  about: string,
-  ask: () => Promise<T>,
-  holds: (answer: T) => boolean,
-  timeoutMs = 30_000,
-): Promise<T> {
-  const endMs = Date.now() + timeoutMs;
-  for (;;) {
-    const answer = await ask();
-    if (holds(answer)) return answer;
-    if (Date.now() > endMs) throw new Error(`${about}: ${JSON.stringify(answer)?.slice(0, 600)}`);
-    await new Promise((resolve) => setTimeout(resolve, 100));
+  private constructor(broker: TestBroker, serve: typeof inMemory) {
+    this.broker = broker;
+    this.bootstrap = broker.bootstrap;
+    this.serving = serve(broker.platform("moldau-console"), this.folder);
+    this.clock = this.serving.platform.clock;
   }
-}
 
-/** Reads events of one kind until `isLast` returns true. */
-export async function eventsFrom<T>(
-  url: string,
-  kind: string,
-  init: RequestInit,
-  isLast: (data: T) => boolean,
-): Promise<T[]> {
-  const response = await fetch(url, init);
-  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-  if (reader === undefined) throw new Error(`${url} has no events`);
-  const found: T[] = [];
-  let text = "";
-  for (;;) {
-    const { value, done } = await reader.read();
-    if (done) return found;
-    text += value;
-    for (let end = text.indexOf("\n\n"); end >= 0; end = text.indexOf("\n\n")) {
-      const lines = text.slice(0, end).split("\n");
-      text = text.slice(end + 2);
-      if (!lines.includes(`event: ${kind}`)) continue;
-      const data = JSON.parse(lines.find((line) => line.startsWith("data:"))?.slice(5) ?? "") as T;
-      found.push(data);
-      if (!isLast(data)) continue;
-      await reader.cancel();
-      return found;
+  /** Starts the brokers without any client, for those that need a login. */
+  static async startBrokers(
+    options: TestBrokerOptions = {},
+    serve = inMemory,
+  ): Promise<ConsoleCluster> {
+    // Tests write old records and read them afterwards, so the first check of the retention comes late.
+    const settings = { "log.initial.task.delay.ms": 86_400_000, ...options.settings };
+    const broker = await testBroker({
+      clock: "virtual",
+      seed: 1,
+      logLevel: "warn",
+      ...options,
+      settings,
+    });
+    return new ConsoleCluster(broker, serve);
+  }
+
+  static async start(options?: TestBrokerOptions): Promise<ConsoleCluster> {
+    const cluster = await ConsoleCluster.startBrokers(options);
+    await cluster.connectShop();
+    return cluster;
+  }
+
+  /** The client of {@link connectShop}. */
+  get kafka(): Kafka {
+    return this.#kafka ?? assert.fail("the shop is not connected");
+  }
+
+  /** The node of the first broker. */
+  get node(): RunningNode {
+    return runningNodeOf(this.broker) ?? assert.fail("the broker does not run");
+  }
+
+  /** Connects the usual client of the tests, with the id `shop`. */
+  async connectShop(options?: ConnectOptions): Promise<void> {
+    this.#kafka = await this.connect("shop", options);
+  }
+
+  /** Connects a client, whose host has the name of its id. It is closed with the cluster at the latest. */
+  async connect(clientId: string, options: ConnectOptions = {}): Promise<Kafka> {
+    const platform = this.broker.platform(clientId);
+    const kafka = await connect(this.bootstrap, { platform, clientId, ...options });
+    this.defer(() => {
+      // A failed test may have left records or a loop behind. Without connections the client does not wait for them.
+      kafka.cluster.close();
+      return kafka.close().catch(() => undefined);
+    });
+    return kafka;
+  }
+
+  /** How `moldau console` reaches this cluster: without the figures that only a broker has. */
+  get access(): Required<Pick<ClusterAccess, "connect" | "bootstrap" | "insight">> {
+    const { bootstrap } = this;
+    const { platform } = this.serving;
+    return {
+      connect: () => connect(bootstrap, { platform, clientId: "moldau-console" }),
+      bootstrap,
+      insight: undefined,
+    };
+  }
+
+  /** Starts a console as `moldau start` does, unless the options say otherwise. */
+  startConsole(options: Partial<ConsoleHostOptions> = {}): Promise<ConsoleClient> {
+    const insight = insightOf(this.node, this.serving.platform.processMeter);
+    return this.#host({ ...this.#listening, ...this.access, insight, ...options });
+  }
+
+  /** Starts a console for several clusters. */
+  startConsoleOf(
+    clusters: readonly NamedCluster[],
+    options: Partial<ListenOptions> = {},
+  ): Promise<ConsoleClient> {
+    return this.#host({ ...this.#listening, clusters, ...options });
+  }
+
+  /** Repeats `work` with a pause between, until the result is disposed or the cluster is closed. */
+  repeat(pauseMs: number, work: () => unknown): AsyncDisposable {
+    const stop = new AbortController();
+    const repeating = (async () => {
+      while (!stop.signal.aborted) {
+        await work();
+        await pause(this.clock, pauseMs);
+      }
+    })();
+    // A failure is reported when the result is disposed.
+    repeating.catch(() => undefined);
+    this.defer(() => stop.abort());
+    return {
+      [Symbol.asyncDispose]() {
+        stop.abort();
+        return repeating;
+      },
+    };
+  }
+
+  /** Calls `close` when the cluster is closed, before everything that was opened earlier. */
+  defer(close: () => Promise<void> | void): void {
+    this.#opened.defer(close);
+  }
+
+  async close(): Promise<void> {
+    try {
+      await this.#opened.disposeAsync();
+    } finally {
+      fs.rmSync(this.folder, { recursive: true, force: true });
+      await this.broker.close();
     }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  get #listening(): ListenOptions {
+    const { platform, pageFolder } = this.serving;
+    return {
+      platform,
+      pageFolder,
+      host: "127.0.0.1",
+      port: 0,
+      mayMove: false,
+      logger: this.logger,
+    };
+  }
+
+  async #host(options: Parameters<typeof hostConsole>[0]): Promise<ConsoleClient> {
+    return this.#opened.use(new ConsoleClient(await hostConsole(options), this.serving.fetch));
   }
 }

@@ -1,75 +1,41 @@
 /** Fields of records that a console hides: their text leaves the server nowhere. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { Browser } from "playwright-core";
-import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
-import { buildConsolePage } from "../../scripts/console-page.ts";
-import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
 import { consoleMasks } from "../../src/cli/console/console-masks.ts";
-import { avro, connect, topic, type Kafka } from "../../src/client/index.ts";
-import { nodeHttp } from "../../src/platform/node/http.ts";
-import { RegistryClient } from "../../src/schemas/registry-client.ts";
-import { silentLogger } from "../../src/telemetry/logger.ts";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
 import { moldauHere } from "../cli/moldau.fixture.ts";
-import type { Target } from "../client/target.ts";
-import { startRealTarget } from "../real-time/client/real-target.fixture.ts";
-import { avroRecord, startTestRegistry, type TestRegistry } from "../registry/registry.fixture.ts";
+import type { ConsoleClient } from "./console-client.fixture.ts";
+import { ConsoleCluster } from "./console.fixture.ts";
+import { startRegistry } from "./registry.fixture.ts";
+import { avroRecord } from "../registry/registry.fixture.ts";
 
 const SECRET = "ada@example.org";
-const skip = { skip: withoutBrowser };
-let target: Target;
-let registry: TestRegistry;
-let host: ConsoleHost;
-let kafka: Kafka;
-let browser: Browser;
+let cluster: ConsoleCluster;
+let console_: ConsoleClient;
 
 before(async () => {
-  target = await startRealTarget();
-  registry = await startTestRegistry(target.bootstrap);
-  kafka = await connect(target.bootstrap);
+  cluster = await ConsoleCluster.start();
+  const { kafka } = cluster;
+  const registry = await startRegistry(cluster);
   const mask = ["orders:value.*.email,orders:key", "people:value.email"];
-  host = await hostConsole({
-    platform: nodeHostPlatform,
-    host: "127.0.0.1",
-    port: 0,
-    mayMove: false,
-    logger: silentLogger,
-    connect: () => connect(target.bootstrap),
-    bootstrap: target.bootstrap,
-    insight: undefined,
-    registry: new RegistryClient({ url: registry.url }, nodeHttp),
-    hidden: consoleMasks({ mask }),
-  });
+  const hidden = consoleMasks({ mask });
+  console_ = await cluster.startConsole({ insight: undefined, registry: registry.client, hidden });
   const schema = avroRecord("Person", [
     ["id", "int"],
     ["email", "string"],
   ]);
-  const people = topic("people", { value: avro({ registry: registry.url, schema }) });
-  await kafka.admin.ensure(people);
-  await kafka.admin.createTopic({ name: "orders" });
-  await kafka.producer().send(people, { value: { id: 7, email: SECRET } });
+  await kafka.admin.createTopics([{ name: "orders" }, { name: "people" }]);
+  const person = await registry.encode("people", "AVRO", schema, { id: 7, email: SECRET });
+  await kafka.producer().send("people", { value: person });
   for (const id of [1, 2]) {
     const value = JSON.stringify({ id, customer: { email: SECRET } });
     await kafka.producer().send("orders", { key: SECRET, value });
   }
-  if (withoutBrowser !== false) return;
-  await buildConsolePage();
-  browser = await launchBrowser();
 });
 
-after(async () => {
-  await browser?.close();
-  await host?.close();
-  await kafka?.close();
-  await registry?.close();
-  await target?.close();
-});
+after(() => cluster?.close());
 
-async function textOf(path: string): Promise<string> {
-  const response = await fetch(`${host.url}/api/topics/${path}`);
-  assert.equal(response.status, 200, path);
-  return response.text();
+function textOf(path: string): Promise<string> {
+  return console_.text(`/api/topics/${path}`);
 }
 
 test("lists, single messages and downloads have no hidden text", async () => {
@@ -118,13 +84,13 @@ test("searches do not find hidden text", async () => {
 test("the live tail has no hidden text, and does not find it", async () => {
   for (const search of ["", "ada"]) {
     const abort = new AbortController();
-    const { body } = await fetch(`${host.url}/api/topics/orders/tail?search=${search}`, {
+    const { body } = await console_.fetch(`/api/topics/orders/tail?search=${search}`, {
       signal: abort.signal,
     });
     const value = JSON.stringify({ id: 3, customer: { email: SECRET } });
     let text = "";
     for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
-      if (text === "") await kafka.producer().send("orders", { value });
+      if (text === "") await cluster.kafka.producer().send("orders", { value });
       text += chunk;
       if (text.includes('"records":1')) break;
     }
@@ -135,7 +101,7 @@ test("the live tail has no hidden text, and does not find it", async () => {
 });
 
 test("a topic is not copied to where its fields would be shown", async () => {
-  const response = await fetch(`${host.url}/api/topics/orders/replay`, {
+  const response = await console_.fetch(`/api/topics/orders/replay`, {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ target: "copy", from: "earliest", to: "end" }),
@@ -148,13 +114,4 @@ test("a broker does not start with a field that cannot be hidden", async () => {
   const { code, stderr } = await moldauHere(["start", "--port", "0", "--console-mask", "email"]);
   assert.equal(code, 2);
   assert.match(stderr, /is not a field of records/);
-});
-
-test("the page says that fields are hidden, and does not produce *** again", skip, async () => {
-  const page = await browser.newPage({ viewport: { width: 360, height: 800 } });
-  await page.goto(`${host.url}/#/topics/orders?at=0%3A1`);
-  const dialog = page.getByRole("dialog");
-  await dialog.getByText("This console hides fields of the topic").waitFor();
-  assert.equal(await dialog.getByRole("button", { name: "Produce again" }).isDisabled(), true);
-  await page.close();
 });

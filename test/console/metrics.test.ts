@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
-import { connect } from "../../src/client/connect.ts";
 import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metrics.ts";
-import { eventually, startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import type { ConsoleClient } from "./console-client.fixture.ts";
+import { ConsoleCluster, WITH_AUTHORIZER } from "./console.fixture.ts";
 
 const documented = new Map(
   Array.from(
@@ -18,27 +19,26 @@ const documented = new Map(
   ),
 );
 
-let console_: ConsoleUnderTest;
+let cluster: ConsoleCluster;
+let console_: ConsoleClient;
 
 before(async () => {
-  console_ = await startConsole(true, [
-    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "super.users=User:ANONYMOUS",
-  ]);
-  await console_.kafka.admin.alterClientQuotas([
+  cluster = await ConsoleCluster.start({ settings: WITH_AUTHORIZER });
+  console_ = await cluster.startConsole();
+  await cluster.kafka.admin.alterClientQuotas([
     { entity: { user: null }, quotas: { producer_byte_rate: 1_000_000 } },
   ]);
-  await console_.kafka.admin.createTopic({ name: "orders", partitions: 2 });
+  await cluster.kafka.admin.createTopic({ name: "orders", partitions: 2 });
 });
 
-after(() => console_.close());
+after(() => cluster?.close());
 
 async function scrape(): Promise<{
   readonly kinds: ReadonlyMap<string, string>;
   readonly labels: ReadonlyMap<string, ReadonlySet<string>>;
   readonly text: string;
 }> {
-  const text = await (await fetch(`${console_.address}/metrics`)).text();
+  const text = await console_.text("/metrics");
   const kinds = new Map<string, string>();
   const labels = new Map<string, Set<string>>();
   for (const line of text.split("\n")) {
@@ -72,15 +72,15 @@ test("docs/metrics.md lists exactly the console's metrics, with kind and labels"
 test("a scrape returns the documented metrics", async () => {
   // The broker counts traffic from the first scrape on.
   await scrape();
-  const producer = console_.kafka.producer();
+  const producer = cluster.kafka.producer();
   await producer.send("orders", { value: "x" });
   await producer.close();
-  const consumer = console_.kafka.consume("orders", { group: "billing", until: "end" });
+  const consumer = cluster.kafka.consume("orders", { group: "billing", until: "end" });
   for await (const _record of consumer);
   await consumer.close();
-  const { kinds, labels, text } = await eventually("figures of the group", scrape, (found) =>
-    found.labels.has("moldau_group_lag_records"),
-  );
+  const { kinds, labels, text } = await eventually(cluster.clock, "figures of the group", scrape, {
+    holds: (found) => found.labels.has("moldau_group_lag_records"),
+  });
   for (const [name, { kind, labels: wanted }] of documented) {
     assert.equal(kinds.get(name), kind, name);
     // Not every platform reports free space.
@@ -99,22 +99,19 @@ test("a scrape returns the documented metrics", async () => {
 });
 
 test("metrics that clients push are there under their own names", async () => {
-  const { admin } = console_.kafka;
+  const { admin } = cluster.kafka;
   const subscription = { type: "clientMetrics", name: "producers" } as const;
   const wanted = { metrics: "*", "interval.ms": 100, match: "client_id=measured-.*" };
   await admin.alterConfigs(subscription, wanted);
-  const kafka = await connect(console_.bootstrap, { clientId: "measured-1" });
-  try {
-    await kafka.producer().send("orders", { value: "1" });
-    const found = await eventually(
-      "the client's metrics",
-      async () => (await scrape()).text,
-      (text) => text.includes("org_apache_kafka_producer"),
-    );
-    const line = /^(org_apache_kafka_producer\w+)\{client_id="measured-1",client_instance_id="/m;
-    const [, name = ""] = line.exec(found) ?? [];
-    assert.match(found, new RegExp(`^# TYPE ${name} (?:gauge|counter)$`, "m"));
-  } finally {
-    await kafka.close();
-  }
+  await using kafka = await cluster.connect("measured-1");
+  await kafka.producer().send("orders", { value: "1" });
+  const found = await eventually(
+    cluster.clock,
+    "the client's metrics",
+    async () => (await scrape()).text,
+    { holds: (text) => text.includes("org_apache_kafka_producer") },
+  );
+  const line = /^(org_apache_kafka_producer\w+)\{client_id="measured-1",client_instance_id="/m;
+  const [, name = ""] = line.exec(found) ?? [];
+  assert.match(found, new RegExp(`^# TYPE ${name} (?:gauge|counter)$`, "m"));
 });

@@ -1,65 +1,60 @@
 /** Sends random invalid requests: the console must refuse each with a reason and keep working. */
 import assert from "node:assert/strict";
-import * as http from "node:http";
 import { after, before, test } from "node:test";
 import fc from "fast-check";
-import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import type { ConsoleClient } from "./console-client.fixture.ts";
+import { ConsoleCluster } from "./console.fixture.ts";
 
 const RUNS = 120;
 /** Event streams are closed after this time, because their start is enough. */
 const STREAM_MS = 300;
 
-let console_: ConsoleUnderTest;
-const agent = new http.Agent({ keepAlive: true, maxSockets: 4 });
+let cluster: ConsoleCluster;
+let console_: ConsoleClient;
 
 before(async () => {
-  console_ = await startConsole();
-  await console_.kafka.admin.createTopic({ name: "orders", partitions: 2 });
-  const producer = console_.kafka.producer();
+  cluster = await ConsoleCluster.start();
+  console_ = await cluster.startConsole();
+  await cluster.kafka.admin.createTopic({ name: "orders", partitions: 2 });
+  const producer = cluster.kafka.producer();
   await producer.send("orders", { key: "k", value: "v" });
   await producer.close();
-  const consumer = console_.kafka.consume("orders", { group: "billing", until: "end" });
+  const consumer = cluster.kafka.consume("orders", { group: "billing", until: "end" });
   for await (const _record of consumer);
   await consumer.close();
 });
 
-after(async () => {
-  agent.destroy();
-  await console_.close();
-});
+after(() => cluster?.close());
 
 interface Asked {
   readonly method: string;
   readonly path: string;
   readonly body?: string;
-  readonly headers?: http.OutgoingHttpHeaders;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
-function ask({
+async function ask({
   method,
   path,
   body,
-  headers = {},
+  headers,
 }: Asked): Promise<{ status: number; text: string }> {
-  return new Promise((resolve, reject) => {
-    const { hostname, port } = new URL(console_.address);
-    const json = body === undefined ? {} : { "content-type": "application/json" };
-    const request = http.request(
-      { hostname, port, method, path, agent, headers: { ...json, ...headers } },
-      (response) => {
-        let text = "";
-        const done = (): void => resolve({ status: response.statusCode ?? 0, text });
-        const isStream = response.headers["content-type"]?.startsWith("text/event-stream") === true;
-        if (isStream) setTimeout(() => request.destroy(), STREAM_MS);
-        response.setEncoding("utf8");
-        response.on("data", (chunk: string) => (text += chunk));
-        response.on("end", done);
-        response.on("error", done);
-      },
-    );
-    request.on("error", reject);
-    request.end(body);
+  const json = body === undefined ? {} : { "content-type": "application/json" };
+  const response = await console_.fetch(path, {
+    method,
+    headers: { ...json, ...headers },
+    body: body ?? null,
   });
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  const isStream = response.headers.get("content-type")?.startsWith("text/event-stream") === true;
+  const timer = isStream
+    ? cluster.clock.setTimer(STREAM_MS, () => void reader?.cancel())
+    : undefined;
+  let text = "";
+  for (let next = await reader?.read(); next?.done === false; next = await reader?.read())
+    text += next.value;
+  timer?.cancel();
+  return { status: response.status, text };
 }
 
 /** Fails on status 500, and on errors without a code and a message. */
@@ -75,7 +70,7 @@ async function checkResponse(asked: Asked): Promise<void> {
     assert.equal(typeof code, "string", what);
     assert.equal(typeof message, "string", what);
   }
-  assert.deepEqual(console_.errors.splice(0), [], what);
+  assert.deepEqual(cluster.errors.splice(0), [], what);
 }
 
 const odd = fc.oneof(
@@ -286,20 +281,20 @@ test("requests from other sites are refused with any headers", async () => {
     },
     { requiredKeys: [] },
   );
-  const before_ = await console_.kafka.admin.listTopics();
+  const before_ = await cluster.kafka.admin.listTopics();
   await fc.assert(
     fc.asyncProperty(headers, async (given) => {
       const asked = { method: "POST", path: "/api/topics", body: "{}", headers: given };
-      const { status } = await ask(asked).catch(() => ({ status: 400 }));
+      const { status } = await ask(asked);
       assert.ok(status >= 400 && status < 500, JSON.stringify(given));
     }),
     { numRuns: RUNS },
   );
-  assert.equal((await console_.kafka.admin.listTopics()).length, before_.length);
+  assert.equal((await cluster.kafka.admin.listTopics()).length, before_.length);
 });
 
 test("afterwards the console and its broker still work", async () => {
   assert.equal((await ask({ method: "GET", path: "/health" })).status, 200);
   assert.equal((await ask({ method: "GET", path: "/api/cluster" })).status, 200);
-  assert.deepEqual(console_.errors, []);
+  assert.deepEqual(cluster.errors, []);
 });

@@ -2,26 +2,29 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { parseRecordJson } from "../../src/cli/records/parse-record-json.ts";
-import type { MessageRow } from "../../src/console/shared/api.ts";
-import { readCursor } from "../../src/console/shared/message-cursor.ts";
 import { MessageReader, type PageRequest } from "../../src/console/messages/message-reader.ts";
 import { LINE_BYTES_MAX } from "../../src/console/messages/payload.ts";
 import { SCAN_BOUNDS } from "../../src/console/messages/scan-budget.ts";
-import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import type { MessageRow } from "../../src/console/shared/api.ts";
+import { readCursor } from "../../src/console/shared/message-cursor.ts";
+import type { ConsoleClient } from "./console-client.fixture.ts";
+import { ConsoleCluster } from "./console.fixture.ts";
 
 const RECORDS = 3000;
 /** One in this many records matches the search. */
 const NEEDLE_EVERY = 100;
 const LARGE_BYTES = 300_000;
 
-let console_: ConsoleUnderTest;
+let cluster: ConsoleCluster;
+let console_: ConsoleClient;
 
 before(async () => {
-  console_ = await startConsole();
-  const { admin } = console_.kafka;
+  cluster = await ConsoleCluster.start();
+  console_ = await cluster.startConsole();
+  const { admin } = cluster.kafka;
   await admin.createTopic({ name: "hay", partitions: 2 });
   await admin.createTopic({ name: "large", partitions: 1 });
-  const producer = console_.kafka.producer();
+  const producer = cluster.kafka.producer();
   for (let index = 0; index < RECORDS; index++) {
     producer.post("hay", {
       // Nearly all records are in one partition, so the other one is complete after the first page.
@@ -39,7 +42,7 @@ before(async () => {
   await producer.close();
 });
 
-after(() => console_.close());
+after(() => cluster?.close());
 
 function requestOf(topic: string, changes: Partial<PageRequest> = {}): PageRequest {
   return {
@@ -82,7 +85,7 @@ for (const [direction, beginning] of [
   ["newer", { kind: "oldest" }],
 ] as const) {
   test(`a search that reaches its limit continues without gaps towards ${direction} messages`, async () => {
-    const reader = new MessageReader(console_.kafka, { ...SCAN_BOUNDS, recordsMax: 700 });
+    const reader = new MessageReader(cluster.kafka, { ...SCAN_BOUNDS, recordsMax: 700 });
     const request = requestOf("hay", { beginning, search: "needle" });
     const { rows, pages, scanned } = await readAll(reader, request, direction);
     const found = rows.map(({ value }) => Number(value.text.slice("needle ".length)));
@@ -97,7 +100,7 @@ for (const [direction, beginning] of [
 
 test("records that are too large for one page are spread over several", async () => {
   const bounds = { ...SCAN_BOUNDS, bytesMax: 2 * LARGE_BYTES };
-  const reader = new MessageReader(console_.kafka, bounds);
+  const reader = new MessageReader(cluster.kafka, bounds);
   for (const [direction, kind] of [
     ["older", "newest"],
     ["newer", "oldest"],
@@ -116,7 +119,7 @@ test("records that are too large for one page are spread over several", async ()
 });
 
 test("the previous record of a key is the last one before it, also with a small limit", async () => {
-  const reader = new MessageReader(console_.kafka, { ...SCAN_BOUNDS, recordsMax: 40 });
+  const reader = new MessageReader(cluster.kafka, { ...SCAN_BOUNDS, recordsMax: 40 });
   const before_ = await reader.previousOf("large", 0, 5, Buffer.from("same"));
   assert.equal(before_.record?.offset, 4);
   const none = await reader.previousOf("hay", 0, 2900, Buffer.from("no such key"));
@@ -125,8 +128,8 @@ test("the previous record of a key is the last one before it, also with a small 
 });
 
 test("a download has whole records that the command line can read", async () => {
-  const producer = console_.kafka.producer();
-  await console_.kafka.admin.createTopic({ name: "odd", partitions: 1 });
+  const producer = cluster.kafka.producer();
+  await cluster.kafka.admin.createTopic({ name: "odd", partitions: 1 });
   const sent = [
     { key: null, value: "x".repeat(3 * LINE_BYTES_MAX), headers: [] },
     {
@@ -140,7 +143,7 @@ test("a download has whole records that the command line can read", async () => 
   await producer.close();
   for (const from of ["newest", "oldest"]) {
     const path = `/api/topics/odd/messages.ndjson?from=${from}`;
-    const text = await (await fetch(`${console_.address}${path}`)).text();
+    const text = await (await console_.fetch(path)).text();
     const lines = text.trimEnd().split("\n");
     const read = lines.map((line, index) => parseRecordJson(line, `line ${index + 1}`));
     assert.deepEqual(
@@ -159,8 +162,8 @@ test("a download has whole records that the command line can read", async () => 
 });
 
 test("a download with a search has every match in the topic", async () => {
-  await console_.kafka.admin.createTopic({ name: "payments", partitions: 3 });
-  const producer = console_.kafka.producer();
+  await cluster.kafka.admin.createTopic({ name: "payments", partitions: 3 });
+  const producer = cluster.kafka.producer();
   const failed: string[] = [];
   for (let index = 0; index < 3000; index++) {
     const isFailed = index % 2 === 0;
@@ -170,7 +173,7 @@ test("a download with a search has every match in the topic", async () => {
   await producer.close();
   for (const from of ["newest", "oldest", "offset:0"]) {
     const path = `/api/topics/payments/messages.ndjson?from=${from}&search=FAILED`;
-    const text = await (await fetch(`${console_.address}${path}`)).text();
+    const text = await (await console_.fetch(path)).text();
     const lines = text.trimEnd().split("\n");
     const values = lines.map((line) => (JSON.parse(line) as { value: string }).value);
     assert.deepEqual(values.sort(), failed.toSorted(), from);
@@ -178,14 +181,14 @@ test("a download with a search has every match in the topic", async () => {
 });
 
 test("a replay of large messages waits for the broker instead of failing", async () => {
-  await console_.kafka.admin.createTopic({ name: "photos", partitions: 1 });
-  const producer = console_.kafka.producer({ compression: "lz4" });
+  await cluster.kafka.admin.createTopic({ name: "photos", partitions: 1 });
+  const producer = cluster.kafka.producer({ compression: "lz4" });
   const value = Buffer.alloc(100_000, 1);
   const records = Array.from({ length: 100 }, () => ({ value }));
   // One batch of the consumer is larger than the producer's buffer.
   for (let times = 0; times < 5; times++) await producer.sendAll("photos", records);
   await producer.close();
-  const response = await fetch(`${console_.address}/api/topics/photos/replay`, {
+  const response = await console_.fetch("/api/topics/photos/replay", {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ target: "photos-copy", from: "earliest", to: "end" }),

@@ -1,8 +1,9 @@
 /** Tests the console's HTTP API. */
 import assert from "node:assert/strict";
-import * as http from "node:http";
 import { after, before, test } from "node:test";
+import { OpenStreams } from "../../src/console/http/event-stream.ts";
 import type {
+  ClusterInfo,
   ConfigRow,
   FlowSample,
   GroupDetail,
@@ -15,21 +16,25 @@ import type {
   Timeline,
   TopicDetail,
 } from "../../src/console/shared/api.ts";
-import { OpenStreams } from "../../src/console/http/event-stream.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { SIM_PROCESS_USAGE } from "../../src/simulator/sim-host-platform.ts";
 import { StreamsMember } from "../client/streams-member.ts";
-import { eventsFrom, eventually, startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import { type ConsoleClient, jsonRequest } from "./console-client.fixture.ts";
+import { ConsoleCluster } from "./console.fixture.ts";
 
-let console_: ConsoleUnderTest;
+let cluster: ConsoleCluster;
+let console_: ConsoleClient;
 
 before(async () => {
-  console_ = await startConsole();
-  const { admin } = console_.kafka;
+  cluster = await ConsoleCluster.start();
+  console_ = await cluster.startConsole();
+  const { admin } = cluster.kafka;
   await admin.createTopic({
     name: "orders",
     partitions: 3,
     configs: { "max.message.bytes": "2000000" },
   });
-  const producer = console_.kafka.producer();
+  const producer = cluster.kafka.producer();
   for (let index = 0; index < 120; index++) {
     await producer.send("orders", {
       key: `customer-${index % 10}`,
@@ -40,53 +45,24 @@ before(async () => {
   }
 });
 
-after(() => console_.close());
+after(() => cluster?.close());
 
-async function ask<T>(
+function ask<T>(
   method: string,
   path: string,
   body?: unknown,
 ): Promise<{ status: number; value: T }> {
-  const response = await fetch(`${console_.address}${path}`, {
-    method,
-    ...(body === undefined
-      ? {}
-      : { headers: { "content-type": "application/json" }, body: JSON.stringify(body) }),
-  });
-  const text = await response.text();
-  return { status: response.status, value: (text === "" ? undefined : JSON.parse(text)) as T };
+  return console_.ask<T>(method, path, body);
 }
 
-/** Sends a request with headers that `fetch` does not allow. */
-function raw(
+/** Sends a request with any headers and any body. */
+async function raw(
   path: string,
-  options: {
-    readonly method?: string;
-    readonly headers?: http.OutgoingHttpHeaders;
-    readonly body?: string;
-  },
-): Promise<{ status: number; headers: http.IncomingHttpHeaders; text: string }> {
-  return new Promise((resolve, reject) => {
-    const { method = "GET", headers = {}, body } = options;
-    const request = http.request(`${console_.address}${path}`, { method, headers }, (response) => {
-      let text = "";
-      response.setEncoding("utf8");
-      response.on("data", (chunk: string) => (text += chunk));
-      response.on("end", () =>
-        resolve({ status: response.statusCode ?? 0, headers: response.headers, text }),
-      );
-    });
-    request.on("error", reject);
-    request.end(body);
-  });
-}
-
-const eventsOf = <T>(
-  path: string,
-  kind: string,
   init: RequestInit,
-  isLast: (data: T) => boolean,
-): Promise<T[]> => eventsFrom(`${console_.address}${path}`, kind, init, isLast);
+): Promise<{ status: number; headers: Headers; text: string }> {
+  const response = await console_.fetch(path, init);
+  return { status: response.status, headers: response.headers, text: await response.text() };
+}
 
 test("pages in both directions have every message once, in the order of time", async () => {
   const seen: number[] = [];
@@ -223,21 +199,22 @@ test("a produced message has its key, value, headers and partition, and repeated
   );
 });
 
-test("a replay copies a range with timestamps and headers to a topic like the source", async () => {
-  const progress = await eventsOf<ReplayProgress>(
+function replay(range: object): Promise<ReplayProgress[]> {
+  const request = jsonRequest("POST", range);
+  return console_.events<ReplayProgress>(
     "/api/topics/orders/replay",
     "progress",
-    {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({
-        target: "orders-again",
-        from: { timeMs: 1_700_000_100_000 },
-        to: "end",
-      }),
-    },
     ({ done }) => done,
+    request,
   );
+}
+
+test("a replay copies a range with timestamps and headers to a topic like the source", async () => {
+  const progress = await replay({
+    target: "orders-again",
+    from: { timeMs: 1_700_000_100_000 },
+    to: "end",
+  });
   assert.deepEqual(progress.at(-1), { copied: 20, total: 20, done: true });
   const { value } = await ask<MessagePage>("GET", "/api/topics/orders-again/messages?from=oldest");
   assert.equal(value.messages.length, 20);
@@ -245,27 +222,19 @@ test("a replay copies a range with timestamps and headers to a topic like the so
   assert.equal(value.messages[0]?.headers[0]?.key, "source");
   const { value: settings } = await ask<ConfigRow[]>("GET", "/api/topics/orders-again/config");
   assert.equal(settings.find(({ name }) => name === "max.message.bytes")?.value, "2000000");
-  const itself = await eventsOf<ReplayProgress>(
-    "/api/topics/orders/replay",
-    "progress",
-    {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ target: "orders", from: "earliest", to: "end" }),
-    },
-    ({ done }) => done,
-  );
+  const itself = await replay({ target: "orders", from: "earliest", to: "end" });
   assert.match(itself.at(-1)?.error ?? "", /into itself/);
 });
 
 test("a group can be described, reset after a dry run, and deleted", async () => {
-  const consumer = console_.kafka.consume("orders", { group: "billing", from: "earliest" });
+  const consumer = cluster.kafka.consume("orders", { group: "billing", from: "earliest" });
   let read = 0;
   for await (const _record of consumer) if (++read === 120) break;
   const detail = await eventually(
+    cluster.clock,
     "a member that reads",
     async () => (await ask<GroupDetail>("GET", "/api/groups/billing")).value,
-    ({ memberRows }) => memberRows.length === 1,
+    { holds: ({ memberRows }) => memberRows.length === 1 },
   );
   assert.equal(detail.memberRows[0]?.clientId, "shop");
   assert.match(detail.memberRows[0]?.software ?? "", /^moldau /);
@@ -296,56 +265,48 @@ test("a group can be described, reset after a dry run, and deleted", async () =>
 });
 
 test("live figures follow the traffic within about a second", async () => {
-  const producer = console_.kafka.producer();
-  const posting = setInterval(() => producer.post("orders", { value: "x" }), 10);
-  const samples = await eventsOf<OverviewSample>(
+  const beganMs = cluster.clock.nowMs();
+  await using producer = cluster.kafka.producer();
+  await using _posting = cluster.repeat(10, () => producer.post("orders", { value: "x" }));
+  const samples = await console_.events<OverviewSample>(
     "/api/live",
     "overview",
-    {},
     ({ inRecords }) => inRecords > 20,
   );
-  clearInterval(posting);
-  await producer.close();
   const last = samples.at(-1);
-  assert.ok((last?.process?.residentBytes ?? 0) > 10_000_000);
+  assert.equal(last?.process?.residentBytes, SIM_PROCESS_USAGE.residentBytes);
   assert.ok((last?.topics ?? 0) >= 2);
-  assert.ok(Math.abs((last?.atMs ?? 0) - Date.now()) < 5000);
+  assert.ok((last?.atMs ?? Infinity) - beganMs <= 1500, `${last?.atMs} after ${beganMs}`);
 });
 
 test("the flow has the rate from a producer to its topic", async () => {
-  const producer = console_.kafka.producer();
-  const posting = setInterval(() => producer.post("orders", { value: "x" }), 10);
+  await using producer = cluster.kafka.producer();
+  await using _posting = cluster.repeat(10, () => producer.post("orders", { value: "x" }));
   const rateOf = ({ edges }: FlowSample): number =>
     edges.find(({ from, to }) => from.startsWith("producer:shop@") && to === "topic:orders")
       ?.records ?? 0;
-  const samples = await eventsOf<FlowSample>(
+  const samples = await console_.events<FlowSample>(
     "/api/flow",
     "flow",
-    {},
     (sample) => rateOf(sample) > 20,
   );
-  clearInterval(posting);
-  await producer.close();
   assert.ok(samples.every((sample) => rateOf(sample) <= 200));
 });
 
 test("a tail sends new messages", async () => {
-  const producer = console_.kafka.producer();
-  const posting = setInterval(() => producer.post("orders", { value: "tail me" }), 50);
-  const rows = await eventsOf<{ value: { text: string } }[]>(
+  await using producer = cluster.kafka.producer();
+  await using _posting = cluster.repeat(50, () => producer.post("orders", { value: "tail me" }));
+  const rows = await console_.events<{ value: { text: string } }[]>(
     "/api/topics/orders/tail",
     "message",
-    {},
     () => true,
   );
-  clearInterval(posting);
-  await producer.close();
   assert.equal(rows[0]?.[0]?.value.text, "tail me");
 });
 
 test("metrics have Prometheus' text format, and /health reports the state", async () => {
   const { text, headers } = await raw("/metrics", {});
-  assert.match(headers["content-type"] ?? "", /^text\/plain; version=0\.0\.4/);
+  assert.match(headers.get("content-type") ?? "", /^text\/plain; version=0\.0\.4/);
   assert.match(text, /^moldau_topic_partition_end_offset\{topic="orders",partition="0"\} \d+$/m);
   assert.match(text, /^moldau_request_duration_seconds_bucket\{api="Fetch",le="\+Inf"\} \d+$/m);
   assert.match(text, /^moldau_process_resident_bytes \d+$/m);
@@ -358,7 +319,7 @@ test("metrics have Prometheus' text format, and /health reports the state", asyn
 
 test("another site can neither read nor change anything", async () => {
   const host = new URL(console_.address).host;
-  const change = (headers: http.OutgoingHttpHeaders, body = '{"name":"evil"}') =>
+  const change = (headers: Record<string, string>, body = '{"name":"evil"}') =>
     raw("/api/topics", { method: "POST", headers, body });
   const json = { "content-type": "application/json" };
   for (const headers of [
@@ -390,8 +351,8 @@ test("another site can neither read nor change anything", async () => {
     "sec-fetch-dest": "document",
   };
   const page = await raw("/", { headers: navigation });
-  assert.notEqual(page.status, 403);
-  assert.match(String(page.headers["content-security-policy"]), /frame-ancestors 'none'/);
+  assert.equal(page.status, 200);
+  assert.match(String(page.headers.get("content-security-policy")), /frame-ancestors 'none'/);
   for (const [path, changes] of [
     ["/api/cluster", {}],
     ["/metrics", {}],
@@ -408,7 +369,7 @@ test("another site can neither read nor change anything", async () => {
   assert.equal(posted.status, 403);
   const rebound = { host: `console.evil.example:${new URL(console_.address).port}` };
   assert.equal((await raw("/", { headers: rebound })).status, 403);
-  const topics = await console_.kafka.admin.listTopics();
+  const topics = await cluster.kafka.admin.listTopics();
   assert.ok(topics.every(({ name }) => name !== "evil"));
 });
 
@@ -430,24 +391,15 @@ test("invalid requests are refused with a reason, and too large ones before thei
     });
     assert.equal(answer.status, 400, body);
   }
-  const large = await new Promise<{ readonly status: number }>((resolve, reject) => {
-    const headers = { "content-type": "application/json", "content-length": 3_000_000 };
-    const request = http.request(
-      `${console_.address}/api/topics`,
-      { method: "POST", headers },
-      (response) => {
-        resolve({ status: response.statusCode ?? 0 });
-        request.destroy();
-      },
-    );
-    request.on("error", reject);
-    request.write("{");
-  });
+  // This body never ends.
+  const body = new ReadableStream({ start: (stream) => stream.enqueue(Buffer.from("{")) });
+  const headers = { "content-type": "application/json", "content-length": "3000000" };
+  const large = await raw("/api/topics", { method: "POST", headers, body });
   assert.equal(large.status, 413);
   assert.equal((await raw("/api/nothing", {})).status, 404);
   assert.equal((await raw("/../package.json", {})).status, 404);
   assert.equal((await raw("/assets/..%2f..%2fpackage.json", {})).status, 404);
-  assert.deepEqual(console_.errors, []);
+  assert.deepEqual(cluster.errors, []);
 });
 
 test("the number of event streams is limited, and closed ones do not count", async () => {
@@ -462,49 +414,43 @@ test("the number of event streams is limited, and closed ones do not count", asy
   for (const abort of aborts) void open(abort);
   assert.throws(() => streams.open(), { code: "TOO_MANY_STREAMS", retriable: true });
   aborts[0]?.abort();
-  await eventually(
-    "one stream closed",
-    async () => streams.count,
-    (count) => count === 1,
-  );
+  await eventually(cluster.clock, "one stream closed", async () => streams.count, {
+    holds: (count) => count === 1,
+  });
   void open(new AbortController());
 });
 
 test("closed pages leave no connections open", async () => {
   const aborts = Array.from({ length: 40 }, () => new AbortController());
   const connections = async (): Promise<number> => {
-    const [sample] = await eventsOf<OverviewSample>("/api/live", "overview", {}, () => true);
+    const [sample] = await console_.events<OverviewSample>("/api/live", "overview", () => true);
     return sample?.process?.connections ?? 0;
   };
   const before_ = await connections();
   const bodies = await Promise.all(
     aborts.map(async ({ signal }, index) => {
       const path = ["/api/live", "/api/flow", "/api/topics/orders/tail"][index % 3] ?? "";
-      const response = await fetch(`${console_.address}${path}`, { signal });
+      const response = await console_.fetch(path, { signal });
       assert.equal(response.status, 200);
       return response;
     }),
   );
   assert.equal(bodies.length, aborts.length);
   for (const abort of aborts) abort.abort();
-  await eventually("as many clients as before", connections, (now) => now <= before_);
+  await eventually(cluster.clock, "as many clients as before", connections, {
+    holds: (now) => now <= before_,
+  });
 });
 
 test("a console of any other Kafka works without the broker's own facts", async () => {
-  const other = await startConsole(false);
-  try {
-    const response = await fetch(`${other.address}/api/cluster`);
-    const cluster = (await response.json()) as { product: string; startedMs?: number };
-    assert.deepEqual([cluster.product, cluster.startedMs], ["other", undefined]);
-    const metrics = await (await fetch(`${other.address}/metrics`)).text();
-    assert.doesNotMatch(metrics, /moldau_process/);
-  } finally {
-    await other.close();
-  }
+  await using other = await cluster.startConsole({ insight: undefined });
+  const { product, startedMs } = await other.get<ClusterInfo>("/api/cluster");
+  assert.deepEqual([product, startedMs], ["other", undefined]);
+  assert.doesNotMatch(await other.text("/metrics"), /moldau_process/);
 });
 
 test("a streams group has its topology", async () => {
-  const { kafka } = console_;
+  const { kafka } = cluster;
   const group = { type: "group", name: "app" } as const;
   await kafka.admin.alterConfigs(group, { "streams.initial.rebalance.delay.ms": 0 });
   const member = await StreamsMember.join(kafka, "app", "orders");
@@ -530,4 +476,17 @@ test("a streams group has its topology", async () => {
   ];
   assert.deepEqual(value.subtopologies, [{ ...part, active: 3, standby: 0, nodes }]);
   assert.equal(value.memberRows[0]?.assignment.length, 3);
+});
+
+test("the first sample has the offsets of all topics", async () => {
+  const topics = ["new-1", "new-2", "new-3", "new-4"];
+  await cluster.kafka.admin.createTopics(topics.map((name) => ({ name, partitions: 1 })));
+  await using producer = cluster.kafka.producer();
+  for (const topic of topics) await producer.send(topic, { value: "x" });
+  await using fresh = await cluster.startConsole();
+  const metrics = await fresh.text("/metrics");
+  for (const topic of topics) {
+    const line = `moldau_topic_partition_end_offset{topic="${topic}",partition="0"} 1\n`;
+    assert.ok(metrics.includes(line), line);
+  }
 });

@@ -44,3 +44,10 @@ test("other refusals are reported at once", async () => {
   assert.match(String(outcome), /already exists/);
   assert.equal(tookMs, 0);
 });
+
+test("a path that leaves the connectors is not sent to the worker", async () => {
+  const http = { call: () => assert.fail("the worker was called") };
+  const client = new ConnectClient("http://worker:8083", http, new SimClock());
+  await assert.rejects(client.call("DELETE", ["connectors", ".."]), /does not have it/);
+  assert.throws(() => new ConnectClient("localhost:8083", http, new SimClock()), /is not the URL/);
+});

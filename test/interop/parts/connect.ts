@@ -48,7 +48,7 @@ export const connectPart: Part = {
         return response?.ok === true ? true : undefined;
       });
       await runNodeTests(report, name, {
-        files: ["test/console/connectors.test.ts"],
+        files: ["test/real-time/browser/connectors.interop.test.ts"],
         env: { MOLDAU_TEST_CONNECT: url, MOLDAU_TEST_CONNECT_BOOTSTRAP: broker.bootstrap },
         timeoutMs: TESTS_MAX_MS,
       });

@@ -1,10 +1,8 @@
 /** Input that comes right after the page has changed, before the browser has drawn the next frame. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withoutBrowser } from "../browser.ts";
-import { console_, page, usePagePerTest } from "./page-per-test.fixture.ts";
-
-const skip = { skip: withoutBrowser };
+import { cluster, load, useConsole } from "./cluster.fixture.ts";
+import { page, useBrowser } from "./windows.fixture.ts";
 
 /** Functions for scripts in the page. `shown` resolves when an element is there, `press` when its key is handled. */
 const helpers = `
@@ -25,16 +23,19 @@ const helpers = `
   };
 `;
 
-usePagePerTest(async () => {
-  await console_.kafka.admin.createTopic({ name: "orders", partitions: 1 });
+useBrowser();
+useConsole({ prepare });
+
+async function prepare(): Promise<void> {
+  await cluster.kafka.admin.createTopic({ name: "orders", partitions: 1 });
   const values = ["tea", "coffee", "milk", "sugar"].map((value) => ({ value }));
-  await console_.kafka.producer().sendAll("orders", values);
-});
+  await cluster.kafka.producer().sendAll("orders", values);
+}
 
 /** Opens a page with a script that runs before the page's own. */
-async function open(hash: string, script: string): Promise<void> {
-  await page.addInitScript(`(async () => { ${helpers} ${script} })()`);
-  await page.goto(`${console_.address}/${hash}`);
+async function openWith(hash: string, script: string): Promise<void> {
+  await using _script = await page.addInitScript(`(async () => { ${helpers} ${script} })()`);
+  await load(hash);
 }
 
 const message = (offset: number) =>
@@ -45,8 +46,8 @@ for (const [label, text] of [
   ["Exact key", "order-1"],
   ["Filter in JavaScript", "offset > 1"],
 ] as const) {
-  test(`text typed into "${label}" as it appears stays`, skip, async () => {
-    await open(
+  test(`text typed into "${label}" as it appears stays`, async () => {
+    await openWith(
       "#/topics/orders/messages",
       `const field = await shown('input[aria-label^="${label}"]');
       field.value = "${text}";
@@ -57,8 +58,8 @@ for (const [label, text] of [
   });
 }
 
-test("keys in quick succession select a message and open it", skip, async () => {
-  await open(
+test("keys in quick succession select a message and open it", async () => {
+  await openWith(
     "#/topics/orders/messages?from=oldest",
     `await shown("table.messages");
     for (const key of ["j", "j", "j", "k", "Enter"]) await press(key);`,
@@ -66,8 +67,8 @@ test("keys in quick succession select a message and open it", skip, async () => 
   await message(1).waitFor();
 });
 
-test("keys in quick succession step through opened messages", skip, async () => {
-  await open(
+test("keys in quick succession step through opened messages", async () => {
+  await openWith(
     "#/topics/orders/messages?from=oldest",
     `(await shown("table.messages button")).click();
     await shown("dialog[open]");
@@ -76,7 +77,7 @@ test("keys in quick succession step through opened messages", skip, async () => 
   await message(2).waitFor();
 });
 
-test("shortcuts work as soon as the page is there", skip, async () => {
-  await open("#/", `await shown("main"); await press("g"); await press("t");`);
+test("shortcuts work as soon as the page is there", async () => {
+  await openWith("#/", `await shown("main"); await press("g"); await press("t");`);
   await page.getByRole("heading", { level: 1, name: "Topics" }).waitFor();
 });

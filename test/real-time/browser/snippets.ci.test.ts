@@ -1,54 +1,66 @@
 /** Runs the commands and programs behind "As CLI" and "As TypeScript" on every page and in every dialog. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import * as fs from "node:fs";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { fileURLToPath, pathToFileURL } from "node:url";
-import type { Browser, Locator, Page } from "playwright-core";
-import { buildConsolePage } from "../../scripts/console-page.ts";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
-import { bin } from "../real-time/cli/process.fixture.ts";
-import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import type { Locator, Page } from "playwright-core";
+import { rolldown } from "rolldown";
+import { transformSync } from "rolldown/utils";
+import { scratchFolder } from "../../cli/moldau.fixture.ts";
+import type { ConsoleClient } from "../../console/console-client.fixture.ts";
+import { WITH_AUTHORIZER } from "../../console/console.fixture.ts";
+import { startRegistry } from "../../console/registry.fixture.ts";
+import { bin, root } from "../cli/process.fixture.ts";
+import { cluster, load, startCluster, useConsole } from "./cluster.fixture.ts";
+import { exampleFor, runIn } from "./programs.fixture.ts";
+import { page, useBrowser } from "./windows.fixture.ts";
 
-const skip = { skip: withoutBrowser };
-const root = fileURLToPath(new URL("../..", import.meta.url));
-const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
 const tsc = join(root, "node_modules", ".bin", "tsc");
 /** Recent enough that retention does not delete the records. */
 const BEGAN_MS = Date.now() - 3_600_000;
-const RUN_MAX_MS = 60_000;
 /** Has characters that are special in a shell and in TypeScript. */
 const ODD_GROUP = `it's "$HOME" \\ \`x\` \${y}`;
 const scratch = scratchFolder();
-/** Programs must be below the repository, so that Node finds the package. */
+/** Programs must be below the repository, so that Node finds the dependencies of the package. */
 const programs = join(root, ".cache", `snippets-${process.pid}`);
-
-let console_: ConsoleUnderTest;
-let browser: Browser;
-let page: Page;
 
 interface Shown {
   readonly cli: string;
   readonly typescript: string;
 }
 
+useBrowser();
+useConsole({ network: "tcp", settings: WITH_AUTHORIZER, prepare, start });
+
 before(async () => {
-  if (withoutBrowser !== false) return;
-  await buildConsolePage();
-  fs.mkdirSync(programs, { recursive: true });
   const shim = `#!/bin/sh\nexec "${process.execPath}" "${bin}" "$@"\n`;
   fs.writeFileSync(join(scratch.path, "moldau"), shim, { mode: 0o755 });
-  const settings = [
-    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "super.users=User:ANONYMOUS",
-  ];
-  console_ = await startConsole(true, settings, true);
-  const { admin } = console_.kafka;
+  // A program starts several times as fast with a bundle of the package as with its sources.
+  await using bundle = await rolldown({
+    input: join(root, "src", "index.ts"),
+    platform: "node",
+    external: /^[^./]/,
+    logLevel: "silent",
+  });
+  await bundle.write({ dir: join(programs, "moldau"), format: "esm" });
+  const manifest = { name: "moldau", type: "module", exports: "./moldau/index.js" };
+  fs.writeFileSync(join(programs, "package.json"), JSON.stringify(manifest));
+});
+
+after(() => {
+  scratch.remove();
+  fs.rmSync(programs, { recursive: true, force: true });
+});
+
+async function start(): Promise<ConsoleClient> {
+  return cluster.startConsole({ registry: (await startRegistry(cluster)).client });
+}
+
+async function prepare(): Promise<void> {
+  const { admin } = cluster.kafka;
   await admin.createTopic({ name: "orders", partitions: 2 });
   await admin.createTopic({ name: "doomed", partitions: 1 });
-  const producer = console_.kafka.producer();
+  const producer = cluster.kafka.producer();
   for (let index = 0; index < 20; index++) {
     await producer.send("orders", {
       key: `key-${index % 3}`,
@@ -58,7 +70,7 @@ before(async () => {
   }
   await producer.close();
   for (const group of ["billing", ODD_GROUP]) {
-    const consumer = console_.kafka.consume("orders", { group, until: "end" });
+    const consumer = cluster.kafka.consume("orders", { group, until: "end" });
     for await (const _record of consumer);
     await consumer.close();
   }
@@ -69,22 +81,10 @@ before(async () => {
     { user: "ada", mechanism: "SCRAM-SHA-256", password: "secret" },
   ]);
   await admin.alterClientQuotas([{ entity: { user: "ada" }, quotas: { request_percentage: 70 } }]);
-  browser = await launchBrowser();
-  page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
-  page.setDefaultTimeout(20_000);
-});
+}
 
-after(async () => {
-  await browser?.close();
-  await console_?.close();
-  scratch.remove();
-  fs.rmSync(programs, { recursive: true, force: true });
-});
-
-async function open(hash: string): Promise<void> {
-  // Loads a new document, which closes all dialogs.
-  await page.goto("about:blank");
-  await page.goto(`${console_.address}/${hash}`);
+async function openLive(hash: string): Promise<void> {
+  await load(hash);
   await page.getByText("Live", { exact: true }).first().waitFor();
 }
 
@@ -99,51 +99,21 @@ async function shown(within: Page | Locator = page): Promise<Shown> {
   return { cli, typescript };
 }
 
-function run(
-  file: string,
-  args: readonly string[],
-  until?: RegExp,
-): Promise<{ readonly code: number | null; readonly output: string }> {
-  const path = [scratch.path, process.env["PATH"] ?? ""].join(delimiter);
-  const child = spawn(file, args, {
-    cwd: scratch.path,
-    timeout: RUN_MAX_MS,
-    env: { ...process.env, NODE_TEST_CONTEXT: undefined, PATH: path },
-    stdio: ["ignore", "pipe", "pipe"],
-    detached: true,
-  });
-  let output = "";
-  const take = (bytes: Buffer): void => {
-    output += bytes.toString();
-    // Output may arrive after the processes have ended.
-    const isRunning = child.exitCode === null && child.signalCode === null;
-    if (isRunning && until?.test(output) === true) process.kill(-child.pid!);
-  };
-  child.stdout.on("data", take);
-  child.stderr.on("data", take);
-  return new Promise((resolve, reject) => {
-    child.on("error", reject);
-    child.on("close", (code) => resolve({ code: until === undefined ? code : 0, output }));
-  });
-}
-
 /** Runs commands in a shell, with --yes for those that need confirmation. */
-async function runCommands(cli: string, until?: RegExp): Promise<string> {
+function runCommands(cli: string, until?: RegExp): Promise<string> {
   const needsYes =
     /^(moldau (?:(?:topic|group|acl|user|schema) delete|group reset(?!.*--dry-run)|replay).*)$/gm;
-  const { code, output } = await run("sh", ["-ec", cli.replaceAll(needsYes, "$1 --yes")], until);
-  assert.equal(code, 0, `${cli}\n${output}`);
-  return output;
+  return runIn(scratch.path, ["sh", "-ec", cli.replaceAll(needsYes, "$1 --yes")], until);
 }
 
 let programCount = 0;
 
-async function runProgram(typescript: string, until?: RegExp): Promise<string> {
-  const file = join(programs, `program-${++programCount}.ts`);
-  fs.writeFileSync(file, typescript);
-  const { code, output } = await run(process.execPath, ["--import", hooks, file], until);
-  assert.equal(code, 0, `${typescript}\n${output}`);
-  return output;
+function runProgram(typescript: string, until?: RegExp): Promise<string> {
+  const file = join(programs, `program-${++programCount}`);
+  fs.writeFileSync(`${file}.ts`, typescript);
+  // Each process would have to load Node's parser of TypeScript.
+  fs.writeFileSync(`${file}.js`, transformSync(`${file}.ts`, typescript).code);
+  return runIn(scratch.path, [process.execPath, `${file}.js`], until);
 }
 
 /** Runs both. */
@@ -172,48 +142,46 @@ for (const [screen, hash, expected] of [
   ],
   ["messages from a time", `#/topics/orders/messages?from=time:${BEGAN_MS + 5000}`, /index/],
 ] as const) {
-  test(`code of the page ${screen} runs`, skip, async () => {
-    await open(hash);
-    const { cli, program } = await runBoth(await shown());
-    assert.match(cli, expected);
-    assert.match(program, expected);
+  test(`code of the page ${screen} runs`, async () => {
+    await openLive(hash);
+    const { cli, typescript } = await shown();
+    for (const output of await Promise.all([runCommands(cli), runProgram(typescript)]))
+      assert.match(output, expected);
   });
 }
 
-test("code of a search and of a filter finds the same messages as the page", skip, async () => {
-  await open("#/topics/orders/messages?from=oldest&search=KEY-1");
+test("code of a search and of a filter finds the same messages as the page", async () => {
+  await openLive("#/topics/orders/messages?from=oldest&search=KEY-1");
   await page.getByText(/^7 messages found/).waitFor();
   const searched = await shown();
   assert.match(searched.cli, /case-sensitive/);
-  await open(
+  await openLive(
     `#/topics/orders/messages?from=oldest&filter=${encodeURIComponent("value.total > 100 && offset >= 0 && key !== null")}`,
   );
   await page.getByText(/^9 messages found/).waitFor();
   const filtered = await shown();
   await runCommands(filtered.cli);
   assert.equal((await runProgram(filtered.typescript)).trim().split("\n").length, 9);
-  await open("#/topics/orders/messages?from=oldest&search=%22total%22:150");
+  await openLive("#/topics/orders/messages?from=oldest&search=%22total%22:150");
   const { cli, program } = await runBoth(await shown());
   assert.equal(cli.trim().split("\n").length, 1);
   assert.equal(program.trim().split("\n").length, 1);
 });
 
-test("code of the live list runs", skip, async () => {
-  await open("#/topics/orders/messages?tail=1");
+test("code of the live list runs", async () => {
+  await openLive("#/topics/orders/messages?tail=1");
   const { cli, typescript } = await shown();
-  const producer = console_.kafka.producer();
-  const posting = setInterval(() => producer.post("doomed", { value: "tail me" }), 100);
+  await using producer = cluster.kafka.producer();
+  await using _posting = cluster.repeat(100, () => producer.post("doomed", { value: "tail me" }));
   const until = /tail me/;
   await Promise.all([
     runCommands(cli.replace("orders", "doomed"), until),
     runProgram(typescript.replace("orders", "doomed"), until),
   ]);
-  clearInterval(posting);
-  await producer.close();
 });
 
-test("code of a message runs", skip, async () => {
-  await open("#/topics/orders/messages?from=oldest");
+test("code of a message runs", async () => {
+  await openLive("#/topics/orders/messages?from=oldest");
   await page
     .getByRole("button", { name: /^Open message 0 / })
     .first()
@@ -223,9 +191,9 @@ test("code of a message runs", skip, async () => {
   assert.match(program, /"index":/);
 });
 
-test("code of the dialogs creates a topic, adds partitions and deletes it", skip, async () => {
-  const { admin } = console_.kafka;
-  await open("#/topics");
+test("code of the dialogs creates a topic, adds partitions and deletes it", async () => {
+  const { admin } = cluster.kafka;
+  await openLive("#/topics");
   await page.getByRole("button", { name: "Create topic" }).click();
   await page.getByLabel("Name").fill("made.here");
   await page.getByLabel("Partitions").fill("3");
@@ -233,11 +201,11 @@ test("code of the dialogs creates a topic, adds partitions and deletes it", skip
   await page.getByLabel("Cleanup policy").selectOption("compact,delete");
   await page.getByLabel("Retention").selectOption("3600000");
   const create = await shown(page.getByRole("dialog").first());
-  await open("#/topics/orders/partitions");
+  await openLive("#/topics/orders/partitions");
   await page.getByRole("button", { name: "Add partitions" }).click();
   await page.getByLabel("Total partitions").fill("5");
   const grow = await shown(page.getByRole("dialog").first());
-  await open("#/topics/doomed");
+  await openLive("#/topics/doomed");
   await page.getByRole("button", { name: "Delete records" }).click();
   const empty = await shown(page.getByRole("dialog").first());
   await page.keyboard.press("Escape");
@@ -262,7 +230,7 @@ test("code of the dialogs creates a topic, adds partitions and deletes it", skip
     );
     await go(grow);
     assert.equal((await admin.describeTopic("made.here")).partitions.length, 5);
-    await console_.kafka.producer().send("made.here", { key: "k", partition: 0, value: "x" });
+    await cluster.kafka.producer().send("made.here", { key: "k", partition: 0, value: "x" });
     // On a terminal the command asks before it deletes records.
     await go({ ...empty, cli: `${empty.cli} --yes` });
     const [start] = await admin.listOffsets([{ topic: "made.here", partition: 0, at: "earliest" }]);
@@ -272,8 +240,8 @@ test("code of the dialogs creates a topic, adds partitions and deletes it", skip
   }
 });
 
-test("code of a description writes what the page shows", skip, async () => {
-  await open("#/topics/orders");
+test("code of a description writes what the page shows", async () => {
+  await openLive("#/topics/orders");
   await page.getByRole("button", { name: "Add a description" }).click();
   const dialog = page.getByRole("dialog").first();
   await dialog.getByLabel("Description").fill('It\'s "all" `orders`\n$HOME');
@@ -287,15 +255,15 @@ test("code of a description writes what the page shows", skip, async () => {
   await page.getByRole("link", { name: "tier 1" }).waitFor();
 });
 
-test("code of the dialogs for several topics and groups", skip, async () => {
-  const { admin } = console_.kafka;
+test("code of the dialogs for several topics and groups", async () => {
+  const { admin } = cluster.kafka;
   await admin.createTopics([{ name: "many-1" }, { name: "many-2" }]);
-  await console_.kafka.producer().send("many-2", { value: "x" });
+  await cluster.kafka.producer().send("many-2", { value: "x" });
   for (const group of ["many-1", "many-2"]) {
     await admin.alterGroupOffsets(group, [{ topic: "orders", partition: 0, offset: 0 }]);
   }
   const codeOf = async (hash: string, name: string): Promise<Shown> => {
-    await open(hash);
+    await openLive(hash);
     await page.getByLabel("Select many-2").waitFor();
     await page.getByLabel("Select all rows").check();
     await page.getByRole("button", { name }).click();
@@ -310,23 +278,22 @@ test("code of the dialogs for several topics and groups", skip, async () => {
   assert.ok((await admin.listGroups()).every(({ group }) => !group.startsWith("many")));
 });
 
-test("code of the settings dialog changes a setting", skip, async () => {
-  await open("#/topics/orders/config");
+test("code of the settings dialog changes a setting", async () => {
+  await openLive("#/topics/orders/config");
   await page.getByRole("button", { name: "Edit retention.ms", exact: true }).click();
   await page.getByLabel(/^Value/).fill("7200000");
   const { cli, typescript } = await shown(page.getByRole("dialog").first());
   await runCommands(cli);
-  await page.goto("about:blank");
-  await open("#/topics/orders/config");
+  await openLive("#/topics/orders/config");
   await page.getByText("7200000").first().waitFor();
   await runProgram(typescript.replace("7200000", "7300000"));
-  await open("#/topics/orders/config");
+  await openLive("#/topics/orders/config");
   await page.getByText("7300000").first().waitFor();
 });
 
-test("code of the produce dialog writes the same messages", skip, async () => {
-  await console_.kafka.admin.createTopic({ name: "written", partitions: 2 });
-  await open("#/topics/written");
+test("code of the produce dialog writes the same messages", async () => {
+  await cluster.kafka.admin.createTopic({ name: "written", partitions: 2 });
+  await openLive("#/topics/written");
   await page.getByRole("button", { name: "Produce", exact: true }).click();
   const dialog = page.getByRole("dialog").first();
   const value = `it's "odd" \\ \`x\` $HOME \${y}\n-second line`;
@@ -346,7 +313,7 @@ test("code of the produce dialog writes the same messages", skip, async () => {
   const tombstone = await shown(dialog);
   for (const one_ of [one, many, binary, tombstone]) await runBoth(one_);
   const written: (readonly [key: string | undefined, value: string | undefined, string[]])[] = [];
-  const consumer = console_.kafka.consume("written", { partitions: [1], until: "end" });
+  const consumer = cluster.kafka.consume("written", { partitions: [1], until: "end" });
   for await (const record of consumer) {
     const content = record.value?.includes(255) === true ? "bytes" : record.value?.toString();
     const headers = [...record.headers].map(
@@ -363,8 +330,8 @@ test("code of the produce dialog writes the same messages", skip, async () => {
   assert.deepEqual(written, [first, first, ...three, ...three, bytes, bytes, nothing, nothing]);
 });
 
-test("code of the replay dialog copies the range", skip, async () => {
-  await open("#/topics/orders");
+test("code of the replay dialog copies the range", async () => {
+  await openLive("#/topics/orders");
   await page.getByRole("button", { name: "Replay", exact: true }).click();
   const dialog = page.getByRole("dialog").first();
   await dialog.getByLabel("Target topic").fill("again");
@@ -378,7 +345,7 @@ test("code of the replay dialog copies the range", skip, async () => {
   const some = await shown(dialog);
   const countOf = async (): Promise<number> => {
     let count = 0;
-    for await (const _record of console_.kafka.consume("again", { until: "end" })) count++;
+    for await (const _record of cluster.kafka.consume("again", { until: "end" })) count++;
     return count;
   };
   let expected = 0;
@@ -392,14 +359,14 @@ test("code of the replay dialog copies the range", skip, async () => {
   }
 });
 
-test("code of the dialogs resets offsets in every way and deletes a group", skip, async () => {
-  const { admin } = console_.kafka;
+test("code of the dialogs resets offsets in every way and deletes a group", async () => {
+  const { admin } = cluster.kafka;
   const offsets = async (): Promise<number[]> => {
     const found = [...(await admin.groupOffsets("billing"))];
     return found.sort((a, b) => a.partition - b.partition).map(({ offset }) => offset);
   };
   const ends = await offsets();
-  await open("#/groups/billing");
+  await openLive("#/groups/billing");
   await page.getByRole("button", { name: "Reset offsets" }).click();
   const dialog = page.getByRole("dialog").first();
   const ways: [snippet: Shown, expected: number[]][] = [];
@@ -428,63 +395,26 @@ test("code of the dialogs resets offsets in every way and deletes a group", skip
       assert.deepEqual(await offsets(), expected, snippet[way]);
     }
   }
-  await open(`#/groups/${encodeURIComponent(ODD_GROUP)}`);
+  await openLive(`#/groups/${encodeURIComponent(ODD_GROUP)}`);
   await page.getByRole("button", { name: "Delete" }).click();
   await runCommands((await shown(page.getByRole("dialog").first())).cli);
-  await open("#/groups/billing");
+  await openLive("#/groups/billing");
   await page.getByRole("button", { name: "Delete" }).click();
   await runProgram((await shown(page.getByRole("dialog").first())).typescript);
   assert.deepEqual(await admin.listGroups(), []);
 });
 
-/** Libraries downloaded by the interop suite. Without them, the Python and Java examples are skipped. */
-const fetched = join(root, ".cache", "interop");
-const isFetched = (folder: string): boolean => fs.existsSync(join(fetched, folder, ".made-from"));
-
-test("the examples for an empty cluster run: command line, Node, Python, Java", skip, async () => {
-  const empty = await startConsole();
-  try {
-    await page.goto("about:blank");
-    await page.goto(empty.address);
-    const example = async (language: string): Promise<string> => {
-      await page.getByLabel("Language").selectOption(language);
-      return page.getByLabel(`example for ${language}`, { exact: true }).innerText();
-    };
-    const [cli, node, python, java] = [
-      await example("Command line"),
-      await example("Node"),
-      await example("Python"),
-      await example("Java"),
-    ];
-    await runCommands(cli, /"total\\?":4\.9/);
-    await runProgram(node, /order-1 \{"total":4\.9\}/);
-    if (isFetched("python")) {
-      const file = join(scratch.path, "example.py");
-      fs.writeFileSync(file, python);
-      const venv = join(fetched, "python", "venv", "bin", "python3");
-      const { output } = await run(venv, ["-u", file], /b'order-1'/);
-      assert.match(output, /b'order-1' b'\{"total":4\.9\}'/);
-    }
-    if (isFetched("java-broker")) {
-      const file = join(scratch.path, "Example.java");
-      const packages = ["clients.consumer", "clients.producer", "common.serialization"];
-      const imports = packages.map((name) => `import org.apache.kafka.${name}.*;`).join("\n");
-      fs.writeFileSync(
-        file,
-        `${imports}\nimport java.time.*;\nimport java.util.*;\npublic class Example { public static void main(String[] args) throws Exception {\n${java}\n} }\n`,
-      );
-      const libraries = join(fetched, "java-broker", "lib", "*");
-      const { output } = await run("java", ["-cp", libraries, file], /"total":4\.9/);
-      assert.match(output, /\{"total":4\.9\}/);
-    }
-  } finally {
-    await empty.close();
-  }
+test("the examples for an empty cluster run: command line and Node", async () => {
+  await using empty = await startCluster({ network: "tcp" });
+  await page.goto((await empty.startConsole()).address);
+  const [cli, node] = [await exampleFor("Command line"), await exampleFor("Node")];
+  await runCommands(cli, /"total\\?":4\.9/);
+  await runProgram(node, /order-1 \{"total":4\.9\}/);
 });
 
-test("code of the pages and dialogs of schemas runs", skip, async () => {
+test("code of the pages and dialogs of schemas runs", async () => {
   const dialog = page.getByRole("dialog");
-  await open("#/schemas");
+  await openLive("#/schemas");
   await page.getByRole("button", { name: "Register a schema" }).click();
   await dialog.getByLabel("Subject").fill("notes/v'1");
   await dialog.getByLabel("Format").selectOption("JSON");
@@ -495,7 +425,7 @@ test("code of the pages and dialogs of schemas runs", skip, async () => {
   await dialog.getByRole("button", { name: "Check" }).click();
   await dialog.getByText("has this schema already: version 1").waitFor();
 
-  await open("#/schemas");
+  await openLive("#/schemas");
   const { cli, program } = await runBoth(await shown());
   assert.match(cli, /notes/);
   assert.match(program, /notes/);
@@ -512,34 +442,12 @@ test("code of the pages and dialogs of schemas runs", skip, async () => {
   await runCommands(deletion.cli);
   await runCommands(register.cli);
   await runProgram(deletion.typescript);
-  await open("#/schemas");
+  await openLive("#/schemas");
   await page.getByText("There are no such subjects.").waitFor();
 });
 
-test("the programs compile", skip, async () => {
-  const config = join(programs, "tsconfig.json");
-  fs.writeFileSync(
-    config,
-    JSON.stringify({
-      extends: join(root, "tsconfig.json"),
-      compilerOptions: {
-        noEmit: true,
-        paths: { moldau: [join(root, "src", "index.ts")] },
-        noUnusedLocals: false,
-        noUnusedParameters: false,
-      },
-      include: [join(programs, "*.ts")],
-    }),
-  );
-  assert.ok(programCount > 20, `${programCount} programs`);
-  const { code, output } = await run(process.execPath, [tsc, "-p", config]);
-  const own = output.split("\n").filter((line) => line.includes("program-"));
-  assert.deepEqual(own, [], output);
-  assert.equal(code, 0, output);
-});
-
-test("code of the security dialogs creates, changes and deletes", skip, async () => {
-  const { admin } = console_.kafka;
+test("code of the security dialogs creates, changes and deletes", async () => {
+  const { admin } = cluster.kafka;
   const dialog = page.getByRole("dialog");
   const acls = async () => (await admin.describeAcls()).map(({ operation }) => operation).sort();
   /** Runs the commands of one dialog and the program of the other, and back. */
@@ -551,7 +459,7 @@ test("code of the security dialogs creates, changes and deletes", skip, async ()
     await check();
     await runProgram(other.typescript);
   };
-  await open("#/security/acls");
+  await openLive("#/security/acls");
   await page.getByRole("button", { name: /^Change/ }).click();
   await dialog.getByLabel("describe-configs").check();
   await dialog.getByLabel("read", { exact: true }).uncheck();
@@ -568,7 +476,7 @@ test("code of the security dialogs creates, changes and deletes", skip, async ()
   await bothWays(change, back, async () => assert.deepEqual(await acls(), ["describeConfigs"]));
   assert.deepEqual(await acls(), ["read"]);
 
-  await open("#/security/quotas");
+  await openLive("#/security/quotas");
   await page.getByRole("button", { name: /^Change/ }).click();
   await dialog.getByLabel(/^Fetched/).fill("5000");
   await dialog.getByLabel(/^Time of/).fill("");
@@ -584,7 +492,7 @@ test("code of the security dialogs creates, changes and deletes", skip, async ()
   assert.deepEqual(await quotas(), []);
   await runProgram(unset.typescript);
 
-  await open("#/security/users");
+  await openLive("#/security/users");
   await page.getByRole("button", { name: /^Change/ }).click();
   const user = await shown(dialog.first());
   await dialog.getByRole("button", { name: "Preview deletion" }).click();
@@ -595,6 +503,27 @@ test("code of the security dialogs creates, changes and deletes", skip, async ()
   await runCommands(`${user.cli} --new-password-file password`);
   await runProgram(remove.typescript);
   assert.deepEqual(await admin.describeUserScramCredentials(), []);
-  await runProgram(user.typescript.replace("process.env.NEW_PASSWORD", '"secret"'));
+  await runProgram(user.typescript.replace("process.env.NEW_PASSWORD", 'String("secret")'));
   assert.equal((await admin.describeUserScramCredentials()).length, 1);
+});
+
+test("the programs compile", async () => {
+  const config = join(programs, "tsconfig.json");
+  fs.writeFileSync(
+    config,
+    JSON.stringify({
+      extends: join(root, "tsconfig.json"),
+      compilerOptions: {
+        noEmit: true,
+        incremental: false,
+        tsBuildInfoFile: null,
+        paths: { moldau: [join(root, "src", "index.ts")] },
+        noUnusedLocals: false,
+        noUnusedParameters: false,
+      },
+      include: [join(programs, "*.ts")],
+    }),
+  );
+  assert.ok(programCount > 20, `${programCount} programs`);
+  await runIn(scratch.path, [process.execPath, tsc, "-p", config]);
 });

@@ -5,11 +5,13 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { launchBrowser } from "../../browser.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
-/** Everything waits for a condition; this bounds how long. */
-const WAIT_MS = 90_000;
+const root = fileURLToPath(new URL("../../..", import.meta.url));
+/** The limit only ends a test that has failed. */
+const WAIT_MS = 120_000;
 
 let store: ChildProcess;
 let browser: Browser;
@@ -18,10 +20,8 @@ const problems: string[] = [];
 
 /** Of all topics of the shop. */
 const PARTITIONS = 22;
-const skip = { skip: withoutBrowser };
 
 before(async () => {
-  if (withoutBrowser !== false) return;
   const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
   const file = join(root, "examples", "stream-store", "run.ts");
   const args = ["--import", hooks, file, "--port", "0", "--broker-port", "0"];
@@ -38,6 +38,7 @@ before(async () => {
   });
   browser = await launchBrowser();
   page = await browser.newPage();
+  page.setDefaultTimeout(WAIT_MS);
   page.on("pageerror", (error) => problems.push(error.message));
   await page.goto(address);
 });
@@ -63,121 +64,129 @@ function lagOf(group: string): Promise<number> {
     .then((text) => Number(text.replaceAll(",", "")));
 }
 
-/** Waits until a condition holds. The failure names it. */
-async function until(about: string, holds: () => Promise<boolean>): Promise<void> {
-  const end = Date.now() + WAIT_MS;
-  while (!(await holds())) {
-    if (Date.now() > end) throw new Error(`it never came to this: ${about}`);
-    await page.waitForTimeout(100);
-  }
-}
-
 async function setTraffic(perSecond: number): Promise<void> {
   await page.locator("#traffic").fill(String(perSecond));
   await page.locator("#traffic").dispatchEvent("change");
 }
 
-test(
-  "an order is accepted, paid, shipped and counted, and a suspicious one is listed",
-  skip,
-  async () => {
-    await page.locator("#item").selectOption("Cup");
-    await page.locator("#quantity").fill("12");
-    await click("Place an order");
-    const result = page.locator("#placed-order");
-    await until("accepted", async () => /order-\d+ is accepted/.test(await result.innerText()));
-    const [id = ""] = (await result.innerText()).split(" ");
-    await page.locator("#alerts li", { hasText: id }).getByText("12 of the same").waitFor();
-    await until("the alert is counted", async () => (await numberOf("alert-count")) > 0);
-    await until("it is shipped", async () => (await numberOf("shipped")) > 0);
-    await until("it is counted", async () => (await numberOf("counted")) > 0);
-  },
-);
+test("an order is accepted, paid, shipped and counted, and a suspicious one is listed", async () => {
+  await page.locator("#item").selectOption("Cup");
+  await page.locator("#quantity").fill("12");
+  await click("Place an order");
+  const result = page.locator("#placed-order");
+  await eventually(nodeClock, "accepted", async () =>
+    /order-\d+ is accepted/.test(await result.innerText()),
+  );
+  const [id = ""] = (await result.innerText()).split(" ");
+  await page.locator("#alerts li", { hasText: id }).getByText("12 of the same").waitFor();
+  await eventually(
+    nodeClock,
+    "the alert is counted",
+    async () => (await numberOf("alert-count")) > 0,
+  );
+  await eventually(nodeClock, "it is shipped", async () => (await numberOf("shipped")) > 0);
+  await eventually(nodeClock, "it is counted", async () => (await numberOf("counted")) > 0);
+});
 
-test(
-  "without payments orders go on and only their lag grows; then it catches up",
-  skip,
-  async () => {
-    await setTraffic(20);
-    await click("Stop payments");
-    await until("nobody pays", async () =>
-      /No instance runs/.test(await page.locator("#partitions").innerText()),
-    );
-    const counted = await numberOf("counted");
-    await until("the lag grows", async () => (await lagOf("payments")) >= 60);
-    await until("sales stay live", async () => (await numberOf("counted")) > counted + 20);
-    assert.ok((await lagOf("fraud")) < 60, "fraud keeps up");
-    await click("Start payments");
-    await until("it catches up", async () => (await lagOf("payments")) < 30);
-  },
-);
+test("without payments orders go on and only their lag grows; then it catches up", async () => {
+  await setTraffic(20);
+  await click("Stop payments");
+  await eventually(nodeClock, "nobody pays", async () =>
+    /No instance runs/.test(await page.locator("#partitions").innerText()),
+  );
+  const counted = await numberOf("counted");
+  await eventually(nodeClock, "the lag grows", async () => (await lagOf("payments")) >= 60);
+  await eventually(
+    nodeClock,
+    "sales stay live",
+    async () => (await numberOf("counted")) > counted + 20,
+  );
+  assert.ok((await lagOf("fraud")) < 60, "fraud keeps up");
+  await click("Start payments");
+  await eventually(nodeClock, "it catches up", async () => (await lagOf("payments")) < 30);
+});
 
-test("on Black Friday another instance takes partitions, and the lag falls", skip, async () => {
+test("on Black Friday another instance takes partitions, and the lag falls", async () => {
   await setTraffic(5);
   await click(/Black Friday/);
-  await until("one instance is not enough", async () => (await lagOf("payments")) > 300);
+  await eventually(
+    nodeClock,
+    "one instance is not enough",
+    async () => (await lagOf("payments")) > 300,
+  );
   await click("Add a payments instance");
   await click(/Black Friday/);
-  await until("two share the partitions", async () => {
+  await eventually(nodeClock, "two share the partitions", async () => {
     const rows = await page.locator(".instance").all();
     const counts = await Promise.all(rows.map((row) => row.locator(".partition").count()));
     return rows.length === 2 && counts.every((count) => count === 3);
   });
-  await until("the lag falls", async () => (await lagOf("payments")) < 30);
+  await eventually(nodeClock, "the lag falls", async () => (await lagOf("payments")) < 30);
   await click("Remove one");
-  await until("one has all of them", async () => {
+  await eventually(nodeClock, "one has all of them", async () => {
     const rows = page.locator(".instance");
     return (await rows.count()) === 1 && (await rows.first().locator(".partition").count()) === 6;
   });
 });
 
-test("a slow gateway holds up payments alone", skip, async () => {
+test("a slow gateway holds up payments alone", async () => {
   await setTraffic(20);
   await click(/Slow payment gateway/);
-  await until("payments lag", async () => (await lagOf("payments")) > 60);
+  await eventually(nodeClock, "payments lag", async () => (await lagOf("payments")) > 60);
   assert.ok((await lagOf("fraud")) < 60, "fraud keeps up");
   await click(/Slow payment gateway/);
-  await until("payments catch up", async () => (await lagOf("payments")) < 30);
+  await eventually(nodeClock, "payments catch up", async () => (await lagOf("payments")) < 30);
 });
 
-test("when one of three brokers is killed, others lead and everything goes on", skip, async () => {
+test("when one of three brokers is killed, others lead and everything goes on", async () => {
   const broker = page.locator(".broker").nth(1);
-  await until("it leads", async () => (await broker.locator(".partition").count()) > 3);
+  await eventually(
+    nodeClock,
+    "it leads",
+    async () => (await broker.locator(".partition").count()) > 3,
+  );
   await click("Kill broker 2");
-  await until("others lead", async () => {
+  await eventually(nodeClock, "others lead", async () => {
     const counts = await Promise.all(
       [0, 1, 2].map((index) => page.locator(".broker").nth(index).locator(".partition").count()),
     );
     return counts[1] === 0 && counts[0]! + counts[2]! === PARTITIONS;
   });
   const shipped = await numberOf("shipped");
-  await until("orders are shipped", async () => (await numberOf("shipped")) > shipped + 20);
-  await until("it is back", async () => /in sync/.test(await broker.innerText()));
+  await eventually(
+    nodeClock,
+    "orders are shipped",
+    async () => (await numberOf("shipped")) > shipped + 20,
+  );
+  await eventually(nodeClock, "it is back", async () => /in sync/.test(await broker.innerText()));
   assert.equal(await page.locator("#broker").innerText(), "brokers up");
 });
 
-test("brokers that are killed lose nothing: orders are accepted meanwhile", skip, async () => {
+test("brokers that are killed lose nothing: orders are accepted meanwhile", async () => {
   const placed = await numberOf("placed");
   await click("Kill all brokers");
-  await until(
+  await eventually(
+    nodeClock,
     "they are down",
     async () => (await page.locator("#broker").innerText()) === "brokers down",
   );
   const atDeath = await numberOf("placed");
-  await until(
+  await eventually(
+    nodeClock,
     "orders go on",
     async () => (await numberOf("placed")) > Math.max(placed, atDeath) + 20,
   );
-  await until(
+  await eventually(
+    nodeClock,
     "they are up again",
     async () => (await page.locator("#broker").innerText()) === "brokers up",
   );
-  await until("payments catch up", async () => (await lagOf("payments")) < 30);
+  await eventually(nodeClock, "payments catch up", async () => (await lagOf("payments")) < 30);
 });
 
-test("placed = paid = shipped = counted, and a replay comes to the same", skip, async () => {
+test("placed = paid = shipped = counted, and a replay comes to the same", async () => {
   await setTraffic(0);
-  await until("the sums are even", async () =>
+  await eventually(nodeClock, "the sums are even", async () =>
     /placed = paid/.test(await page.locator("#verdict").innerText()),
   );
   const sums = await Promise.all(["placed", "paid", "shipped", "counted"].map(numberOf));
@@ -186,7 +195,7 @@ test("placed = paid = shipped = counted, and a replay comes to the same", skip, 
   const revenue = Number((await page.locator("#revenue").innerText()).replaceAll(",", ""));
   await click("Replay everything");
   const replay = page.locator(".replay").last();
-  await replay.waitFor({ timeout: WAIT_MS });
+  await replay.waitFor();
   assert.equal(Number(await replay.getAttribute("data-orders")), sums[0]);
   assert.equal(Number(await replay.getAttribute("data-revenue")) / 100, revenue);
   assert.deepEqual(problems, []);

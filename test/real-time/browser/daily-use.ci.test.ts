@@ -1,66 +1,41 @@
 /** Tests in a real browser what people meet in their daily work: forms, positions, several windows. */
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import type { Browser, BrowserContext, Page } from "playwright-core";
-import { buildConsolePage } from "../../scripts/console-page.ts";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
-import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import { test } from "node:test";
+import type { Page } from "playwright-core";
+import { cluster, open, startCluster, useConsole } from "./cluster.fixture.ts";
+import { page, useBrowser } from "./windows.fixture.ts";
 
-const skip = { skip: withoutBrowser };
+useBrowser();
+useConsole({ prepare });
 
-let console_: ConsoleUnderTest;
-let browser: Browser;
-let context: BrowserContext;
-let page: Page;
-
-before(async () => {
-  if (withoutBrowser !== false) return;
-  await buildConsolePage();
-  console_ = await startConsole();
-  const { admin } = console_.kafka;
+async function prepare(): Promise<void> {
+  const { admin } = cluster.kafka;
   for (const name of ["orders", "archive"]) await admin.createTopic({ name, partitions: 1 });
-  const producer = console_.kafka.producer();
-  const startMs = Date.now() - 3_600_000;
+  const producer = cluster.kafka.producer();
+  const startMs = cluster.clock.nowMs() - 3_600_000;
   for (let index = 0; index < 20; index++) {
     const timestamp = startMs + index * 60_000;
     for (const topic of ["orders", "archive"])
       await producer.send(topic, { value: "x", timestamp });
   }
   await producer.close();
-  browser = await launchBrowser();
-  context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
-  page = await newPage();
-});
-
-after(async () => {
-  await browser?.close();
-  await console_?.close();
-});
-
-async function newPage(): Promise<Page> {
-  const opened = await context.newPage();
-  opened.setDefaultTimeout(20_000);
-  return opened;
-}
-
-async function open(hash: string, view = page): Promise<void> {
-  await view.goto(`${console_.address}/${hash}`);
 }
 
 const button = (name: string | RegExp) => page.getByRole("button", { name, exact: true });
 
-test("four windows follow a topic, and the first still gets answers", skip, async () => {
+test("four windows follow a topic, and the first still gets answers", async (t) => {
   await open("#/topics/orders/messages?tail=1");
-  const others = [];
-  for (let index = 0; index < 3; index++) others.push(await newPage());
+  // Windows of one browser share six connections.
+  const others: Page[] = [];
+  for (let index = 0; index < 3; index++) others.push(await page.context().newPage());
+  t.after(() => Promise.all(others.map((view) => view.close())));
   for (const view of others) await open("#/topics/archive/messages?tail=1", view);
   for (const view of [page, ...others]) await view.getByText(/Live: 0 new records/).waitFor();
   await page.getByRole("link", { name: "Configuration" }).click();
   await button("Edit cleanup.policy").waitFor();
-  for (const view of others) await view.close();
 });
 
-test("a setting takes 3 days, and a refusal stays in the dialog until a change", skip, async () => {
+test("a setting takes 3 days, and a refusal stays in the dialog until a change", async () => {
   await open("#/topics/orders/config");
   await button("Edit retention.ms").click();
   const value = page.getByLabel(/^Value/);
@@ -76,7 +51,7 @@ test("a setting takes 3 days, and a refusal stays in the dialog until a change",
   await page.getByRole("cell", { name: /^259200000/ }).waitFor();
 });
 
-test("a shorter retention says first what it deletes", skip, async () => {
+test("a shorter retention says first what it deletes", async () => {
   await open("#/topics/orders/config");
   await button("Edit retention.ms").click();
   // The records are from 60, 59 … 41 minutes ago.
@@ -87,7 +62,7 @@ test("a shorter retention says first what it deletes", skip, async () => {
   await page.keyboard.press("Escape");
 });
 
-test("a setting with few values offers them", skip, async () => {
+test("a setting with few values offers them", async () => {
   await open("#/topics/orders/config");
   await button("Edit message.timestamp.type").click();
   await page.getByLabel(/^Value/).selectOption("LogAppendTime");
@@ -95,9 +70,9 @@ test("a setting with few values offers them", skip, async () => {
   await page.getByRole("cell", { name: "LogAppendTime", exact: true }).waitFor();
 });
 
-test("text copied from an opened message is found", skip, async () => {
-  await console_.kafka.admin.createTopic({ name: "json", partitions: 1 });
-  const producer = console_.kafka.producer();
+test("text copied from an opened message is found", async () => {
+  await cluster.kafka.admin.createTopic({ name: "json", partitions: 1 });
+  const producer = cluster.kafka.producer();
   for (const value of [
     '{"status":"FAILED","n":1}',
     '{ "status" : "FAILED" }',
@@ -110,29 +85,25 @@ test("text copied from an opened message is found", skip, async () => {
   await page.getByText("2 messages found in 3 records", { exact: true }).waitFor();
 });
 
-test("the flow begins with what moves", skip, async (t) => {
+test("the flow begins with what moves", async () => {
   // What other tests have written counts as traffic for some seconds.
-  const quiet = await startConsole();
-  const view = await newPage();
-  t.after(async () => {
-    await view.close();
-    await quiet.close();
-  });
+  await using quiet = await startCluster();
+  const { address } = await quiet.startConsole();
   const producer = quiet.kafka.producer();
   for (const name of ["orders", "archive"]) {
     await quiet.kafka.admin.createTopic({ name, partitions: 1 });
     await producer.send(name, { value: "x" });
   }
-  await view.goto(`${quiet.address}/#/flow`);
-  await view.getByText(/nothing has traffic now/).waitFor();
+  await page.goto(`${address}/#/flow`);
+  await page.getByText(/nothing has traffic now/).waitFor();
   await producer.send("orders", { value: "x" });
-  await view.getByRole("button", { name: /^topic archive/ }).waitFor({ state: "detached" });
-  await view.getByRole("button", { name: /^topic orders/ }).waitFor();
-  await view.getByLabel("Hide idle").uncheck();
-  await view.getByRole("button", { name: /^topic archive/ }).waitFor();
+  await page.getByRole("button", { name: /^topic archive/ }).waitFor({ state: "detached" });
+  await page.getByRole("button", { name: /^topic orders/ }).waitFor();
+  await page.getByLabel("Hide idle").uncheck();
+  await page.getByRole("button", { name: /^topic archive/ }).waitFor();
 });
 
-test("an offset beyond the end is named, and the slider is one step back", skip, async () => {
+test("an offset beyond the end is named, and the slider is one step back", async () => {
   await open("#/topics/archive/messages");
   await page.getByLabel("Messages from this time on").focus();
   for (let index = 0; index < 3; index++) await page.keyboard.press("ArrowLeft");
@@ -143,7 +114,7 @@ test("an offset beyond the end is named, and the slider is one step back", skip,
   await page.getByText("Partition 0 ends at offset 20.").waitFor();
 });
 
-test("a header without a colon is not dropped", skip, async () => {
+test("a header without a colon is not dropped", async () => {
   await open("#/topics/archive/messages");
   await button("Produce").click();
   const produce = page.getByRole("dialog").getByRole("button", { name: "Produce", exact: true });
@@ -157,7 +128,7 @@ test("a header without a colon is not dropped", skip, async () => {
   await page.getByText(/Written at offset/).waitFor();
 });
 
-test("after a replay its dialog leads to the new topic", skip, async () => {
+test("after a replay its dialog leads to the new topic", async () => {
   await open("#/topics/archive/messages");
   await button("Replay").click();
   await page.getByRole("dialog").getByRole("button", { name: "Replay", exact: true }).click();
@@ -165,7 +136,7 @@ test("after a replay its dialog leads to the new topic", skip, async () => {
   await page.getByRole("heading", { level: 1, name: "archive-replay" }).waitFor();
 });
 
-test("an address without a page or a group says so and offers no actions", skip, async () => {
+test("an address without a page or a group says so and offers no actions", async () => {
   await open("#/nowhere/x");
   await page.getByText(/The console has no page/).waitFor();
   await open("#/groups/nobody");
@@ -173,18 +144,14 @@ test("an address without a page or a group says so and offers no actions", skip,
   assert.equal(await button("Reset offsets").count(), 0);
 });
 
-test(
-  "a topic that another client deletes is gone from its page, with its actions",
-  skip,
-  async () => {
-    const { admin } = console_.kafka;
-    await admin.createTopic({ name: "short-lived", partitions: 1 });
-    await open("#/topics");
-    await page.getByRole("link", { name: "short-lived" }).click();
-    await button("Replay").waitFor();
-    await admin.deleteTopic("short-lived");
-    await page.getByText(/short-lived: the topic or partition does not exist/).waitFor();
-    await button("Replay").waitFor({ state: "detached" });
-    assert.equal(await button("Delete").count(), 0);
-  },
-);
+test("a topic that another client deletes is gone from its page, with its actions", async () => {
+  const { admin } = cluster.kafka;
+  await admin.createTopic({ name: "short-lived", partitions: 1 });
+  await open("#/topics");
+  await page.getByRole("link", { name: "short-lived" }).click();
+  await button("Replay").waitFor();
+  await admin.deleteTopic("short-lived");
+  await page.getByText(/short-lived: the topic or partition does not exist/).waitFor();
+  await button("Replay").waitFor({ state: "detached" });
+  assert.equal(await button("Delete").count(), 0);
+});

@@ -9,12 +9,14 @@ import * as net from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import type { View } from "../../examples/stream-store/shop-window.ts";
-import { connect } from "../../src/client/connect.ts";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
-import { startBroker } from "../real-time/cli/process.fixture.ts";
+import type { View } from "../../../examples/stream-store/shop-window.ts";
+import { connect } from "../../../src/client/connect.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { scratchFolder } from "../../cli/moldau.fixture.ts";
+import { startBroker } from "../cli/process.fixture.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
+const root = fileURLToPath(new URL("../../..", import.meta.url));
 const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
 const program = join(root, "examples", "stream-store", "run.ts");
 const WAIT_MS = 90_000;
@@ -115,24 +117,24 @@ async function act(of: Show, action: object): Promise<void> {
   assert.equal(status, 202);
 }
 
-/** Reads the page's events until one meets the condition. Like a page, it asks again while the shop is away. */
-async function until(of: Show, about: string, holds: (view: View) => boolean): Promise<View> {
-  const abort = AbortSignal.timeout(WAIT_MS);
-  let last = "";
-  while (!abort.aborted) {
+/** The page's view once it meets the condition. Like a page, it asks again while the shop is away. */
+async function viewWhen(of: Show, about: string, holds: (view: View) => boolean): Promise<View> {
+  const limit = AbortSignal.timeout(WAIT_MS);
+  const follow = async (): Promise<View> => {
+    let last = "";
     try {
-      for await (const event of eventsOf(of, abort)) {
+      for await (const event of eventsOf(of, limit)) {
         if (!event.startsWith("event: view")) continue;
         last = event.slice(event.indexOf("data: ") + 6);
         const view = JSON.parse(last) as View;
         if (holds(view)) return view;
       }
     } catch (thrown) {
-      if (!(thrown instanceof TypeError) && !abort.aborted) throw thrown;
-      await new Promise((resolve) => setTimeout(resolve, 100));
+      if (!(thrown instanceof TypeError) && !limit.aborted) throw thrown;
     }
-  }
-  throw new Error(`it never came to this: ${about}: ${last.slice(0, 1500)} ${of.problems()}`);
+    return assert.fail(`${of.problems()} ${last}`);
+  };
+  return eventually(nodeClock, about, follow, { withinMs: WAIT_MS });
 }
 
 async function* eventsOf(of: Show, signal: AbortSignal): AsyncGenerator<string, void, undefined> {
@@ -164,7 +166,7 @@ test("an order goes to a partition of its region, and what follows it carries it
     }
   }
   // So many pieces are an alert each. A customer hears of the payment and of the shipment.
-  await until(show, "all is shipped, reported and looked at", (view) => {
+  await viewWhen(show, "all is shipped, reported and looked at", (view) => {
     const { check, notified, sales } = view;
     return isEven(view) && notified >= 2 * check.placed && (sales?.alerts ?? 0) >= placed.size;
   });
@@ -197,20 +199,20 @@ test("services that are killed in the middle of their work lose nothing", async 
   const names = ["inventory", "payments-1"];
   const pidsIn = ({ stage }: View): (number | undefined)[] =>
     names.map((name) => stage?.services.find((service) => service.name === name)?.pid);
-  const before_ = await until(
+  const before_ = await viewWhen(
     show,
     "orders are shipped",
     ({ check }) => check.placed > 50 && check.shipped > 12,
   );
   const killed = pidsIn(before_);
   for (const pid of killed) process.kill(pid ?? 0, "SIGKILL");
-  await until(show, "others run instead", (view) => {
+  await viewWhen(show, "others run instead", (view) => {
     const pids = pidsIn(view);
     const areOthers = pids.every((pid, index) => pid !== undefined && pid !== killed[index]);
     return areOthers && view.check.shipped > before_.check.shipped + 20;
   });
   await act(show, { kind: "traffic", perSecond: 0 });
-  await until(show, "the sums are even", isEven);
+  await viewWhen(show, "the sums are even", isEven);
 });
 
 test("drivers are on the map, and move", async () => {
@@ -240,13 +242,17 @@ test("drivers are on the map, and move", async () => {
 });
 
 test("after Ctrl-C another show on the same folder goes on, and replays begin at the first order", async (t) => {
-  const { check } = await until(show, "the sums are even", isEven);
+  const { check } = await viewWhen(show, "the sums are even", isEven);
   // The killed services of the test before said nothing; what is said now is wrong.
   const said = show.problems().length;
   await act(show, { kind: "traffic", perSecond: 100 });
-  await until(show, "orders go on", (view) => view.check.placed > check.placed + 100);
+  await viewWhen(show, "orders go on", (view) => view.check.placed > check.placed + 100);
   await act(show, { kind: "replay" });
-  const { replays: first } = await until(show, "a replay", ({ replays }) => replays.length === 1);
+  const { replays: first } = await viewWhen(
+    show,
+    "a replay",
+    ({ replays }) => replays.length === 1,
+  );
   assert.equal(first[0]?.sales.isSameAsLive, true, "though orders went on");
   assert.equal(await interrupt(show), 0);
   assert.equal(show.problems().slice(said), "");
@@ -256,10 +262,10 @@ test("after Ctrl-C another show on the same folder goes on, and replays begin at
   show = await open([...oneBroker, "--broker-port", String(port), "--data", scratch.path]);
   assert.match(show.output(), new RegExp(`Port ${port} is in use`));
   await act(show, { kind: "traffic", perSecond: 0 });
-  const again = await until(show, "the sums are even again", isEven);
+  const again = await viewWhen(show, "the sums are even again", isEven);
   assert.ok(again.check.placed > check.placed + 100, "what was placed before is there");
   await act(show, { kind: "replay" });
-  const { replays, sales } = await until(show, "a replay", (view) => view.replays.length === 2);
+  const { replays, sales } = await viewWhen(show, "a replay", (view) => view.replays.length === 2);
   const { name, sales: replayed } = replays.at(-1)!;
   assert.equal(name, "batch-analytics-2");
   assert.equal(replayed.isSameAsLive, true);
@@ -276,23 +282,23 @@ test("a broker that is killed in the rush comes back, and the sums are even", as
   await act(show, { kind: "add-payments" });
   // So that the payments fall behind, however quick this machine is.
   await act(show, { kind: "slow-gateway", isOn: true });
-  const before_ = await until(show, "the rush", ({ groups }) =>
+  const before_ = await viewWhen(show, "the rush", ({ groups }) =>
     groups.some(({ group, lag }) => group === "payments" && lag > 200),
   );
   await act(show, { kind: "kill-brokers" });
   await act(show, { kind: "kill-brokers" });
-  await until(show, "it is down", ({ stage }) => stage?.broker === "down");
+  await viewWhen(show, "it is down", ({ stage }) => stage?.broker === "down");
   await act(show, { kind: "black-friday", isOn: false });
   await act(show, { kind: "slow-gateway", isOn: false });
-  await until(show, "it is up", ({ stage }) => stage?.broker === "up");
+  await viewWhen(show, "it is up", ({ stage }) => stage?.broker === "up");
   await act(show, { kind: "traffic", perSecond: 0 });
-  const after_ = await until(show, "the sums are even", isEven);
+  const after_ = await viewWhen(show, "the sums are even", isEven);
   assert.ok(after_.check.placed > before_.check.placed);
 });
 
 test("an event that cannot be read is put aside, and everybody goes on", async () => {
   await act(show, { kind: "traffic", perSecond: 0 });
-  const before_ = await until(show, "the sums are even", isEven);
+  const before_ = await viewWhen(show, "the sums are even", isEven);
   const kafka = await connect(show.bootstrap, { clientId: "test" });
   const producer = kafka.producer();
   const unreadable = [
@@ -305,7 +311,7 @@ test("an event that cannot be read is put aside, and everybody goes on", async (
   await kafka.close();
   const body = { region: "EU", item: "Kettle", quantity: 1 };
   await request(show, "/api/orders", { method: "POST", body });
-  const after_ = await until(
+  const after_ = await viewWhen(
     show,
     "the order behind them is counted",
     (view) => view.unreadable === 4 && view.check.placed > before_.check.placed && isEven(view),
@@ -316,16 +322,16 @@ test("an event that cannot be read is put aside, and everybody goes on", async (
 
 test("an order that was accepted without a broker survives a shop that is killed", async () => {
   await act(show, { kind: "traffic", perSecond: 0 });
-  const before_ = await until(show, "the sums are even", isEven);
+  const before_ = await viewWhen(show, "the sums are even", isEven);
   await act(show, { kind: "kill-brokers" });
-  await until(show, "the broker is down", ({ stage }) => stage?.broker === "down");
+  await viewWhen(show, "the broker is down", ({ stage }) => stage?.broker === "down");
   const body = { region: "US", item: "Kettle", quantity: 7 };
   const { status, text } = await request(show, "/api/orders", { method: "POST", body });
   assert.equal(status, 202);
   const { id } = JSON.parse(text) as { id: string };
   const shop = before_.stage?.services.find(({ name }) => name === "shop");
   process.kill(shop?.pid ?? 0, "SIGKILL");
-  await until(
+  await viewWhen(
     show,
     "it is counted",
     (view) => view.check.placed === before_.check.placed + 1 && isEven(view),
@@ -388,9 +394,9 @@ test("with a broker elsewhere and a port that is taken it opens all the same", a
   });
   const elsewhere = await open(["--port", String(port), "--bootstrap", broker.ready.bootstrap]);
   assert.match(elsewhere.output(), new RegExp(`Port ${port} is in use`));
-  await until(elsewhere, "orders are placed", ({ check }) => check.placed > 10);
+  await viewWhen(elsewhere, "orders are placed", ({ check }) => check.placed > 10);
   await act(elsewhere, { kind: "traffic", perSecond: 0 });
-  const view = await until(elsewhere, "the sums are even", isEven);
+  const view = await viewWhen(elsewhere, "the sums are even", isEven);
   assert.equal(view.stage?.broker, "elsewhere");
   assert.equal(await interrupt(elsewhere), 0);
   assert.equal(elsewhere.problems(), "");

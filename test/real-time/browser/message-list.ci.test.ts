@@ -1,29 +1,24 @@
 /** Tests the list of messages in a real browser: searches, links to messages, pauses and deletions. */
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import type { Browser, Page } from "playwright-core";
-import { buildConsolePage } from "../../scripts/console-page.ts";
-import { partitionsOfKey } from "../../src/console/messages/key-partitions.ts";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
-import { eventually, startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import { test } from "node:test";
+import { partitionsOfKey } from "../../../src/console/messages/key-partitions.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { cluster, open, useConsole } from "./cluster.fixture.ts";
+import { page, useBrowser } from "./windows.fixture.ts";
 
-const skip = { skip: withoutBrowser };
 const PARTITIONS = 8;
 /** More than one request of a search reads. */
 const MANY = 130_000;
 
-let console_: ConsoleUnderTest;
-let browser: Browser;
-let page: Page;
+useBrowser();
+useConsole({ prepare });
 
-before(async () => {
-  if (withoutBrowser !== false) return;
-  await buildConsolePage();
-  console_ = await startConsole();
-  const { admin } = console_.kafka;
+async function prepare(): Promise<void> {
+  const { admin } = cluster.kafka;
   await admin.createTopic({ name: "many", partitions: 1 });
   await admin.createTopic({ name: "keyed", partitions: PARTITIONS });
-  const producer = console_.kafka.producer();
+  const producer = cluster.kafka.producer();
   for (let index = 0; index < MANY; index++) {
     const value = index % 60_000 === 5 ? `needle ${index}` : "hay";
     if (!producer.post("many", { value })) await producer.ready();
@@ -32,22 +27,9 @@ before(async () => {
     await producer.send("keyed", { key: `key-${index % 10}`, value: `value ${index}` });
   }
   await producer.close();
-  browser = await launchBrowser();
-  const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
-  page = await context.newPage();
-  page.setDefaultTimeout(20_000);
-});
-
-after(async () => {
-  await browser?.close();
-  await console_?.close();
-});
-
-async function open(hash: string): Promise<void> {
-  await page.goto(`${console_.address}/${hash}`);
 }
 
-test("a search runs to the end of the topic and keeps what it has found", skip, async () => {
+test("a search runs to the end of the topic and keeps what it has found", async () => {
   await open("#/topics/many/messages?search=needle");
   await page.getByText("3 messages found in 130,000 records", { exact: true }).waitFor();
   for (const index of [5, 60_005, 120_005]) {
@@ -55,35 +37,29 @@ test("a search runs to the end of the topic and keeps what it has found", skip, 
   }
 });
 
-test(
-  "an exact key is searched for where producers put it, and elsewhere on request",
-  skip,
-  async () => {
-    const key = "key-3";
-    const usual = partitionsOfKey(Buffer.from(key), PARTITIONS);
-    await open("#/topics/keyed/messages");
-    await page.getByLabel("Exact key").fill(key);
-    await page.getByRole("button", { name: "Find" }).click();
-    const status = page.getByText(/^4 messages found in \d+ records$/);
-    await status.waitFor();
-    const read = Number(/in (\d+)/.exec(await status.innerText())?.[1]);
-    assert.ok(read < 40, `${read} records were read`);
-    const elsewhere = Array.from({ length: PARTITIONS }, (_, index) => index).find(
-      (index) => !usual.has(index),
-    );
-    await console_.kafka
-      .producer()
-      .send("keyed", { key: "odd", value: "by hand", partition: elsewhere ?? 0 });
-    const usualOfOdd = partitionsOfKey(Buffer.from("odd"), PARTITIONS);
-    if (usualOfOdd.has(elsewhere ?? 0)) return;
-    await page.getByLabel("Exact key").fill("odd");
-    await page.getByRole("button", { name: "Find" }).click();
-    await page.getByRole("button", { name: "Search all partitions" }).click();
-    await page.getByText("by hand", { exact: true }).waitFor();
-  },
-);
+test("an exact key is searched for where producers put it, and elsewhere on request", async () => {
+  const key = "key-3";
+  await open("#/topics/keyed/messages");
+  await page.getByLabel("Exact key").fill(key);
+  await page.getByRole("button", { name: "Find" }).click();
+  const status = page.getByText(/^4 messages found in \d+ records$/);
+  await status.waitFor();
+  const read = Number(/in (\d+)/.exec(await status.innerText())?.[1]);
+  assert.ok(read < 40, `${read} records were read`);
+  const usual = partitionsOfKey(Buffer.from("odd"), PARTITIONS);
+  const elsewhere = Array.from({ length: PARTITIONS }, (_, index) => index).find(
+    (index) => !usual.has(index),
+  );
+  await cluster.kafka
+    .producer()
+    .send("keyed", { key: "odd", value: "by hand", partition: elsewhere ?? 0 });
+  await page.getByLabel("Exact key").fill("odd");
+  await page.getByRole("button", { name: "Find" }).click();
+  await page.getByRole("button", { name: "Search all partitions" }).click();
+  await page.getByText("by hand", { exact: true }).waitFor();
+});
 
-test("a message has an address of its own", skip, async () => {
+test("a message has an address of its own", async () => {
   await open("#/topics/many/messages");
   await page.getByRole("button", { name: `Open message ${MANY - 1} of partition 0` }).click();
   const dialog = page.getByRole("dialog");
@@ -100,10 +76,10 @@ test("a message has an address of its own", skip, async () => {
   await dialog.getByRole("button", { name: "Close" }).click();
 });
 
-test("live messages wait while the list is paused", skip, async () => {
+test("live messages wait while the list is paused", async () => {
   await open("#/topics/keyed/messages?tail=1");
   await page.getByText(/Live: 0 new records/).waitFor();
-  const producer = console_.kafka.producer();
+  const producer = cluster.kafka.producer();
   await producer.send("keyed", { value: "before the pause" });
   await page.getByText("before the pause").waitFor();
   await page.getByRole("button", { name: "Pause" }).click();
@@ -116,7 +92,7 @@ test("live messages wait while the list is paused", skip, async () => {
   await producer.close();
 });
 
-test("a mistake in a filter is shown beside the list", skip, async () => {
+test("a mistake in a filter is shown beside the list", async () => {
   await open("#/topics/keyed/messages?filter=value.total%20%3E");
   await page
     .getByRole("alert")
@@ -125,16 +101,17 @@ test("a mistake in a filter is shown beside the list", skip, async () => {
   assert.equal(await page.getByText(/No message matches/).count(), 0);
 });
 
-test("the fields of the list follow the address", skip, async () => {
+test("the fields of the list follow the address", async () => {
   await open("#/topics/keyed/messages?search=nothing&key=key-1&filter=true");
   const labels = [/^Search key/, "Exact key", /^Filter in/];
   // The page follows its address with the next frame.
   const showFields = (expected: string): Promise<string> =>
     eventually(
+      nodeClock,
       `the fields are ${expected}`,
       async () =>
         (await Promise.all(labels.map((one) => page.getByLabel(one).inputValue()))).join(),
-      (values) => values === expected,
+      { holds: (values) => values === expected },
     );
   await showFields("nothing,key-1,true");
   await page.getByRole("button", { name: "Show all" }).click();
@@ -143,7 +120,7 @@ test("the fields of the list follow the address", skip, async () => {
   await showFields("nothing,key-1,true");
 });
 
-test("a filter finds every match of a topic in few requests", skip, async () => {
+test("a filter finds every match of a topic in few requests", async () => {
   let requests = 0;
   await page.route("**/api/topics/many/messages?*", (route) => {
     requests++;
@@ -155,9 +132,9 @@ test("a filter finds every match of a topic in few requests", skip, async () => 
   assert.ok(requests < 80, `${requests} requests`);
 });
 
-test("a deeply nested message and a log line with colours are shown as text", skip, async () => {
-  await console_.kafka.admin.createTopic({ name: "odd", partitions: 1 });
-  const producer = console_.kafka.producer();
+test("a deeply nested message and a log line with colours are shown as text", async () => {
+  await cluster.kafka.admin.createTopic({ name: "odd", partitions: 1 });
+  const producer = cluster.kafka.producer();
   const deep = "[".repeat(20_000) + "]".repeat(20_000);
   for (const value of [deep, deep, "[".repeat(400) + "]".repeat(400)]) {
     await producer.send("odd", { key: "deep", value });
@@ -177,7 +154,7 @@ test("a deeply nested message and a log line with colours are shown as text", sk
   await page.getByRole("dialog").getByText("␛[31mERROR␛[0m disk full").waitFor();
 });
 
-test("records are deleted up to an offset, or all of them", skip, async () => {
+test("records are deleted up to an offset, or all of them", async () => {
   await open("#/topics/many/partitions");
   const remove = async (fill: () => Promise<void>): Promise<void> => {
     await page.getByRole("button", { name: "Delete records" }).click();

@@ -1,62 +1,33 @@
 /** Tests the lists of topics and groups in a real browser: several rows at once. */
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
-import type { Browser, Page } from "playwright-core";
-import { buildConsolePage } from "../../scripts/console-page.ts";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
+import { test } from "node:test";
 import { violationsIn } from "./accessibility.fixture.ts";
-import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import { cluster, console_, hurry, open, useConsole } from "./cluster.fixture.ts";
+import { DESKTOP, page, PHONE, useBrowser } from "./windows.fixture.ts";
 
-const skip = { skip: withoutBrowser };
+useBrowser();
+useConsole({ prepare });
 
-let console_: ConsoleUnderTest;
-let browser: Browser;
-let page: Page;
-
-before(async () => {
-  if (withoutBrowser !== false) return;
-  await buildConsolePage();
-  console_ = await startConsole();
-  const { admin } = console_.kafka;
+async function prepare(): Promise<void> {
+  const { admin } = cluster.kafka;
   const topics = ["orders", "tmp-1", "tmp-2", "tmp-3"];
   await admin.createTopics(topics.map((name) => ({ name, partitions: 1 })));
   await admin.createTopic({ name: "carts", configs: { "cleanup.policy": "compact" } });
-  const producer = console_.kafka.producer();
+  const producer = cluster.kafka.producer();
   await producer.send("carts", { key: "a", value: "x" });
   for (const topic of topics) await producer.send(topic, { value: "x" });
   await producer.close();
   for (const group of ["job-1", "job-2"]) {
     await admin.alterGroupOffsets(group, [{ topic: "orders", partition: 0, offset: 0 }]);
   }
-  browser = await launchBrowser();
-  const context = await browser.newContext({
-    bypassCSP: true,
-    viewport: { width: 1280, height: 900 },
-  });
-  page = await context.newPage();
-  page.setDefaultTimeout(20_000);
-});
-
-after(async () => {
-  await browser?.close();
-  await console_?.close();
-});
+}
 
 const button = (name: string) => page.getByRole("button", { name, exact: true });
 const cell = (name: string | RegExp) => page.getByRole("cell", { name });
 
-test("the first sample has the offsets of all topics", skip, async () => {
-  const metrics = await (await fetch(`${console_.address}/metrics`)).text();
-  for (const topic of ["orders", "tmp-1", "tmp-2", "tmp-3"]) {
-    const line = `moldau_topic_partition_end_offset{topic="${topic}",partition="0"} 1\n`;
-    assert.ok(metrics.includes(line), line);
-  }
-});
-
-test("a compacted topic says that it may have fewer records than were written", skip, async () => {
-  const { admin } = console_.kafka;
-  await page.goto(`${console_.address}/#/topics`);
+test("a compacted topic says that it may have fewer records than were written", async () => {
+  const { admin } = cluster.kafka;
+  await open("#/topics");
   await page.getByRole("row", { name: /carts/ }).getByTitle("1 before compaction").waitFor();
   await page.getByRole("link", { name: "carts" }).click();
   await page.getByText("before compaction").waitFor();
@@ -64,24 +35,27 @@ test("a compacted topic says that it may have fewer records than were written", 
   await admin.deleteTopic("carts");
 });
 
-test("the list and the overview say how far a group is behind", skip, async () => {
-  const { admin } = console_.kafka;
+test("the list and the overview say how far a group is behind", async () => {
+  const { admin } = cluster.kafka;
   await admin.createTopic({ name: "late", partitions: 1 });
-  const producer = console_.kafka.producer();
+  const producer = cluster.kafka.producer();
   for (const minutes of [300, 40, 39, 1]) {
-    await producer.send("late", { value: "x", timestamp: Date.now() - minutes * 60_000 });
+    await producer.send("late", {
+      value: "x",
+      timestamp: cluster.clock.nowMs() - minutes * 60_000,
+    });
   }
   await producer.close();
   // It has read one record, and waits for the next.
-  const consumer = console_.kafka.consume("late", { group: "slow", from: "earliest" });
+  const consumer = cluster.kafka.consume("late", { group: "slow", from: "earliest" });
   await consumer[Symbol.asyncIterator]().next();
   await consumer.commit([{ topic: "late", partition: 0, offset: 1 }]);
-  await page.goto(`${console_.address}/#/groups`);
+  await open("#/groups");
   const row = page.getByRole("row", { name: /slow/ });
   await row.getByText("40 min", { exact: true }).waitFor();
   await page.getByRole("link", { name: "Overview" }).click();
   await page.getByText("Group slow is 40 min behind").waitFor();
-  const metrics = await (await fetch(`${console_.address}/metrics`)).text();
+  const metrics = await console_.text("/metrics");
   assert.match(metrics, /moldau_group_late\{group="slow"\} 1\n/);
   assert.match(
     metrics,
@@ -92,54 +66,39 @@ test("the list and the overview say how far a group is behind", skip, async () =
   await admin.deleteTopic("late");
 });
 
-test(
-  "a group in a crash loop is stuck in the list, and has a warning of its own",
-  skip,
-  async () => {
-    const { admin } = console_.kafka;
-    await admin.alterGroupOffsets("fraud", [{ topic: "orders", partition: 0, offset: 0 }]);
-    const stop = new AbortController();
-    const crashLoop = async (): Promise<void> => {
-      while (!stop.signal.aborted) {
-        const consumer = console_.kafka.consume("orders", { group: "fraud", commit: "manual" });
-        await consumer[Symbol.asyncIterator]().next();
-        await consumer.close();
-        await sleep(1000);
-      }
-    };
-    const looping = crashLoop();
-    try {
-      await page.goto(`${console_.address}/#/`);
-      await page.getByText("Its members start again and again").waitFor({ timeout: 60_000 });
-      await page.getByText("Group fraud makes no progress").waitFor();
-      await page.goto(`${console_.address}/#/groups`);
-      await page.getByRole("row", { name: /fraud/ }).getByText("stuck").waitFor();
-      await page.getByRole("row", { name: /job-1/ }).getByText("no consumer").waitFor();
-    } finally {
-      stop.abort();
-      await looping;
-    }
-    await admin.deleteGroup("fraud");
-  },
-);
+test("a group in a crash loop is stuck in the list, and has a warning of its own", async () => {
+  const { admin } = cluster.kafka;
+  await admin.alterGroupOffsets("fraud", [{ topic: "orders", partition: 0, offset: 0 }]);
+  await using crashLoop = cluster.repeat(1000, async () => {
+    await using consumer = cluster.kafka.consume("orders", { group: "fraud", commit: "manual" });
+    await consumer[Symbol.asyncIterator]().next();
+  });
+  await open("#/");
+  await hurry(page.getByText("Its members start again and again").waitFor());
+  await page.getByText("Group fraud makes no progress").waitFor();
+  await open("#/groups");
+  await page.getByRole("row", { name: /fraud/ }).getByText("stuck").waitFor();
+  await page.getByRole("row", { name: /job-1/ }).getByText("no consumer").waitFor();
+  await crashLoop[Symbol.asyncDispose]();
+  await admin.deleteGroup("fraud");
+});
 
-test("the lag of groups fits a width of 360", skip, async () => {
-  const size = page.viewportSize();
-  await page.setViewportSize({ width: 360, height: 740 });
-  await page.goto(`${console_.address}/#/groups`);
+test("the lag of groups fits a width of 360", async () => {
+  await page.setViewportSize(PHONE);
+  await open("#/groups");
   await page.getByRole("table", { name: "Groups" }).waitFor();
   const hidden = await page
     .getByRole("table", { name: "Groups" })
     .evaluate((list) => list.scrollWidth - list.clientWidth);
-  if (size !== null) await page.setViewportSize(size);
+  await page.setViewportSize(DESKTOP);
   assert.equal(hidden, 0);
 });
 
-test("two topics are compared, and one is created like another", skip, async () => {
-  const { admin } = console_.kafka;
+test("two topics are compared, and one is created like another", async () => {
+  const { admin } = cluster.kafka;
   const configs = { "retention.ms": "7200000", "cleanup.policy": "compact", "segment.ms": "60000" };
   await admin.createTopic({ name: "model", partitions: 3, configs });
-  await page.goto(`${console_.address}/#/topics/orders/config`);
+  await open("#/topics/orders/config");
   await page.getByLabel("Compare with").selectOption("model");
   await page.getByText("4 differences").waitFor();
   await page.getByRole("cell", { name: "partitions", exact: true }).waitFor();
@@ -147,7 +106,7 @@ test("two topics are compared, and one is created like another", skip, async () 
   await button("Take over retention.ms").click();
   await button("Save").click();
   await page.getByText("3 differences").waitFor();
-  await page.goto(`${console_.address}/#/topics/model/config`);
+  await open("#/topics/model/config");
   await page.getByRole("link", { name: "Create a topic like this" }).click();
   await page.getByText("segment.ms=60000").waitFor();
   await page.getByLabel("Name").fill("copy");
@@ -162,8 +121,8 @@ test("two topics are compared, and one is created like another", skip, async () 
   await admin.deleteTopics(["copy", "model"]);
 });
 
-test("several topics are emptied and deleted after a preview", skip, async () => {
-  await page.goto(`${console_.address}/#/topics?q=tmp`);
+test("several topics are emptied and deleted after a preview", async () => {
+  await open("#/topics?q=tmp");
   await page.getByLabel("Select all rows").check();
   await page.getByText("3 topics selected").waitFor();
   await page.getByLabel("Select tmp-3").uncheck();
@@ -179,7 +138,7 @@ test("several topics are emptied and deleted after a preview", skip, async () =>
   await page.getByLabel("Select all rows").check();
   await button("Delete topics").click();
   // Another client deletes one of them first.
-  await console_.kafka.admin.deleteTopic("tmp-2");
+  await cluster.kafka.admin.deleteTopic("tmp-2");
   await confirm.fill("3");
   await page.keyboard.press("Enter");
   await page.getByText("2 of 3 topics done, 1 refused").waitFor();
@@ -188,10 +147,10 @@ test("several topics are emptied and deleted after a preview", skip, async () =>
   await page.getByText("No topic matches.").waitFor();
 });
 
-test("all groups without members are deleted at once, one with members stays", skip, async () => {
-  const consumer = console_.kafka.consume("orders", { group: "busy", from: "earliest" });
+test("all groups without members are deleted at once, one with members stays", async () => {
+  const consumer = cluster.kafka.consume("orders", { group: "busy", from: "earliest" });
   await consumer[Symbol.asyncIterator]().next();
-  await page.goto(`${console_.address}/#/groups`);
+  await open("#/groups");
   await page.getByText("3 groups", { exact: true }).waitFor();
   await page.getByLabel("Without members").check();
   await page.getByText("2 groups", { exact: true }).waitFor();
@@ -203,7 +162,7 @@ test("all groups without members are deleted at once, one with members stays", s
   await page.getByLabel(/^Type the number of groups/).fill("3");
   await button("Delete 3 groups").click();
   await page.getByText("2 of 3 groups done, 1 refused").waitFor();
-  const groups = await console_.kafka.admin.listGroups();
+  const groups = await cluster.kafka.admin.listGroups();
   assert.deepEqual(
     groups.map(({ group }) => group),
     ["busy"],

@@ -1,26 +1,19 @@
 /** Tests fields of messages as columns of the list and of downloads, in a real browser. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { after, before, test } from "node:test";
-import type { Browser, Page } from "playwright-core";
-import { buildConsolePage } from "../../scripts/console-page.ts";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
+import { test } from "node:test";
 import { violationsIn } from "./accessibility.fixture.ts";
-import { startConsole, type ConsoleUnderTest } from "./console.fixture.ts";
+import { cluster, load, useConsole } from "./cluster.fixture.ts";
+import { page, useBrowser } from "./windows.fixture.ts";
 
-const skip = { skip: withoutBrowser };
 const COUNT = 600;
 
-let console_: ConsoleUnderTest;
-let browser: Browser;
-let page: Page;
+useBrowser();
+useConsole({ prepare });
 
-before(async () => {
-  if (withoutBrowser !== false) return;
-  await buildConsolePage();
-  console_ = await startConsole();
-  await console_.kafka.admin.createTopic({ name: "orders", partitions: 1 });
-  const producer = console_.kafka.producer();
+async function prepare(): Promise<void> {
+  await cluster.kafka.admin.createTopic({ name: "orders", partitions: 1 });
+  const producer = cluster.kafka.producer();
   for (let id = 0; id < COUNT; id++) {
     const value = {
       // The list has less of a message than this.
@@ -32,27 +25,10 @@ before(async () => {
     producer.post("orders", { key: `order-${id}`, value: JSON.stringify(value) });
   }
   await producer.close();
-  browser = await launchBrowser();
-  const context = await browser.newContext({
-    bypassCSP: true,
-    viewport: { width: 1280, height: 900 },
-  });
-  page = await context.newPage();
-  page.setDefaultTimeout(20_000);
-});
-
-after(async () => {
-  await browser?.close();
-  await console_?.close();
-});
-
-async function open(hash: string): Promise<void> {
-  await page.goto("about:blank");
-  await page.goto(`${console_.address}/${hash}`);
 }
 
-test("fields are columns, remembered for the topic and part of the address", skip, async () => {
-  await open("#/topics/orders/messages");
+test("fields are columns, remembered for the topic and part of the address", async () => {
+  await load("#/topics/orders/messages");
   await page.getByRole("button", { name: "Columns" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByLabel("Another field").fill("value.status");
@@ -64,17 +40,17 @@ test("fields are columns, remembered for the topic and part of the address", ski
   await page.keyboard.press("Escape");
   await page.getByRole("cell", { name: "=FAILED()", exact: true }).first().waitFor();
   assert.match(page.url(), /columns=value.status%2Cvalue.customer.city/);
-  await open("#/topics/orders/messages");
+  await load("#/topics/orders/messages");
   await page.getByRole("columnheader", { name: "customer.city" }).waitFor();
   await page.getByRole("cell", { name: "Linz", exact: true }).first().waitFor();
-  await open("#/topics/orders/messages?columns=value.id");
+  await load("#/topics/orders/messages?columns=value.id");
   await page.getByRole("cell", { name: "599", exact: true }).last().waitFor();
   assert.equal(await page.getByRole("columnheader", { name: "customer.city" }).count(), 0);
 });
 
-test("everything that was found is downloaded as CSV, with the columns", skip, async () => {
+test("everything that was found is downloaded as CSV, with the columns", async () => {
   const download = async (query: string): Promise<string[]> => {
-    await open(`#/topics/orders/messages?columns=value.status&${query}`);
+    await load(`#/topics/orders/messages?columns=value.status&${query}`);
     await page.getByText(/^\d+ messages found in/).waitFor();
     const downloading = page.waitForEvent("download");
     await page.getByLabel("Download all matches as CSV").click();

@@ -5,33 +5,40 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
 import Provider from "oidc-provider";
-import type { Browser, Page } from "playwright-core";
-import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
-import { buildConsolePage } from "../../scripts/console-page.ts";
-import { consoleAccess } from "../../src/host/console/console-access.ts";
-import { hostConsole, type ConsoleHost } from "../../src/host/console/console-host.ts";
-import { addressesOfNode } from "../../src/host/console/node-addresses.ts";
-import { connect } from "../../src/client/connect.ts";
-import { loadNodeConfig } from "../../src/config/node-config.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
-import { startNode, type RunningNode } from "../../src/server/node.ts";
-import { silentLogger } from "../../src/telemetry/logger.ts";
-import { launchBrowser, withoutBrowser } from "../browser.ts";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
+import type { Page } from "playwright-core";
+import { connect } from "../../../src/client/connect.ts";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import { consoleAccess } from "../../../src/host/console/console-access.ts";
+import { hostConsole, type ConsoleHost } from "../../../src/host/console/console-host.ts";
+import { addressesOfNode } from "../../../src/host/console/node-addresses.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { startNode, type RunningNode } from "../../../src/server/node.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
+import { SkippingClock } from "./skipping-clock.fixture.ts";
+import { newPage, page, useBrowser } from "./windows.fixture.ts";
 
-const skip = { skip: withoutBrowser };
 const CLIENT_ID = "moldau-console";
-/** The tokens end during the tests. */
-const TOKEN_S = 5;
+const TOKEN_S = 600;
+/** The provider prints a notice for each of these that has no lifetime. */
+const ARTIFACTS =
+  "AccessToken ClientCredentials Grant IdToken Interaction RefreshToken Session".split(" ");
 const scratch = scratchFolder();
 let answer: RequestListener;
 let server: Server;
 let issuer: string;
 let node: RunningNode;
 let host: ConsoleHost;
-let renewed: () => void = () => undefined;
-let browser: Browser;
+let renewals = 0;
+/** Of the console and its clients. */
+const clock = new SkippingClock();
+const platform = { ...nodeHostPlatform, clock };
+
+useBrowser();
 
 before(async () => {
   server = createServer((request, response) => answer(request, response));
@@ -60,7 +67,7 @@ before(async () => {
   node = await startNode({ platform: nodePlatform, config, logger: silentLogger });
   const provider = { issuer, clientId: CLIENT_ID, scope: "openid", parameters: {} };
   const source = {
-    platform: nodeHostPlatform,
+    platform,
     config,
     addressesOf: addressesOfNode(node, config),
     provider,
@@ -68,7 +75,7 @@ before(async () => {
   const decision = consoleAccess(source, "127.0.0.1");
   assert.ok("access" in decision);
   host = await hostConsole({
-    platform: nodeHostPlatform,
+    platform,
     host: "127.0.0.1",
     port: 0,
     mayMove: false,
@@ -85,16 +92,13 @@ before(async () => {
   await kafka.admin.createAcls([
     { resourceType: "topic", resourceName: "news", principal: "User:bob", operation: "read" },
   ]);
-  if (withoutBrowser !== false) return;
-  await buildConsolePage();
-  browser = await launchBrowser();
 });
 
 after(async () => {
-  await browser?.close();
   await host?.close();
   await node?.close();
   server?.close();
+  server?.closeAllConnections();
   scratch.remove();
 });
 
@@ -117,7 +121,10 @@ function providerFor(address: string): RequestListener {
       },
     ],
     issueRefreshToken: () => true,
-    ttl: { AccessToken: TOKEN_S },
+    ttl: Object.fromEntries(
+      ARTIFACTS.map((name) => [name, name === "AccessToken" ? TOKEN_S : 3600]),
+    ),
+    findAccount: (_context, sub) => ({ accountId: sub, claims: () => ({ sub }) }),
     cookies: { keys: ["not secret"] },
     features: {
       clientCredentials: { enabled: true },
@@ -135,53 +142,41 @@ function providerFor(address: string): RequestListener {
     },
   });
   provider.on("grant.success", ({ oidc }) => {
-    if (oidc.params?.["grant_type"] === "refresh_token") renewed();
+    if (oidc.params?.["grant_type"] === "refresh_token") renewals++;
   });
   return (request, response) => void provider.callback()(request, response);
 }
 
 /** Logs in at the provider with the keyboard alone. */
 async function logIn(user: string, hash: string): Promise<Page> {
-  const context = await browser.newContext();
-  const page = await context.newPage();
-  page.setDefaultTimeout(20_000);
-  await page.goto(`${host.url}/${hash}`);
-  await page.getByRole("button", { name: `Log in at ${new URL(issuer).host}` }).press("Enter");
-  await page.locator("input[name=login]").fill(user);
-  await page.locator("input[name=password]").fill("any");
-  await page.keyboard.press("Enter");
-  await page.getByRole("button", { name: "Continue" }).press("Enter");
-  await page.getByRole("button", { name: `Log out ${user}` }).waitFor();
-  return page;
+  const view = await newPage();
+  await view.goto(`${host.url}/${hash}`);
+  await view.getByRole("button", { name: `Log in at ${new URL(issuer).host}` }).press("Enter");
+  await view.locator("input[name=login]").fill(user);
+  await view.locator("input[name=password]").fill("any");
+  await view.keyboard.press("Enter");
+  await view.getByRole("button", { name: "Continue" }).press("Enter");
+  await view.getByRole("button", { name: `Log out ${user}` }).waitFor();
+  return view;
 }
 
-test(
-  "users come back from the provider to their page, each with the own rights",
-  skip,
-  async () => {
-    const ada = await logIn("ada", "#/topics");
-    await ada.getByRole("heading", { level: 1, name: "Topics" }).waitFor();
-    assert.equal(new URL(ada.url()).search, "", "the code is gone from the address");
-    await ada.getByRole("link", { name: "secrets" }).waitFor();
-    await new Promise<void>((resolve) => (renewed = resolve));
-    const bob = await logIn("bob", "#/topics");
-    await bob.getByRole("link", { name: "news" }).waitFor();
-    assert.equal(await bob.getByRole("link", { name: "secrets" }).count(), 0);
-    const status = await bob.evaluate("fetch('api/topics/secrets').then(({ status }) => status)");
-    assert.equal(status, 403);
-    assert.equal(
-      await ada.evaluate("fetch('api/topics/secrets').then(({ status }) => status)"),
-      200,
-    );
-    await bob.context().close();
-    await ada.context().close();
-  },
-);
+test("users come back from the provider to their page, each with the own rights", async () => {
+  const ada = await logIn("ada", "#/topics");
+  await ada.getByRole("heading", { level: 1, name: "Topics" }).waitFor();
+  assert.equal(new URL(ada.url()).search, "", "the code is gone from the address");
+  await ada.getByRole("link", { name: "secrets" }).waitFor();
+  // The client asks for a new token after four fifths of its lifetime.
+  clock.skip(0.9 * TOKEN_S * 1000);
+  await eventually(nodeClock, "the token is renewed", () => renewals > 0);
+  const bob = await logIn("bob", "#/topics");
+  await bob.getByRole("link", { name: "news" }).waitFor();
+  assert.equal(await bob.getByRole("link", { name: "secrets" }).count(), 0);
+  const status = await bob.evaluate("fetch('api/topics/secrets').then(({ status }) => status)");
+  assert.equal(status, 403);
+  assert.equal(await ada.evaluate("fetch('api/topics/secrets').then(({ status }) => status)"), 200);
+});
 
-test("a login that began in another browser, or with a wrong code, is refused", skip, async () => {
-  const context = await browser.newContext({ bypassCSP: true });
-  const page = await context.newPage();
-  page.setDefaultTimeout(20_000);
+test("a login that began in another browser, or with a wrong code, is refused", async () => {
   await page.goto(`${host.url}/?code=stolen&state=of-another-browser`);
   await page.getByRole("alert").getByText("This login has ended.").waitFor();
   assert.deepEqual(await violationsIn(page), []);
@@ -206,7 +201,6 @@ test("a login that began in another browser, or with a wrong code, is refused", 
   const query = `?code=wrong&state=${pair.split("=")[1]}&iss=${encodeURIComponent(issuer)}`;
   assert.equal((await send("PUT", { query })).status, 401);
   assert.equal((await send("PUT", { query })).status, 401, "it works once");
-  await context.close();
 });
 
 test("Prometheus reads the metrics with a token", async () => {

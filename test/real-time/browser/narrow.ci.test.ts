@@ -1,0 +1,38 @@
+/** Pages at the width of a phone. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { violationsIn } from "./accessibility.fixture.ts";
+import { cluster, open, useConsole } from "./cluster.fixture.ts";
+import { page, PHONE, useBrowser } from "./windows.fixture.ts";
+
+useBrowser({ viewport: PHONE });
+useConsole({ prepare });
+
+async function prepare(): Promise<void> {
+  await cluster.kafka.admin.createTopic({ name: "orders" });
+  const producer = cluster.kafka.producer();
+  for (const key of ["a", "b"]) await producer.send("orders", { key, value: `order of ${key}` });
+  await producer.close();
+}
+
+test("the first message of a topic is on the first screen", async () => {
+  await open("#/topics/orders");
+  const message = await page.getByText("order of b").boundingBox();
+  const navigation = await page.getByRole("navigation", { name: "Screens" }).boundingBox();
+  assert.ok(message !== null && navigation !== null);
+  const end = message.y + message.height;
+  assert.ok(end <= navigation.y, `${end} is below ${navigation.y}`);
+  await page.getByText("On disk").waitFor();
+  assert.deepEqual(await violationsIn(page), []);
+});
+
+test("names of requests are not broken within a word", async () => {
+  await open("#/nodes");
+  const names = page.getByRole("region", { name: "Requests" }).locator(".cell-name");
+  await names.first().waitFor();
+  const heights = await names.evaluateAll((cells) =>
+    cells.map((cell) => cell.getBoundingClientRect().height),
+  );
+  assert.ok(heights.length > 3);
+  assert.ok(Math.max(...heights) < 1.5 * Math.min(...heights), heights.join());
+});
