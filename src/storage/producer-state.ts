@@ -89,12 +89,15 @@ export class ProducerState {
     this.#endOffset = offset;
   }
 
-  /** The first offset that read_committed consumers must not read yet, or `undefined`. */
+  /**
+   * The first offset that read_committed consumers must not read yet, or `undefined`. A transaction whose marker is not
+   * replicated counts as open, because the next leader may lack the marker.
+   */
   get firstUnstableOffset(): number | undefined {
-    const ongoing = firstKey(this.#ongoing);
-    const unreplicated = firstKey(this.#unreplicated);
-    if (ongoing === undefined) return unreplicated;
-    return unreplicated === undefined ? ongoing : Math.min(ongoing, unreplicated);
+    let first = firstKey(this.#ongoing);
+    // They are in the order of their markers, which is not that of their first offsets.
+    for (const offset of this.#unreplicated.keys()) first = Math.min(first ?? offset, offset);
+    return first;
   }
 
   /**
