@@ -391,6 +391,7 @@ export class Log implements TopicPartition {
       // Otherwise a loss of power could bring truncated records back in front of new ones.
       this.#segments.active.file.datasyncNow();
       this.#producers.rebuild(this.#segments, this.#logStartOffset, end);
+      this.#producers.state.onHighWatermark(this.#highWatermark);
     });
   }
 
