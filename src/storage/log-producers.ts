@@ -4,7 +4,6 @@ import {
   batchSizeAt,
   isControlAt,
   lastOffsetAt,
-  magicAt,
   NO_PRODUCER_ID,
   producerIdAt,
 } from "../records/record-batch.ts";
@@ -184,7 +183,7 @@ export class LogProducers {
     while (scan.next()) {
       const { bytes, at } = scan;
       if (lastOffsetAt(bytes, at) >= endOffset) return;
-      if (magicAt(bytes, at) < 2 || producerIdAt(bytes, at) <= NO_PRODUCER_ID) continue;
+      if (producerIdAt(bytes, at) <= NO_PRODUCER_ID) continue;
       // Of a control batch the body matters too.
       if (isControlAt(bytes, at)) scan.readWhole();
       this.apply(scan.bytes, scan.at, undefined);

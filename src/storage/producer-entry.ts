@@ -1,5 +1,5 @@
 import { assert } from "../core/assert.ts";
-import { NO_PRODUCER_EPOCH, NO_SEQUENCE } from "../records/record-batch.ts";
+import { NO_SEQUENCE } from "../records/record-batch.ts";
 import type { ProducerSnapshot } from "../protocol/records/storage/producer-snapshot.ts";
 
 /** Batches of a producer that are kept to recognise a repeated one. */
@@ -121,13 +121,14 @@ export class ProducerEntry {
     this.#lastTimestamp = timestamp;
   }
 
+  /** A producer with an open transaction is kept: its marker would find nothing to end, and an abort would not be indexed. */
   isExpired(nowMs: number, expirationMs: number): boolean {
     return this.currentTxnFirstOffset < 0 && nowMs - this.#lastTimestamp >= expirationMs;
   }
 
   #takeEpoch(epoch: number): void {
     if (epoch === this.#epoch) return;
-    if (this.#epoch !== NO_PRODUCER_EPOCH) this.#batches.length = 0;
+    this.#batches.length = 0;
     this.#epoch = epoch;
   }
 }

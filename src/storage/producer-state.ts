@@ -9,7 +9,6 @@ import {
   lastOffsetAt,
   lastOffsetDeltaAt,
   lastSequenceAt,
-  magicAt,
   maxTimestampAt,
   NO_PRODUCER_EPOCH,
   NO_PRODUCER_ID,
@@ -137,7 +136,6 @@ export class ProducerState {
   /** Applies the batch at `at`, which is in the log. Returns the transaction that it ends. */
   apply(bytes: Buffer, at: number): CompletedTransaction | undefined {
     this.#endOffset = lastOffsetAt(bytes, at) + 1;
-    if (magicAt(bytes, at) < 2) return undefined;
     const producerId = producerIdAt(bytes, at);
     if (producerId <= NO_PRODUCER_ID) return undefined;
     if (isControlAt(bytes, at)) {
@@ -219,6 +217,7 @@ export class ProducerState {
     }));
   }
 
+  /** The late marker of a former coordinator could commit or abort a transaction that it knows nothing of. */
   #checkMarker(bytes: Buffer, at: number, entry: ProducerEntry): ProducerRefusal | undefined {
     const marker = endMarkerOf(bytes, at);
     if (marker === undefined || marker.coordinatorEpoch >= entry.coordinatorEpoch) return undefined;
@@ -272,6 +271,7 @@ export class ProducerState {
   }
 }
 
+/** A gap means that an earlier batch is missing. If this one were appended, that one could never follow. */
 function checkSequence(
   entry: ProducerEntry,
   epoch: number,
@@ -293,6 +293,7 @@ function outOfOrder(entry: ProducerEntry, what: string): ProducerRefusal {
   };
 }
 
+/** A producer that was replaced must not write: its records would join the transactions of its successor. */
 function staleEpoch(producerId: number, epoch: number, known: number): ProducerRefusal {
   return {
     errorCode: ErrorCode.INVALID_PRODUCER_EPOCH,
