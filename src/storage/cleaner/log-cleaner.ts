@@ -1,5 +1,4 @@
-import { messageOf } from "../../core/errors.ts";
-import { MoldauError } from "../../core/errors.ts";
+import { messageOf, MoldauError } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { LogDirectory } from "../log-directory.ts";
 import type { LogEnvironment } from "../log-environment.ts";
@@ -73,23 +72,32 @@ export class LogCleaner {
 
   /** Compacts all logs that need it. */
   async cleanAll(): Promise<void> {
+    // A log that failed at once would be chosen again and again, and no other event would be handled.
+    const failed = new Set<Log>();
     const cleanNext = async (): Promise<void> => {
-      for (let due = this.#dirtiest(); due !== undefined; due = this.#dirtiest()) {
-        this.#underWay.add(due.log);
-        const goesOn = await this.#clean(due).finally(() => this.#underWay.delete(due.log));
-        if (!goesOn) return;
+      for (let due = this.#dirtiest(failed); due !== undefined; due = this.#dirtiest(failed)) {
+        const { log } = due;
+        this.#underWay.add(log);
+        try {
+          await this.#clean(due);
+        } catch (error) {
+          failed.add(log);
+          if (!this.#goesOnAfter(error, log)) return;
+        } finally {
+          this.#underWay.delete(log);
+        }
       }
     };
     await Promise.all(Array.from({ length: this.settings.threads }, cleanNext));
   }
 
-  #dirtiest(): DueLog | undefined {
+  #dirtiest(failed: ReadonlySet<Log>): DueLog | undefined {
     if (this.#isStopped) return undefined;
     const nowMs = this.#environment.clock.nowMs();
     let dirtiest: DueLog | undefined;
     for (const log of this.#logs()) {
       if (!log.config.compact || log.isOffline) continue;
-      if (this.#uncleanable.has(log) || this.#underWay.has(log)) continue;
+      if (this.#uncleanable.has(log) || this.#underWay.has(log) || failed.has(log)) continue;
       const range = cleanableRange(log, this.#cleanedTo.get(log.name), nowMs);
       if (range === undefined) continue;
       if (!range.isOverdue && range.dirtyRatio <= log.config.minCleanableDirtyRatio) continue;
@@ -100,8 +108,7 @@ export class LogCleaner {
     return dirtiest;
   }
 
-  /** Returns false if the other logs have to wait for the next round. */
-  async #clean({ log, range }: DueLog): Promise<boolean> {
+  async #clean({ log, range }: DueLog): Promise<void> {
     const { clock, logger } = this.#environment;
     const before = log.sizeBytes;
     const compaction = new LogCompaction(log, range, {
@@ -113,22 +120,18 @@ export class LogCleaner {
       mapBytesMax: this.settings.dedupeBufferBytes / Math.max(this.settings.threads, 1),
       mapLoadFactor: this.settings.loadFactor,
     });
-    try {
-      const cleanedTo = await compaction.run();
-      this.#cleanedTo.set(log.name, cleanedTo);
-      logger.info(
-        `compacted ${log.name} up to offset ${cleanedTo}: ${before} bytes became ${log.sizeBytes}`,
-      );
-      this.#writeCheckpoint(log.directory);
-      return true;
-    } catch (error) {
-      return this.#failed(log, error);
-    }
+    const cleanedTo = await compaction.run();
+    this.#cleanedTo.set(log.name, cleanedTo);
+    logger.info(
+      `compacted ${log.name} up to offset ${cleanedTo}: ${before} bytes became ${log.sizeBytes}`,
+    );
+    this.#writeCheckpoint(log.directory);
   }
 
-  #failed(log: Log, error: unknown): boolean {
+  /** Handles a failed compaction. Returns false if the other logs have to wait for the next round. */
+  #goesOnAfter(error: unknown, log: Log): boolean {
     // The log may have been deleted during the compaction.
-    if (error instanceof CleaningStoppedError || log.isOffline) return !this.#isStopped;
+    if (error instanceof CleaningStoppedError || log.isOffline) return true;
     if (error instanceof DiskError) {
       log.directory.survives(error);
       return false;
