@@ -129,7 +129,10 @@ export class LogManager {
       unlinkLater: (directory, paths, delayMs) => this.#removeLater(directory, paths, delayMs),
       syncDirectory: (directory) => this.#syncDirectory(directory),
       onUnflushed: (log, bytes) => this.#backgroundFlush.appended(log, bytes),
-      onTruncated: (directory) => this.#checkpointNow(directory),
+      onTruncated: (directory) => {
+        this.#cleaner.onTruncated(directory);
+        this.#checkpointNow(directory);
+      },
     };
     this.#cleaner = new LogCleaner(this.#environment, settings.cleaner, () => this.#logs.values());
     this.#directories = openDirectories({

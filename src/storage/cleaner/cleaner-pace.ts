@@ -5,7 +5,7 @@ const TURN_MS = 2;
 /** Within a batch the cleaner looks at the clock after so many records. */
 const RECORDS_PER_LOOK = 256;
 
-/** The log was closed, or the node stops, during the compaction. */
+/** The log was closed or has lost records, or the node stops, during the compaction. */
 export class CleaningStoppedError extends Error {
   override readonly name = "CleaningStoppedError";
 
@@ -61,6 +61,10 @@ export class CleanerPace {
       else this.#clock.defer(go);
     });
     this.#turnStartMs = this.#clock.monotonicMs();
+    this.throwIfStopped();
+  }
+
+  throwIfStopped(): void {
     if (this.#isStopped()) throw new CleaningStoppedError();
   }
 }

@@ -23,6 +23,8 @@ export interface CleanerSettings {
 interface DueLog {
   readonly log: Log;
   readonly range: CleanableRange;
+  /** Records of the range were truncated during the compaction. */
+  isTruncated: boolean;
 }
 
 /**
@@ -35,7 +37,7 @@ export class LogCleaner {
   readonly #cleanedTo = new Map<string, number>();
   /** Logs with damaged records. They are not compacted until the next start. */
   readonly #uncleanable = new WeakSet<Log>();
-  readonly #underWay = new Set<Log>();
+  readonly #underWay = new Map<Log, DueLog>();
   settings: CleanerSettings;
   #task: PeriodicTask | undefined;
   #isStopped = false;
@@ -46,10 +48,30 @@ export class LogCleaner {
     this.#logs = logs;
   }
 
-  /** Reads the checkpoint of a directory. */
+  /** Reads the checkpoint of a directory whose logs are loaded. */
   load(directory: LogDirectory): void {
     const offsets = directory.readCheckpoint(directory.cleanerOffsets) ?? [];
     for (const [name, offset] of offsets) this.#cleanedTo.set(name, offset);
+    // Recovery may have truncated logs.
+    this.onTruncated(directory);
+  }
+
+  /**
+   * Logs of a directory have lost their ends. A compaction of truncated records stops, or it would remove older records
+   * for newer ones that are gone. The checkpoint moves back, or the records that follow would count as compacted, and a
+   * tombstone among them would expire without removing the older records of its key.
+   */
+  onTruncated(directory: LogDirectory): void {
+    for (const due of this.#underWay.values()) {
+      if (due.log.logEndOffset < due.range.endOffset) due.isTruncated = true;
+    }
+    let isChanged = false;
+    for (const { name, logEndOffset } of this.#logs()) {
+      if ((this.#cleanedTo.get(name) ?? 0) <= logEndOffset) continue;
+      this.#cleanedTo.set(name, logEndOffset);
+      isChanged = true;
+    }
+    if (isChanged) this.#writeCheckpoint(directory);
   }
 
   /** Compacts logs periodically from now on. */
@@ -77,12 +99,12 @@ export class LogCleaner {
     const cleanNext = async (): Promise<void> => {
       for (let due = this.#dirtiest(failed); due !== undefined; due = this.#dirtiest(failed)) {
         const { log } = due;
-        this.#underWay.add(log);
+        this.#underWay.set(log, due);
         try {
           await this.#clean(due);
         } catch (error) {
           failed.add(log);
-          if (!this.#goesOnAfter(error, log)) return;
+          if (!this.#goesOnAfter(error, due)) return;
         } finally {
           this.#underWay.delete(log);
         }
@@ -102,19 +124,20 @@ export class LogCleaner {
       if (range === undefined) continue;
       if (!range.isOverdue && range.dirtyRatio <= log.config.minCleanableDirtyRatio) continue;
       if (dirtiest === undefined || range.dirtyRatio > dirtiest.range.dirtyRatio) {
-        dirtiest = { log, range };
+        dirtiest = { log, range, isTruncated: false };
       }
     }
     return dirtiest;
   }
 
-  async #clean({ log, range }: DueLog): Promise<void> {
+  async #clean(due: DueLog): Promise<void> {
+    const { log, range } = due;
     const { clock, logger } = this.#environment;
     const before = log.sizeBytes;
     const compaction = new LogCompaction(log, range, {
       pace: new CleanerPace(clock, {
         bytesPerSecondMax: () => this.settings.bytesPerSecondMax,
-        isStopped: () => this.#isStopped || log.isOffline,
+        isStopped: () => this.#isStopped || log.isOffline || due.isTruncated,
       }),
       nowMs: clock.nowMs(),
       mapBytesMax: this.settings.dedupeBufferBytes / Math.max(this.settings.threads, 1),
@@ -129,9 +152,9 @@ export class LogCleaner {
   }
 
   /** Handles a failed compaction. Returns false if the other logs have to wait for the next round. */
-  #goesOnAfter(error: unknown, log: Log): boolean {
-    // The log may have been deleted during the compaction.
-    if (error instanceof CleaningStoppedError || log.isOffline) return true;
+  #goesOnAfter(error: unknown, { log, isTruncated }: DueLog): boolean {
+    // The log may have been deleted or truncated during a read.
+    if (error instanceof CleaningStoppedError || log.isOffline || isTruncated) return true;
     if (error instanceof DiskError) {
       log.directory.survives(error);
       return false;

@@ -153,6 +153,7 @@ export class LogCompaction {
       cleaned.finish();
       cleaned.transactionIndex.writePending();
       await cleaned.datasyncAll();
+      this.#options.pace.throwIfStopped();
       isPlaced = this.#log.replaceSegments(sources, cleaned);
     } finally {
       if (!isPlaced) cleaned.remove();
@@ -215,6 +216,7 @@ export class LogCompaction {
     segment: LogSegment,
   ): AsyncGenerator<readonly [Buffer, number], void, undefined> {
     const { pace } = this.#options;
+    this.#throwIfDeleted(segment);
     for await (const window of batchWindows(segment)) {
       pace.moved(window.length);
       for (let at = 0; at < window.length; at += batchSizeAt(window, at)) {
@@ -227,7 +229,13 @@ export class LogCompaction {
         yield [window, at];
         if (pace.isTurnOver) await pace.nextTurn();
       }
+      this.#throwIfDeleted(segment);
     }
+  }
+
+  /** Retention may delete a segment between two reads. Its missing file would look like damage. */
+  #throwIfDeleted(segment: LogSegment): void {
+    if (!this.#log.segments.includes(segment)) throw new CleaningStoppedError();
   }
 }
 
