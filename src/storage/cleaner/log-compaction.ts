@@ -78,7 +78,8 @@ export class LogCompaction {
     };
     const transactions = this.#transactionsFrom(this.#log.logStartOffset);
     const sources = this.#range.segments.filter((segment) => segment.baseOffset < mappedTo);
-    for (const group of groupsOf(sources, this.#log.config.segmentBytes)) {
+    const endOffset = this.#range.segments[sources.length]?.baseOffset ?? this.#range.endOffset;
+    for (const group of groupsOf(sources, endOffset, this.#log.config.segmentBytes)) {
       await this.#cleanGroup(group, rules, transactions);
     }
     return mappedTo;
@@ -239,18 +240,23 @@ export class LogCompaction {
   }
 }
 
-/** Groups of successive segments that fit into one. */
-function groupsOf(segments: readonly LogSegment[], segmentBytes: number): LogSegment[][] {
+/** Groups of successive segments that fit into one. `endOffset` is the offset after the last segment. */
+function groupsOf(
+  segments: readonly LogSegment[],
+  endOffset: number,
+  segmentBytes: number,
+): LogSegment[][] {
   const groups: LogSegment[][] = [];
   let group: LogSegment[] = [];
   let bytes = 0;
   for (const [i, segment] of segments.entries()) {
-    const end = segments[i + 1]?.baseOffset ?? segment.baseOffset;
+    const lastOffset = (segments[i + 1]?.baseOffset ?? endOffset) - 1;
     const fits =
       group.length > 0 &&
       group.length < SOURCES_MAX &&
       bytes + segment.sizeBytes <= segmentBytes &&
-      end - group[0]!.baseOffset <= SEGMENT_OFFSETS_MAX;
+      // Recovery takes an offset that does not fit into the index for damage, and cuts the log there.
+      lastOffset - group[0]!.baseOffset <= SEGMENT_OFFSETS_MAX;
     if (!fits) {
       group = [];
       groups.push(group);
