@@ -187,15 +187,20 @@ export class LogCompaction {
     cleaned: LogSegment,
   ): Buffer | undefined {
     const batch = new RecordBatchView(bytes, at);
+    if (batch.count === 0) return this.#remainsOfMarker(batch);
     const { isEmpty, aborted } = transactions.marker(bytes, at);
     if (aborted !== undefined) cleaned.transactionIndex.append(aborted);
-    if (!isEmpty || batch.count === 0) return batch.slice();
+    if (!isEmpty) return batch.slice();
     const { nowMs } = this.#options;
     const horizonMs = batch.deleteHorizonMs;
     if (horizonMs === undefined) {
       return markerWithHorizon(batch, nowMs + this.#log.config.deleteRetentionMs);
     }
-    if (nowMs < horizonMs) return batch.slice();
+    return nowMs < horizonMs ? batch.slice() : this.#remainsOfMarker(batch);
+  }
+
+  /** The marker of a producer without batches stays as an empty batch, because its epoch fences older producers. */
+  #remainsOfMarker(batch: RecordBatchView): Buffer | undefined {
     const producer = this.#producers.get(batch.producerId);
     const isLast = producer?.lastOffset === -1 && producer.epoch === batch.producerEpoch;
     return isLast || this.#isEnd(batch) ? emptyBatch(batch) : undefined;
