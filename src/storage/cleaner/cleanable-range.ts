@@ -28,6 +28,7 @@ export function cleanableRange(
   const { segments, config, logStartOffset, logEndOffset } = log;
   const isKnown = cleanedTo !== undefined && cleanedTo <= logEndOffset;
   const firstDirtyOffset = isKnown ? Math.max(cleanedTo, logStartOffset) : logStartOffset;
+  // A record that can still be aborted, truncated or lost with the power must not replace the older ones of its key.
   const limit = Math.min(log.lastStableOffset, log.recoveryPoint);
   let count = 0;
   let cleanBytes = 0;

@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import type { LogConfig } from "../../config/log-config.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { buildBatch, type BatchOptions } from "../../records/build.ts";
-import { anyBatchesIn } from "../../records/legacy.ts";
+import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
 import { SimWorld, type SimHost } from "../../simulator/sim-platform.ts";
 import { silentLogger } from "../../telemetry/logger.ts";
 import { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";
 import { logConfig, settings, TOPIC_ID } from "../storage.fixture.ts";
+import type { CleanerSettings } from "./log-cleaner.ts";
 
 const topicPartition = { topic: "accounts", partition: 0 };
 
@@ -16,6 +17,8 @@ export class CompactedLog {
   readonly world: SimWorld;
   readonly host: SimHost;
   readonly config: LogConfig;
+  /** The lines of the log, each with its level. */
+  readonly lines: string[] = [];
   manager!: LogManager;
   log!: Log;
 
@@ -33,12 +36,18 @@ export class CompactedLog {
     });
   }
 
-  async open(): Promise<void> {
+  /** Starts a process. Its cleaner runs only when a test asks for that, unless `enable` is given. */
+  async open(cleaner: Partial<CleanerSettings> = {}): Promise<void> {
     this.manager = LogManager.open({
       platform: this.host.start().platform,
-      logger: silentLogger,
-      // The tests start the cleaner themselves.
-      settings: settings("/data", { cleaner: { ...settings("/data").cleaner, enable: false } }),
+      logger: {
+        ...silentLogger,
+        info: (line) => void this.lines.push(`info: ${line}`),
+        error: (line) => void this.lines.push(`error: ${line}`),
+      },
+      settings: settings("/data", {
+        cleaner: { ...settings("/data").cleaner, enable: false, ...cleaner },
+      }),
       nodeId: 1,
       format: { clusterId: "c" },
       poisonReleasedMemory: true,
@@ -76,15 +85,41 @@ export class CompactedLog {
     return result.firstOffset;
   }
 
-  async compact(): Promise<void> {
+  /** Appends batches that have their offsets already, as a follower does. */
+  replicate(...batches: readonly Buffer[]): void {
+    for (const batch of batches) {
+      assert.equal(
+        this.log.appendAsFollower(batch, this.world.clock.nowMs()).errorCode,
+        ErrorCode.NONE,
+      );
+    }
+    this.log.advanceHighWatermark(this.log.logEndOffset);
+  }
+
+  /** Creates another partition, to which the methods refer from now on. */
+  addPartition(partition: number, changes: Partial<LogConfig> = {}): Log {
+    const config = { ...this.config, ...changes };
+    this.log = this.manager.createLog(
+      { ...topicPartition, partition },
+      { topicId: TOPIC_ID, config },
+    );
+    return this.log;
+  }
+
+  /** Ends the active segment and flushes it, so that it can be compacted. */
+  async seal(): Promise<void> {
     this.log.roll();
     await this.world.clock.wait(this.log.flush());
+  }
+
+  async compact(): Promise<void> {
+    await this.seal();
     await this.world.clock.wait(this.manager.compactLogs());
   }
 
-  /** All records of the log. Checks that each batch is found by its offsets. */
-  records(): [offset: number, key: string, value: string | null][] {
-    const found: [number, string, string | null][] = [];
+  /** All batches of the log. Checks that each one is found by its offsets. */
+  batches(): AnyBatchView[] {
+    const found: AnyBatchView[] = [];
     const { log } = this;
     for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
       const result = log.read(offset, {
@@ -96,10 +131,7 @@ export class CompactedLog {
       if (result.sizeBytes === 0) break;
       for (const batch of anyBatchesIn(Buffer.concat(result.chunks))) {
         assert.ok(batch.verifyChecksum());
-        if ("isControl" in batch && batch.isControl) continue;
-        for (const { offset: at, key, value } of batch.records()) {
-          found.push([at, String(key), value === null ? null : String(value)]);
-        }
+        found.push(batch);
       }
       result.release?.();
       assert.ok(result.nextOffset > offset);
@@ -107,4 +139,26 @@ export class CompactedLog {
     }
     return found;
   }
+
+  /** All records of the log, without markers. */
+  records(): [offset: number, key: string, value: string | null][] {
+    return this.batches()
+      .filter((batch) => !("isControl" in batch && batch.isControl))
+      .flatMap((batch) => [...batch.records()])
+      .map(({ offset, key, value }) => [
+        offset,
+        String(key),
+        value === null ? null : String(value),
+      ]);
+  }
+}
+
+/** An open compacted log without records. */
+export async function compactedLog(
+  changes: Partial<LogConfig> = {},
+  cleaner: Partial<CleanerSettings> = {},
+): Promise<CompactedLog> {
+  const setting = new CompactedLog(changes);
+  await setting.open(cleaner);
+  return setting;
 }

@@ -1,200 +1,310 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Clock } from "../../platform/clock.ts";
-import { buildControlBatch } from "../../records/build.ts";
-import type { CompressionCodec } from "../../records/compression.ts";
-import { settings, TOPIC_ID } from "../storage.fixture.ts";
-import { cleanableRange } from "./cleanable-range.ts";
-import { CleanerPace } from "./cleaner-pace.ts";
-import { CompactedLog } from "./compacted-log.fixture.ts";
-import { LogCompaction } from "./log-compaction.ts";
+import type { LogConfig } from "../../config/log-config.ts";
+import { transactional, ending } from "../producer-batches.fixture.ts";
+import { compactedLog, type CompactedLog } from "./compacted-log.fixture.ts";
+import type { CleanerSettings } from "./log-cleaner.ts";
 
-const MINUTE_MS = 60_000;
-
-for (const compression of ["none", "gzip", "snappy", "lz4", "zstd"] satisfies CompressionCodec[]) {
-  test(`the newest record of each key stays at its offset (${compression})`, async () => {
-    const setting = new CompactedLog();
-    await setting.open();
-    setting.append([["a", "1"], ["b", "1"], ["a", "2"]], { compression }); // prettier-ignore
-    setting.append([["c", "1"], ["b", "2"]], { compression }); // prettier-ignore
-    setting.append([["a", "3"]], { compression });
-    await setting.compact();
-    setting.append([["c", "2"]], { compression });
-    const wanted = [[3, "c", "1"], [4, "b", "2"], [5, "a", "3"], [6, "c", "2"]]; // prettier-ignore
-    assert.deepEqual(setting.records(), wanted);
-    assert.equal(setting.log.segments.length, 2);
-    await setting.world.clock.wait(setting.manager.close());
-    await setting.open();
-    assert.deepEqual(setting.records(), wanted);
-    assert.equal(setting.log.logEndOffset, 7);
-  });
+/** Adds a segment for each key, with two records of it. All these segments have the same size. */
+async function write(setting: CompactedLog, ...keys: readonly string[]): Promise<void> {
+  for (const key of keys) {
+    setting.append([[key, "1"], [key, "2"]]); // prettier-ignore
+    await setting.seal();
+  }
 }
 
-test("the records of large compressed batches are compacted too", async () => {
-  const setting = new CompactedLog({ segmentBytes: 1_000_000 });
-  await setting.open();
-  const values = (letter: string): [string, string][] =>
-    Array.from({ length: 2000 }, (_, i) => [`key-${i}`, letter.repeat(100)]);
-  for (const compression of ["gzip", "snappy", "lz4", "zstd"] as const) {
-    setting.append([...values("a"), ["only", compression]], { compression });
-  }
-  await setting.compact();
-  const records = setting.records();
-  assert.equal(records.length, 2001);
-  assert.deepEqual(records.at(-1), [8003, "only", "zstd"]);
-});
+/** Runs one round of the cleaner, and returns the partitions that it has compacted, in their order. */
+async function round(setting: CompactedLog): Promise<number[]> {
+  const before = setting.lines.length;
+  await setting.world.clock.wait(setting.manager.compactLogs(), 10_000);
+  return compactedIn(setting.lines.slice(before));
+}
 
-test("other events are handled while the records of one batch are compacted", async () => {
-  const setting = new CompactedLog({ segmentBytes: 1_000_000 });
-  await setting.open();
-  const { log, world } = setting;
-  setting.append(Array.from({ length: 20_000 }, (_, i) => [`key-${i % 10_000}`, "v"]));
-  log.roll();
-  await world.clock.wait(log.flush());
-  // Each look at this clock finds that the turn is over.
-  let [nowMs, turns] = [0, 0];
-  const clock: Clock = {
-    nowMs: () => nowMs,
-    monotonicMs: () => (nowMs += 10),
-    setTimer: (delayMs, fire) => world.clock.setTimer(delayMs, fire),
-    defer(fire) {
-      turns++;
-      world.clock.defer(fire);
-    },
-  };
-  const pace = new CleanerPace(clock, {
-    bytesPerSecondMax: () => Infinity,
-    isStopped: () => false,
-  });
-  const range = cleanableRange(log, undefined, world.clock.nowMs())!;
-  const options = { pace, nowMs: world.clock.nowMs(), mapBytesMax: 1e6, mapLoadFactor: 0.9 };
-  await world.clock.wait(new LogCompaction(log, range, options).run());
-  assert.equal(setting.records().length, 10_000);
-  // Three times through the records: keys, choice and copy.
-  assert.ok(turns >= (3 * 20_000) / 300, `${turns} turns`);
-});
+function compactedIn(lines: readonly string[]): number[] {
+  return lines.flatMap(
+    (line) => /^info: compacted accounts-(\d+)/.exec(line)?.slice(1).map(Number) ?? [],
+  );
+}
 
-test("a tombstone is removed delete.retention.ms after the first pass that kept it", async () => {
-  const setting = new CompactedLog({ deleteRetentionMs: MINUTE_MS });
-  await setting.open();
-  setting.append([["a", "1"], ["b", "1"]]); // prettier-ignore
-  setting.append([["a", null]]);
-  await setting.world.clock.advance(10 * MINUTE_MS);
+function errorsOf({ lines }: CompactedLog): string[] {
+  return lines.filter((line) => line.startsWith("error"));
+}
+
+/** The entries of `cleaner-offset-checkpoint`. */
+async function checkpointOf({ world, host }: CompactedLog): Promise<string[]> {
+  await world.clock.advance(1000);
+  return String(host.disk.readWritten("/data/cleaner-offset-checkpoint")).split("\n").slice(2, -1);
+}
+
+function hasCleanedFiles({ host }: CompactedLog): boolean {
+  return host.disk.files().some((path) => path.endsWith(".cleaned"));
+}
+
+/** A log with one clean and one dirty segment of the same size, each with a record that is 1000 ms old. */
+async function halfDirty(changes: Partial<LogConfig>): Promise<CompactedLog> {
+  const setting = await compactedLog();
+  setting.append([["a", "1"]]);
   await setting.compact();
-  assert.deepEqual(setting.records(), [[1, "b", "1"], [2, "a", null]]); // prettier-ignore
-  await setting.world.clock.advance(MINUTE_MS - 1000);
-  setting.append([["c", "1"]]);
-  await setting.compact();
-  assert.equal(setting.records().length, 3);
+  setting.append([["a", "2"]]);
+  await setting.seal();
   await setting.world.clock.advance(1000);
-  setting.append([["d", "1"]]);
-  await setting.compact();
-  assert.deepEqual(setting.records(), [[1, "b", "1"], [3, "c", "1"], [4, "d", "1"]]); // prettier-ignore
-});
-
-test("young records, open transactions and the active segment are not compacted", async () => {
-  const setting = new CompactedLog({ minCompactionLagMs: 5000 });
-  await setting.open();
-  setting.append([["a", "1"], ["a", "2"]]); // prettier-ignore
-  await setting.compact();
-  assert.equal(setting.records().length, 2);
-  await setting.world.clock.advance(6000);
-  const producer = { producerId: 7, producerEpoch: 0, isTransactional: true };
-  setting.append([["a", "3"]], { ...producer, baseSequence: 0 });
-  setting.append([["a", "4"]]);
-  await setting.compact();
-  await setting.world.clock.advance(6000);
-  await setting.compact();
-  assert.deepEqual(
-    setting.records().map(([offset]) => offset),
-    [1, 2, 3],
-  );
-});
-
-function marker(type: "abort" | "commit", producerId: number): Buffer {
-  const key = Buffer.from([0, 0, 0, type === "abort" ? 0 : 1]);
-  return buildControlBatch(
-    { timestamp: 0, key, value: Buffer.alloc(6) },
-    { producerId, producerEpoch: 0, isTransactional: true },
-  );
+  setting.log.config = { ...setting.config, ...changes };
+  return setting;
 }
 
-test("records of aborted transactions are removed, and do not replace others with their key", async () => {
-  const setting = new CompactedLog({ deleteRetentionMs: 0 });
+for (const [name, changes, isDue] of [
+  ["above min.cleanable.dirty.ratio", { minCleanableDirtyRatio: 0.49 }, true],
+  ["at min.cleanable.dirty.ratio", { minCleanableDirtyRatio: 0.5 }, false],
+  [
+    "below the ratio with an overdue record",
+    { minCleanableDirtyRatio: 0.9, maxCompactionLagMs: 500 },
+    true,
+  ],
+  ["with cleanup.policy=delete", { compact: false, delete: true }, false],
+  ["with cleanup.policy=compact,delete", { delete: true }, true],
+] as const) {
+  test(`a log ${name} is ${isDue ? "" : "not "}compacted`, async () => {
+    assert.deepEqual(await round(await halfDirty(changes)), isDue ? [0] : []);
+  });
+}
+
+test("a compaction leaves a line in the log and a checkpoint, which the next process reads", async () => {
+  const setting = await compactedLog();
+  await write(setting, "a");
+  const before = setting.log.sizeBytes;
+  await round(setting);
+  assert.equal(
+    setting.lines.at(-1),
+    `info: compacted accounts-0 up to offset 2: ${before} bytes became ${setting.log.sizeBytes}`,
+  );
+  assert.deepEqual(await checkpointOf(setting), ["accounts 0 2"]);
+  await setting.world.clock.wait(setting.manager.close());
   await setting.open();
-  setting.append([["a", "committed"]]);
-  const producer = { producerId: 7, producerEpoch: 0, isTransactional: true };
-  setting.append([["a", "aborted"]], { ...producer, baseSequence: 0 });
-  setting.appendBatch(marker("abort", 7), "coordinator");
-  setting.append([["b", "committed, too"]], { ...producer, baseSequence: 1 });
-  setting.appendBatch(marker("commit", 7), "coordinator");
-  await setting.compact();
-  const wanted = [[0, "a", "committed"], [3, "b", "committed, too"]]; // prettier-ignore
-  assert.deepEqual(setting.records(), wanted);
-  for (let pass = 0; pass < 3; pass++) {
-    setting.append([["c", String(pass)]]);
+  assert.deepEqual(await round(setting), []);
+});
+
+test("the log with the greatest share of dirty bytes is compacted first", async () => {
+  const setting = await compactedLog();
+  const logs = [setting.log, setting.addPartition(1), setting.addPartition(2)];
+  setting.addPartition(3);
+  for (const log of logs) {
+    setting.log = log;
+    await write(setting, "a");
+  }
+  await round(setting);
+  for (const [partition, keys] of ["ab", "abc", "a"].entries()) {
+    setting.log = logs[partition]!;
+    await write(setting, ...keys.split(""));
+  }
+  assert.deepEqual(await round(setting), [1, 0, 2]);
+  assert.deepEqual(await checkpointOf(setting), ["accounts 0 6", "accounts 1 8", "accounts 2 4"]);
+});
+
+test("several threads compact different logs at once, and share the memory for keys", async () => {
+  // Each thread has memory for two keys.
+  const setting = await compactedLog({}, { threads: 3, dedupeBufferBytes: 3 * 3 * 24 });
+  await write(setting, "a", "b", "c");
+  setting.addPartition(1);
+  await write(setting, "a");
+  assert.deepEqual(await round(setting), [1, 0, 0]);
+});
+
+for (const [enable, atFirst, later] of [
+  [true, [0], [0, 0]],
+  [false, [], []],
+] as const) {
+  test(`with log.cleaner.enable=${enable} the cleaner ${enable ? "runs after each backoff" : "never runs"}`, async () => {
+    const setting = await compactedLog({}, { enable, backoffMs: 10_000 });
+    const after = async (durationMs: number): Promise<number[]> => {
+      await setting.world.clock.advance(durationMs);
+      return compactedIn(setting.lines);
+    };
+    await write(setting, "a");
+    assert.deepEqual([await after(9000), await after(2000)], [[], atFirst]);
+    await write(setting, "a");
+    assert.deepEqual([await after(8000), await after(3000)], [atFirst, later]);
+  });
+}
+
+test("a deleted log loses its checkpoint, so that a new one of its name is compacted from its start", async () => {
+  const setting = await compactedLog();
+  await write(setting, "a");
+  await round(setting);
+  setting.manager.deleteLog(setting.log);
+  assert.deepEqual(await checkpointOf(setting), []);
+  setting.addPartition(0);
+  await write(setting, "b");
+  assert.deepEqual(await round(setting), [0]);
+});
+
+test("a truncation takes the checkpoint back, so that a later tombstone removes the older records of its key", async () => {
+  const setting = await compactedLog({ segmentBytes: 100 });
+  await write(setting, "a", "b", "c");
+  await round(setting);
+  setting.log.truncateTo(2);
+  assert.deepEqual(await checkpointOf(setting), ["accounts 0 2"]);
+  setting.append([["a", null]]);
+  await write(setting, "d", "e");
+  await round(setting);
+  assert.deepEqual(setting.records(), [[2, "a", null], [4, "d", "2"], [6, "e", "2"]]); // prettier-ignore
+  setting.append([["f", "1"]]);
+  setting.append([["g", "1"]]);
+  setting.log.truncateTo(8);
+  assert.deepEqual(await checkpointOf(setting), ["accounts 0 7"]);
+});
+
+test("a checkpoint after the end of a recovered log is taken back at the start", async () => {
+  const setting = await compactedLog();
+  await write(setting, "a");
+  await setting.world.clock.wait(
+    setting.log.directory.cleanerOffsets.write(new Map([["accounts-0", 4]])),
+  );
+  await setting.world.clock.wait(setting.manager.close());
+  await setting.open();
+  await write(setting, "a");
+  await round(setting);
+  assert.deepEqual(setting.records(), [[3, "a", "2"]]);
+});
+
+/** The segments that {@link interrupted} writes. Each is too large to be merged with another one. */
+const KEYS = ["a", "b", "a", "c"];
+
+/** Changes a log after 0, 1, 2 … events of its compaction, until the compaction ends before the change. */
+async function interrupted(
+  change: (setting: CompactedLog) => void,
+  check: (setting: CompactedLog) => void | Promise<void>,
+  changes: Partial<LogConfig> = {},
+): Promise<void> {
+  for (let events = 0; ; events++) {
+    let isDone = false;
+    const setting = await compactedLog({ segmentBytes: 100, ...changes });
+    const { clock } = setting.world;
+    await write(setting, ...KEYS);
+    const compaction = setting.manager.compactLogs().finally(() => (isDone = true));
+    await clock.run({ eventsMax: events, stop: () => isDone });
+    if (isDone) return assert.ok(events > KEYS.length);
+    change(setting);
+    await clock.wait(compaction, 10_000);
+    assert.deepEqual([errorsOf(setting), setting.log.directory.isOffline], [[], false]);
+    await check(setting);
+  }
+}
+
+test("a truncation during a compaction brings back no truncated record, and loses no later one", () =>
+  interrupted(
+    (setting) => {
+      setting.log.truncateTo(6);
+      setting.append([["d", "new"]]);
+    },
+    async (setting) => {
+      await setting.compact();
+      assert.deepEqual(setting.records(), [[3, "b", "2"], [5, "a", "2"], [6, "d", "new"]]); // prettier-ignore
+      assert.equal(hasCleanedFiles(setting), false);
+    },
+  ));
+
+test("a record is not removed for a newer one of its key that was truncated during the compaction", () => {
+  let before: unknown;
+  return interrupted(
+    (setting) => {
+      setting.log.truncateTo(4);
+      before = setting.records().find(([offset]) => offset === 1);
+    },
+    (setting) =>
+      assert.deepEqual(
+        setting.records().find(([offset]) => offset === 1),
+        before,
+      ),
+  );
+});
+
+test("segments that retention deletes during a compaction do not keep the log from being compacted", () =>
+  interrupted(
+    ({ log, world }) => {
+      log.advanceLogStartOffset(6);
+      log.deleteOldSegments(world.clock.nowMs());
+    },
+    async (setting) => {
+      await round(setting);
+      assert.deepEqual(setting.records(), [[7, "c", "2"]]);
+      assert.equal(hasCleanedFiles(setting), false);
+    },
+    { fileDeleteDelayMs: 0 },
+  ));
+
+test("a log that is deleted during its compaction is no error, and gets no checkpoint", () =>
+  interrupted(
+    ({ manager, log }) => manager.deleteLog(log),
+    async (setting) => assert.deepEqual(await checkpointOf(setting), []),
+  ));
+
+/** Two dirty logs. The methods refer to the first, which is compacted first. */
+async function twoLogs(cleaner: Partial<CleanerSettings> = {}): Promise<CompactedLog> {
+  const setting = await compactedLog({}, cleaner);
+  const first = setting.log;
+  setting.replicate(transactional(0), ending("abort", { offset: 1 }));
+  await write(setting, "a");
+  setting.addPartition(1);
+  await write(setting, "a");
+  setting.log = first;
+  return setting;
+}
+
+test("a stop ends the compaction that is under way, and begins no other", async () => {
+  const setting = await twoLogs({ enable: true, backoffMs: 10_000, bytesPerSecondMax: 100 });
+  const { clock } = setting.world;
+  await clock.run({ untilMs: 60_000, stop: () => hasCleanedFiles(setting) });
+  assert.equal(hasCleanedFiles(setting), true);
+  await clock.wait(setting.manager.close());
+  assert.equal(hasCleanedFiles(setting), false);
+  assert.equal(await clock.run({ eventsMax: 1000 }), "idle");
+  assert.deepEqual([compactedIn(setting.lines), errorsOf(setting)], [[], []]);
+});
+
+test("a log with damaged records is reported once and not compacted, and the others are", async () => {
+  const setting = await twoLogs();
+  const { file, sizeBytes } = setting.log.segments[0]!;
+  setting.host.disk.flipBits(file.path, 65, 1);
+  assert.deepEqual([await round(setting), await round(setting)], [[1], []]);
+  assert.equal(errorsOf(setting).length, 1);
+  assert.match(
+    errorsOf(setting)[0]!,
+    /^error: accounts-0 is not compacted until the next start: .*a batch has another checksum than it says/,
+  );
+  assert.deepEqual([setting.log.segments[0]!.sizeBytes, setting.log.isOffline], [sizeBytes, false]);
+});
+
+test("a log whose aborted transactions cannot be read waits for the next round, and the others do not", async () => {
+  const setting = await twoLogs();
+  setting.host.disk.faults.plan({
+    operation: "open",
+    path: ".txnindex",
+    kind: "open-files",
+    times: 1000,
+  });
+  assert.deepEqual(await round(setting), [1]);
+  setting.host.disk.faults.clear();
+  assert.deepEqual(await round(setting), [0]);
+});
+
+test("a full disk ends the round, leaves no file, and the next round goes on", async () => {
+  const setting = await twoLogs();
+  setting.host.disk.faults.plan({ operation: "write", path: ".log.cleaned", kind: "full" });
+  assert.deepEqual([await round(setting), hasCleanedFiles(setting)], [[], false]);
+  assert.deepEqual(await round(setting), [0, 1]);
+});
+
+for (const [name, path, kind, isOffline] of [
+  ["a write error in a new segment", ".cleaned", "failed", true],
+  ["a write error in the checkpoint", "cleaner-offset", "failed", true],
+  ["a full disk at the checkpoint", "cleaner-offset", "full", false],
+] as const) {
+  test(`${name} ${isOffline ? "takes the directory offline" : "leaves the directory online"}`, async () => {
+    const setting = await twoLogs();
+    setting.host.disk.faults.plan({ operation: "write", path, kind });
+    await round(setting);
     await setting.world.clock.advance(1000);
-    await setting.compact();
-  }
-  assert.deepEqual(setting.records(), [...wanted, [7, "c", "2"]]);
-  assert.deepEqual(setting.log.abortedTransactions(0, 8), []);
-});
-
-test("a producer continues its sequence after its records were compacted", async () => {
-  const setting = new CompactedLog();
-  await setting.open();
-  const producer = { producerId: 7, producerEpoch: 0 };
-  setting.append([["a", "1"], ["a", "2"]], { ...producer, baseSequence: 0 }); // prettier-ignore
-  setting.append([["a", "3"]]);
-  await setting.compact();
-  await setting.world.clock.wait(setting.log.flush());
-  setting.host.losePower();
-  // Without snapshots the producer state is rebuilt from the batches.
-  const { disk } = setting.host;
-  for (const name of disk.list("/data/accounts-0")) {
-    if (name.endsWith(".snapshot")) disk.remove(`/data/accounts-0/${name}`);
-  }
-  await setting.open();
-  assert.equal(setting.log.activeProducers()[0]?.lastSequence, 1);
-  setting.append([["a", "4"]], { ...producer, baseSequence: 2 });
-});
-
-test("keys that exceed the memory are compacted in further passes", async () => {
-  const setting = new CompactedLog({ segmentBytes: 100_000 });
-  await setting.open();
-  const bytes = 24 * 50;
-  const cleaner = { ...settings("/data").cleaner, dedupeBufferBytes: bytes };
-  setting.manager.update(settings("/data", { cleaner }));
-  for (let round = 0; round < 3; round++) {
-    for (let i = 0; i < 200; i++) setting.append([[`key-${i}`, String(round)]]);
-    setting.log.roll();
-  }
-  await setting.compact();
-  assert.deepEqual(
-    setting.records(),
-    Array.from({ length: 200 }, (_, i) => [400 + i, `key-${i}`, "2"]),
-  );
-});
-
-test("a log with damaged records is not compacted, and the others are", async () => {
-  const setting = new CompactedLog();
-  await setting.open();
-  const other = setting.manager.createLog(
-    { topic: "accounts", partition: 1 },
-    { topicId: TOPIC_ID, config: setting.config },
-  );
-  setting.append([["a", "1"], ["a", "2"]]); // prettier-ignore
-  const healthy = setting.log;
-  setting.log = other;
-  setting.append([["a", "1"], ["a", "2"]]); // prettier-ignore
-  await setting.world.clock.wait(other.flush());
-  const file = setting.host.disk.open(other.segments[0]!.file.path, "write");
-  file.write(Buffer.from("!"), 0, 1, 65);
-  file.close();
-  other.roll();
-  await setting.world.clock.wait(other.flush());
-  setting.log = healthy;
-  await setting.compact();
-  assert.equal(setting.records().length, 1);
-  assert.equal(other.segments[0]!.sizeBytes > 0 && !other.isOffline, true);
-});
+    assert.equal(setting.log.isOffline, isOffline);
+    assert.deepEqual(await round(setting), []);
+  });
+}
