@@ -124,6 +124,9 @@ export class TransactionPeers {
     try {
       const request = { transactions: [transaction] };
       const response = await this.#options.peers.request(coordinator, addPartitionsCall, request);
+      // It is this broker that lacks a right, not the producer.
+      if (response.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+        return ErrorCode.INVALID_TXN_STATE;
       if (response.errorCode !== ErrorCode.NONE) return response.errorCode as ErrorCode;
       const errors = response.resultsByTransaction
         .flatMap(({ topicResults }) => topicResults)
