@@ -15,10 +15,12 @@ async function logWith(sizes: readonly number[]): Promise<CompactedLog> {
 }
 
 function windowsOf({ log, world }: CompactedLog): Promise<Buffer[]> {
-  return world.clock.wait(
-    Array.fromAsync(batchWindows(log.segments[0]!), (window) => Buffer.from(window)),
-    100,
-  );
+  const read = async (): Promise<Buffer[]> => {
+    const windows: Buffer[] = [];
+    for await (const window of batchWindows(log.segments[0]!)) windows.push(Buffer.from(window));
+    return windows;
+  };
+  return world.clock.wait(read(), 100);
 }
 
 // prettier-ignore
