@@ -6,12 +6,12 @@ import type {
   ConnectorRow,
   ConnectorTask,
 } from "../../shared/api.ts";
-import { Code } from "../parts/code.tsx";
-import { ConnectorConfigDialog } from "../parts/connector-config-dialog.tsx";
-import { DeleteConnectorDialog } from "../parts/connector-dialogs.tsx";
-import { NameLink } from "../parts/name-link.tsx";
-import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/page.tsx";
-import { showProblem, showToast } from "../parts/toast.tsx";
+import { Code } from "../parts/code/code.tsx";
+import { ConnectorConfigDialog } from "../parts/connectors/connector-config-dialog.tsx";
+import { DeleteConnectorDialog } from "../parts/connectors/connector-dialogs.tsx";
+import { NameLink } from "../parts/common/name-link.tsx";
+import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { showProblem, showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReload } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { go, linkTo } from "../state/router.ts";

@@ -1,10 +1,10 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { FlowSample } from "../../shared/api.ts";
-import { AsCode } from "../parts/code.tsx";
-import { GettingStarted } from "../parts/getting-started.tsx";
-import { Card, Page, Waiting } from "../parts/page.tsx";
-import { flowSnippets } from "../parts/snippets.ts";
+import { AsCode } from "../parts/code/code.tsx";
+import { GettingStarted } from "../parts/topics/getting-started.tsx";
+import { Card, Page, Waiting } from "../parts/common/page.tsx";
+import { flowSnippets } from "../parts/code/snippets.ts";
 import {
   boxesOf,
   connectedWith,

@@ -7,17 +7,17 @@ import type {
   GroupRow,
   Verdict,
 } from "../../shared/api.ts";
-import { AsCode } from "../parts/code.tsx";
-import { Dialog } from "../parts/dialog.tsx";
-import { LagChart } from "../parts/lag-chart.tsx";
-import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/page.tsx";
-import { PayloadView } from "../parts/payload.tsx";
-import { ResetDialog } from "../parts/reset-dialog.tsx";
-import { GroupBadge } from "../parts/state-badge.tsx";
-import { Topology } from "../parts/topology.tsx";
-import { deleteGroupSnippets } from "../parts/change-snippets.ts";
-import { groupSnippets } from "../parts/snippets.ts";
-import { showToast, showProblem } from "../parts/toast.tsx";
+import { AsCode } from "../parts/code/code.tsx";
+import { Dialog } from "../parts/common/dialog.tsx";
+import { LagChart } from "../parts/groups/lag-chart.tsx";
+import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { PayloadView } from "../parts/messages/payload.tsx";
+import { ResetDialog } from "../parts/groups/reset-dialog.tsx";
+import { GroupBadge } from "../parts/groups/state-badge.tsx";
+import { Topology } from "../parts/groups/topology.tsx";
+import { deleteGroupSnippets } from "../parts/code/change-snippets.ts";
+import { groupSnippets } from "../parts/code/snippets.ts";
+import { showToast, showProblem } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups } from "../state/live.ts";

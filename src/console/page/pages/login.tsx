@@ -1,8 +1,8 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { Problem, ProviderAddress } from "../../shared/api.ts";
-import { ClusterSwitch } from "../parts/cluster-switch.tsx";
-import { ProblemNotice } from "../parts/page.tsx";
+import { ClusterSwitch } from "../parts/frame/cluster-switch.tsx";
+import { ProblemNotice } from "../parts/common/page.tsx";
 import { call, problemOf } from "../state/api.ts";
 import { session } from "../state/session.ts";
 

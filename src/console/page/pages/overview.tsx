@@ -1,16 +1,16 @@
 import type { JSX } from "preact";
 import type { OverviewPoint } from "../../shared/api.ts";
-import { AsCode } from "../parts/code.tsx";
-import { NameLink } from "../parts/name-link.tsx";
-import { Card, Page, Tile, Waiting } from "../parts/page.tsx";
-import { Spark } from "../parts/spark.tsx";
-import { overviewSnippets } from "../parts/snippets.ts";
-import { GettingStarted } from "../parts/getting-started.tsx";
+import { AsCode } from "../parts/code/code.tsx";
+import { NameLink } from "../parts/common/name-link.tsx";
+import { Card, Page, Tile, Waiting } from "../parts/common/page.tsx";
+import { Spark } from "../parts/common/spark.tsx";
+import { overviewSnippets } from "../parts/code/snippets.ts";
+import { GettingStarted } from "../parts/topics/getting-started.tsx";
 import * as format from "../state/format.ts";
 import { connection } from "../state/connection.ts";
 import { cluster, groupList, history, overview, topicList } from "../state/live.ts";
 import { linkTo } from "../state/router.ts";
-import { GroupBadge } from "../parts/state-badge.tsx";
+import { GroupBadge } from "../parts/groups/state-badge.tsx";
 
 /** Topics and groups in the lists of the overview. */
 const LIST_MAX = 6;

@@ -1,12 +1,12 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { SubjectInfo, SubjectList, SubjectVersionInfo } from "../../shared/schema-api.ts";
-import { AsCode, Code } from "../parts/code.tsx";
-import { NameLink } from "../parts/name-link.tsx";
-import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/page.tsx";
-import { CompatibilityDialog, DeleteSchemaDialog } from "../parts/schema-dialogs.tsx";
-import { RegisterSchemaDialog } from "../parts/schema-register-dialog.tsx";
-import { subjectSnippets, subjectsSnippets } from "../parts/schema-snippets.ts";
+import { AsCode, Code } from "../parts/code/code.tsx";
+import { NameLink } from "../parts/common/name-link.tsx";
+import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { CompatibilityDialog, DeleteSchemaDialog } from "../parts/schemas/schema-dialogs.tsx";
+import { RegisterSchemaDialog } from "../parts/schemas/schema-register-dialog.tsx";
+import { subjectSnippets, subjectsSnippets } from "../parts/code/schema-snippets.ts";
 import { apiPath, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { lineDiff } from "../state/line-diff.ts";

@@ -1,22 +1,22 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { AclInfo, QuotaInfo, UserInfo } from "../../shared/security-api.ts";
-import { AclDialog } from "../parts/acl-dialog.tsx";
-import { AuditLog } from "../parts/audit-log.tsx";
-import { AsCode } from "../parts/code.tsx";
-import { Icon } from "../parts/icons.tsx";
-import { LongList, ordered, type Column } from "../parts/long-list.tsx";
-import { Card, Page, ProblemNotice, Waiting } from "../parts/page.tsx";
-import { entityText, QuotaDialog } from "../parts/quota-dialog.tsx";
+import { AclDialog } from "../parts/security/acl-dialog.tsx";
+import { AuditLog } from "../parts/security/audit-log.tsx";
+import { AsCode } from "../parts/code/code.tsx";
+import { Icon } from "../parts/common/icons.tsx";
+import { LongList, ordered, type Column } from "../parts/common/long-list.tsx";
+import { Card, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
+import { entityText, QuotaDialog } from "../parts/security/quota-dialog.tsx";
 import {
   aclsSnippets,
   operationText,
   quotasSnippets,
   resourceText,
   usersSnippets,
-} from "../parts/security-snippets.ts";
-import type { Snippets } from "../parts/snippets.ts";
-import { UserDialog } from "../parts/user-dialog.tsx";
+} from "../parts/code/security-snippets.ts";
+import type { Snippets } from "../parts/code/snippets.ts";
+import { UserDialog } from "../parts/security/user-dialog.tsx";
 import { useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";

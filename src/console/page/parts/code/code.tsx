@@ -1,0 +1,64 @@
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { isNarrow } from "../../state/narrow.ts";
+import { Dialog } from "../common/dialog.tsx";
+import { Icon } from "../common/icons.tsx";
+import type { Snippets } from "./snippets.ts";
+import { showToast } from "../common/toast.tsx";
+
+export async function copy(text: string): Promise<void> {
+  try {
+    await navigator.clipboard.writeText(text);
+    showToast("Copied");
+  } catch {
+    showToast("The browser did not allow copying", "Select the text and copy it yourself.", true);
+  }
+}
+
+/** Code with a button to copy it. */
+export function Code({ text, label }: { text: string; label: string }): JSX.Element {
+  return (
+    <div class="code">
+      <pre tabIndex={0} aria-label={label}>
+        <code>{text}</code>
+      </pre>
+      <button type="button" class="button copy" onClick={() => void copy(text)}>
+        Copy<span class="visually-hidden"> {label}</span>
+      </button>
+    </div>
+  );
+}
+
+/** Buttons that show what the page does as commands and as a TypeScript program. */
+export function AsCode({ of: { cli, typescript } }: { of: Snippets }): JSX.Element {
+  const [shown, show] = useState<"cli" | "typescript" | undefined>(undefined);
+  const parts = [
+    <section key="cli" class="page" style={{ gap: "8px" }}>
+      <h3>On the command line</h3>
+      <Code text={cli} label="commands" />
+    </section>,
+    <section key="typescript" class="page" style={{ gap: "8px" }}>
+      <h3>In TypeScript</h3>
+      <Code text={typescript} label="program" />
+    </section>,
+  ];
+  return (
+    <>
+      <span class="joined" role="group" aria-label="Show as code">
+        <button type="button" class="button" onClick={() => show("cli")}>
+          <Icon name="code" size={16} /> As CLI
+        </button>
+        {isNarrow.value ? null : (
+          <button type="button" class="button" onClick={() => show("typescript")}>
+            As TypeScript
+          </button>
+        )}
+      </span>
+      {shown === undefined ? null : (
+        <Dialog title="Show as code" onClose={() => show(undefined)} wide>
+          {shown === "cli" ? parts : parts.reverse()}
+        </Dialog>
+      )}
+    </>
+  );
+}

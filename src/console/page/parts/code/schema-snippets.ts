@@ -1,0 +1,102 @@
+import type { SchemaDeletion, SchemaInfo } from "../../../shared/schema-api.ts";
+import { literal, shellWord, type Snippets } from "./snippets.ts";
+
+const CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
+const ENDINGS: Readonly<Record<string, string>> = { AVRO: "avsc", PROTOBUF: "proto", JSON: "json" };
+
+/** A program that sends requests to the registry's own API. */
+function requests(url: string, calls: readonly [method: string, path: string, body?: string][]) {
+  const lines = calls.map(([method, path, body]) => {
+    const options = [
+      `method: "${method}"`,
+      ...(body === undefined
+        ? []
+        : [`headers: { "content-type": "${CONTENT_TYPE}" }`, `body: JSON.stringify(${body})`]),
+    ];
+    return `{
+  const response = await fetch(${literal(`${url}/${path}`)}, {
+    ${options.join(",\n    ")},
+  });
+  if (!response.ok) throw new Error(await response.text());
+  console.log(await response.json());
+}
+`;
+  });
+  return lines.join("");
+}
+
+const flag = (url: string): string => ` --registry ${shellWord(url)}`;
+const pathOf = (subject: string): string => `subjects/${encodeURIComponent(subject)}`;
+
+export const subjectsSnippets = (url: string): Snippets => ({
+  cli: `moldau schema list${flag(url)}`,
+  typescript: requests(url, [["GET", "subjects"]]),
+});
+
+export const subjectSnippets = (url: string, subject: string, version: number): Snippets => ({
+  cli: `moldau schema show ${shellWord(subject)} --version ${version}${flag(url)}`,
+  typescript: requests(url, [["GET", `${pathOf(subject)}/versions/${version}`]]),
+});
+
+export function registerSnippets(
+  url: string,
+  subject: string,
+  { type, schema, references }: SchemaInfo,
+): Snippets {
+  const file = `${subject.replaceAll(/[^\w.-]/g, "_")}.${ENDINGS[type] ?? "txt"}`;
+  let end = "END";
+  while (schema.split("\n").includes(end)) end += "_";
+  const uses = references
+    .map((one) => ` --reference ${shellWord(`${one.name}=${one.subject}:${one.version}`)}`)
+    .join("");
+  const body = {
+    ...(type === "AVRO" ? {} : { schemaType: type }),
+    schema,
+    ...(references.length === 0 ? {} : { references }),
+  };
+  const word = shellWord(subject);
+  return {
+    cli: `cat > ${shellWord(`./${file}`)} <<'${end}'
+${schema}
+${end}
+moldau schema register ${word} ${shellWord(`./${file}`)} --type ${type}${uses}${flag(url)}`,
+    typescript: requests(url, [["POST", `${pathOf(subject)}/versions`, JSON.stringify(body)]]),
+  };
+}
+
+export function compatibilitySnippets(
+  url: string,
+  subject: string | undefined,
+  level: string,
+): Snippets {
+  const path = subject === undefined ? "config" : `config/${encodeURIComponent(subject)}`;
+  const body = JSON.stringify({ compatibility: level });
+  return {
+    cli: `moldau schema compatibility ${shellWord(subject ?? "-")} ${level}${flag(url)}`,
+    typescript: requests(url, [["PUT", path, body]]),
+  };
+}
+
+export function deleteSchemaSnippets(
+  url: string,
+  subject: string,
+  { version, isPermanent }: SchemaDeletion,
+  isDeleted: boolean,
+): Snippets {
+  const which = version === undefined ? "" : ` --version ${version}`;
+  const path = `${pathOf(subject)}${version === undefined ? "" : `/versions/${version}`}`;
+  // A version is deleted for good only after it was deleted softly.
+  const steps = [...(isDeleted ? [] : [""]), ...(isPermanent ? ["permanent"] : [])];
+  return {
+    cli: steps
+      .map((step) => {
+        const how = step === "" ? "" : ` --${step}`;
+        return `moldau schema delete ${shellWord(subject)}${which}${how}${flag(url)}`;
+      })
+      .join("\n"),
+    typescript: requests(
+      url,
+      steps.map((step) => ["DELETE", `${path}${step === "" ? "" : `?${step}=true`}`]),
+    ),
+  };
+}

@@ -1,0 +1,303 @@
+import type { ClientLogin } from "../../../shared/api.ts";
+import { cluster } from "../../state/live.ts";
+
+/** Shell commands and a TypeScript program that do the same as the page. */
+export interface Snippets {
+  readonly cli: string;
+  readonly typescript: string;
+}
+
+/** `bootstrap.servers` for clients. */
+export function bootstrap(): string {
+  return cluster.value?.bootstrap ?? "localhost:9092";
+}
+
+/** The certificate of the cluster's authority, as `moldau secure` names it. */
+const AUTHORITY = "authority.pem";
+/** A file with a token of the identity provider. */
+const TOKEN = "token";
+
+/** ` -b HOST:PORT` for the command line, without the default address, and the login. It asks for the password. */
+export function addressFlag(): string {
+  const address = bootstrap();
+  const where =
+    address === "localhost:9092" || address === "127.0.0.1:9092" ? "" : ` -b ${address}`;
+  const login = cluster.value?.login;
+  if (login === undefined) return where;
+  const tls = login.isEncrypted ? ` --tls --ca ${AUTHORITY}` : "";
+  if (login.mechanism === "OAUTHBEARER") {
+    const token = `-X "sasl.oauthbearer.token.endpoint.url=file:$PWD/${TOKEN}"`;
+    return `${where} --sasl-mechanism OAUTHBEARER ${token}${tls}`;
+  }
+  const mechanism =
+    login.mechanism === "SCRAM-SHA-512" ? "" : ` --sasl-mechanism ${login.mechanism}`;
+  return `${where} --user ${shellWord(login.user)}${mechanism}${tls}`;
+}
+
+/** ` --registry URL` for commands that decode messages. */
+function registryFlag(): string {
+  const url = cluster.value?.registry;
+  return url === undefined ? "" : ` --registry ${shellWord(url)}`;
+}
+
+/** A word for the shell, quoted if necessary. */
+export function shellWord(text: string): string {
+  return /^[\w./:=@,+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+}
+
+/** A string literal in TypeScript. */
+export function literal(text: string): string {
+  return JSON.stringify(text);
+}
+
+/** A program that connects, runs `body` and closes the client. */
+export function program(body: string, imports = "connect"): string {
+  const login = cluster.value?.login;
+  const readsFile = login?.isEncrypted === true ? 'import { readFileSync } from "node:fs";\n' : "";
+  return `${readsFile}import { ${imports} } from "moldau";
+
+const kafka = await connect(${literal(bootstrap())}${login === undefined ? "" : optionsFor(login)});
+${body.trim()}
+await kafka.close();
+`;
+}
+
+/** The password comes from the same variable as on the command line. */
+function optionsFor({ user, mechanism, isEncrypted }: ClientLogin): string {
+  const tls = isEncrypted ? `\n  tls: { ca: readFileSync("${AUTHORITY}") },` : "";
+  if (mechanism === "OAUTHBEARER") {
+    return `, {${tls}
+  sasl: {
+    mechanism: "OAUTHBEARER",
+    token: async () => ({ value: process.env.MOLDAU_TOKEN ?? "" }),
+  },
+}`;
+  }
+  return `, {${tls}
+  sasl: {
+    mechanism: "${mechanism}",
+    username: ${literal(user)},
+    password: process.env.MOLDAU_PASSWORD ?? "",
+  },
+}`;
+}
+
+const LIST_LAGS = `const groups = await kafka.admin.listGroups();
+for (const { name, value } of await kafka.admin.groupLagOf(groups)) {
+  console.log(name, value?.lag);
+}`;
+
+export function overviewSnippets(): Snippets {
+  return {
+    cli: `moldau cluster describe${addressFlag()}
+moldau cluster health${addressFlag()}
+moldau topic list${addressFlag()}
+moldau lag --once${addressFlag()}`,
+    typescript: program(`console.log(await kafka.admin.describeCluster());
+for (const topic of await kafka.admin.listTopics()) console.log(topic.name);
+${LIST_LAGS}`),
+  };
+}
+
+export function flowSnippets(): Snippets {
+  return {
+    cli: `moldau lag --once --by topic${addressFlag()}\nmoldau group describe -r '.*' --members${addressFlag()}`,
+    typescript: program(`for (const { group } of await kafka.admin.listGroups()) {
+  const { state, members } = await kafka.admin.describeGroup(group);
+  console.log(group, state, members);
+}`),
+  };
+}
+
+export function topicsSnippets(): Snippets {
+  return {
+    cli: `moldau topic list${addressFlag()}`,
+    typescript: program(`for (const topic of await kafka.admin.listTopics()) {
+  console.log(topic.name, topic.partitions.length);
+}`),
+  };
+}
+
+export function topicSnippets(topic: string, tab: string): Snippets {
+  const name = literal(topic);
+  if (tab === "config") {
+    const resource = `{ type: ConfigResourceType.topic, name: ${name} }`;
+    return {
+      cli: `moldau config describe topic ${shellWord(topic)}${addressFlag()}`,
+      typescript: program(
+        `for (const { name, value, isDefault } of await kafka.admin.describeConfigs(${resource})) {
+  console.log(name, value, isDefault);
+}`,
+        "ConfigResourceType, connect",
+      ),
+    };
+  }
+  if (tab === "groups") {
+    return {
+      cli: `moldau lag --once --by partition -o csv${addressFlag()} | grep ${shellWord(topic)}`,
+      typescript: program(`const groups = await kafka.admin.listGroups();
+for (const { name, value } of await kafka.admin.groupLagOf(groups)) {
+  const here = value?.partitions.filter(({ topic }) => topic === ${name}) ?? [];
+  if (here.length > 0) console.log(name, here);
+}`),
+    };
+  }
+  return {
+    cli: `moldau topic describe ${shellWord(topic)}${addressFlag()}`,
+    typescript: program(`console.log(await kafka.admin.describeTopic(${name}));`),
+  };
+}
+
+export function groupsSnippets(): Snippets {
+  return {
+    cli: `moldau group list${addressFlag()}\nmoldau lag --once${addressFlag()}`,
+    typescript: program(LIST_LAGS),
+  };
+}
+
+export function groupSnippets(group: string): Snippets {
+  return {
+    cli: `moldau group describe ${shellWord(group)}${addressFlag()}\nmoldau group describe ${shellWord(group)} --members${addressFlag()}`,
+    typescript: program(`console.log(await kafka.admin.describeGroup(${literal(group)}));
+console.log(await kafka.admin.groupLag(${literal(group)}));`),
+  };
+}
+
+export function nodesSnippets(): Snippets {
+  return {
+    cli: `moldau cluster${addressFlag()}\nmoldau log-dirs${addressFlag()}\nmoldau quorum describe${addressFlag()}`,
+    typescript: program(`console.log(await kafka.admin.describeCluster());
+console.log(await kafka.admin.describeLogDirs(null));
+console.log(await kafka.admin.describeMetadataQuorum());`),
+  };
+}
+
+/** Options of a list of messages. */
+export interface ListedMessages {
+  readonly from: string;
+  readonly partition: string;
+  readonly search: string;
+  readonly key: string;
+  readonly filter: string;
+  readonly isTail: boolean;
+}
+
+/** Messages that the list shows at first. */
+const NEWEST = 50;
+
+export function messagesSnippets(topic: string, wanted: ListedMessages): Snippets {
+  const { from, partition, search, key, filter, isTail } = wanted;
+  const only = partition === "" ? "" : ` -p ${partition}`;
+  const keyIs = key === "" ? "" : ` --key-is ${shellWord(key)}`;
+  const grep = search === "" ? keyIs : `${keyIs} --grep ${shellWord(escapedForPattern(search))}`;
+  const [kind = "", detail = ""] = from.split(":", 2);
+  const position =
+    { newest: `-${NEWEST}`, oldest: "earliest", offset: detail }[kind] ?? `s@${detail}`;
+  const notes = [
+    ...(search === "" ? [] : ["# unlike on the page, the search is case-sensitive"]),
+    ...(filter === ""
+      ? []
+      : ["# without the JavaScript filter, which only the TypeScript program has"]),
+  ];
+  const flags = `${registryFlag()}${addressFlag()}`;
+  const command = isTail
+    ? `moldau tail ${shellWord(topic)} --from latest${only}${grep}${flags}`
+    : `moldau consume ${shellWord(topic)} --from ${position}${only}${grep} --until-end${flags}`;
+  const options = [
+    `from: ${startOf(kind, detail, isTail)}`,
+    ...(partition === "" ? [] : [`partitions: [${partition}]`]),
+    ...(isTail ? [] : [`until: "end"`]),
+  ];
+  const fields = ["partition", "offset", "timestamp", "key", "value", "headers"];
+  const tests = [
+    ...(key === "" ? [] : [`  if (key?.toString() !== ${literal(key)}) continue;`]),
+    ...(search === "" ? [] : [searchTest(search)]),
+    ...(filter === "" ? [] : [`  if (!isWanted(${fields.join(", ")})) continue;`]),
+  ];
+  const taken =
+    filter !== ""
+      ? fields
+      : fields.filter((field) => field !== "timestamp" && (search !== "" || field !== "headers"));
+  return {
+    cli: [...notes, command].join("\n"),
+    typescript:
+      program(`${filter === "" ? "" : filterFunction(filter)}const messages = kafka.consume(${literal(topic)}, { ${options.join(", ")} });
+for await (const { ${taken.join(", ")} } of messages) {
+${tests.map((line) => `${line}\n`).join("")}  console.log(partition, offset, key?.toString(), value?.toString());
+}`),
+  };
+}
+
+/** Code that skips messages without the search text. */
+function searchTest(search: string): string {
+  const note =
+    cluster.value?.registry === undefined
+      ? ""
+      : "  // Unlike on the page, the search looks at the bytes of messages with a schema.\n";
+  return `${note}  const parts = [key, value, ...[...headers].flatMap((header) => [header.key, header.value])];
+  const needle = ${literal(search.toLowerCase())};
+  if (!parts.some((part) => part?.toString().toLowerCase().includes(needle))) continue;`;
+}
+
+/** The filter as a function with the same parameters as on the page. */
+function filterFunction(filter: string): string {
+  const text = filter.trim();
+  const body = /\breturn\b/.test(text) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
+  return `/** JSON, or text. */
+function contentOf(bytes: Uint8Array | null): any {
+  if (bytes === null) return null;
+  const text = Buffer.from(bytes).toString();
+  try {
+    return /^\\s*[[{]/.test(text) ? JSON.parse(text) : text;
+  } catch {
+    return text;
+  }
+}
+
+function isWanted(
+  partition: number,
+  offset: number,
+  timestamp: number,
+  keyBytes: Uint8Array | null,
+  valueBytes: Uint8Array | null,
+  headerList: Iterable<{ readonly key: string; readonly value: Uint8Array | null }>,
+): unknown {
+  const key = contentOf(keyBytes);
+  const value = contentOf(valueBytes);
+  const headers = Object.fromEntries([...headerList].map((one) => [one.key, contentOf(one.value)]));
+  try {
+    ${body}
+  } catch {
+    return false;
+  }
+}
+
+`;
+}
+
+function startOf(kind: string, detail: string, isTail: boolean): string {
+  if (isTail) return '"latest"';
+  if (kind === "oldest") return '"earliest"';
+  if (kind === "offset") return `{ offset: ${detail === "" ? 0 : detail} }`;
+  return kind === "time" ? `{ time: ${detail} }` : `{ last: ${NEWEST} }`;
+}
+
+/** A regular expression that matches exactly this text. */
+function escapedForPattern(text: string): string {
+  return text.replaceAll(/[$()*+./?[\\\]^{|}]/g, "\\$&");
+}
+
+/** Snippets that read one message. */
+export function messageSnippets(topic: string, partition: number, offset: number): Snippets {
+  return {
+    cli: `moldau consume ${shellWord(topic)} -p ${partition} --from ${offset} -n 1 -o json${registryFlag()}${addressFlag()}`,
+    typescript: program(`const messages = kafka.consume(${literal(topic)}, {
+  partitions: [${partition}],
+  from: { offset: ${offset} },
+});
+for await (const { key, value, headers, timestamp } of messages) {
+  console.log(new Date(timestamp), key?.toString(), value?.toString(), [...headers]);
+  break;
+}`),
+  };
+}

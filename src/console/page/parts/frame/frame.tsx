@@ -1,0 +1,143 @@
+import type { ComponentChildren, JSX } from "preact";
+import { connection, trouble } from "../../state/connection.ts";
+import { groups, overview, cluster, topics } from "../../state/live.ts";
+import { route } from "../../state/router.ts";
+import { short } from "../../state/format.ts";
+import { call } from "../../state/api.ts";
+import { session } from "../../state/session.ts";
+import { ClusterSwitch } from "./cluster-switch.tsx";
+import { showProblem } from "../common/toast.tsx";
+import { Icon, type IconName } from "../common/icons.tsx";
+import { toggleTheme } from "./theme.ts";
+
+const entries: readonly (readonly [path: string, title: string, icon: IconName])[] = [
+  ["", "Overview", "overview"],
+  ["flow", "Flow", "flow"],
+  ["topics", "Topics", "topics"],
+  ["groups", "Groups", "groups"],
+  ["schemas", "Schemas", "schemas"],
+  ["connectors", "Connect", "connect"],
+  ["nodes", "Nodes", "nodes"],
+  ["security", "Security", "security"],
+];
+
+/** Navigation and connection state, around every page. */
+export function Frame({ children }: { children: ComponentChildren }): JSX.Element {
+  const [here = ""] = route.value.path;
+  return (
+    <div class="frame">
+      <a class="visually-hidden" href="#main" onClick={skip}>
+        Skip to the content
+      </a>
+      <header class="side">
+        <a class="brand" href="#/">
+          <img src="./icon.svg" alt="" /> Moldau
+        </a>
+        <ClusterSwitch />
+        <nav class="nav" aria-label="Screens">
+          {entries.filter(isShown).map(([path, title, icon]) => (
+            <a key={path} href={`#/${path}`} {...(path === here ? { "aria-current": "page" } : {})}>
+              <Icon name={icon} />
+              {title}
+              <Count path={path} />
+            </a>
+          ))}
+        </nav>
+        <div class="side-foot">
+          <button
+            type="button"
+            class="button quiet"
+            aria-label="Light or dark"
+            onClick={toggleTheme}
+          >
+            <Icon name="theme" size={16} /> <span>Light or dark</span>
+          </button>
+          <LinkState />
+          <User />
+        </div>
+      </header>
+      <main class="main" id="main" tabIndex={-1}>
+        <WaitingNotice />
+        {children}
+      </main>
+    </div>
+  );
+}
+
+/** Without a Connect cluster there is no page for it. */
+function isShown([path]: (typeof entries)[number]): boolean {
+  return path !== "connectors" || cluster.value?.hasConnectors === true;
+}
+
+function skip(event: Event): void {
+  event.preventDefault();
+  document.getElementById("main")?.focus();
+}
+
+function Count({ path }: { path: string }): JSX.Element | null {
+  const figure =
+    path === "topics"
+      ? [...topics.value.values()].filter((topic) => !topic.isInternal).length
+      : path === "groups"
+        ? groups.value.size
+        : undefined;
+  return figure === undefined ? null : <span class="badge">{short(figure)}</span>;
+}
+
+/** Who is logged in, and whether the page may change anything. */
+function User(): JSX.Element | null {
+  const { user, isReadOnly } = session.value ?? {};
+  const logOut = async (): Promise<void> => {
+    await call("DELETE", "api/session").catch(showProblem);
+    location.reload();
+  };
+  return (
+    <>
+      {isReadOnly === true ? <span class="badge">read only</span> : null}
+      {user === undefined ? null : (
+        <button
+          type="button"
+          class="button quiet"
+          aria-label={`Log out ${user}`}
+          onClick={() => void logOut()}
+        >
+          <Icon name="out" size={16} /> <span>Log out {user}</span>
+        </button>
+      )}
+    </>
+  );
+}
+
+function LinkState(): JSX.Element {
+  const state = connection.value;
+  const text = { live: "Live", connecting: "Connecting", waiting: "Waiting for the broker" }[state];
+  const color = { live: "good", connecting: "", waiting: "warn" }[state];
+  const info = cluster.value;
+  return (
+    <div>
+      <span class="link-state" role="status">
+        <span class={`dot ${color}`} /> {text}
+      </span>
+      {info === undefined ? null : (
+        <span class="product">
+          {info.product === "moldau" ? `Moldau ${info.moldauVersion}` : "Apache Kafka protocol"}
+        </span>
+      )}
+    </div>
+  );
+}
+
+function WaitingNotice(): JSX.Element | null {
+  if (connection.value !== "waiting") return null;
+  const why = trouble.value ?? "The console's server does not answer. It stops with the broker.";
+  return (
+    <div class="notice warning" role="status" style={{ marginBottom: "16px" }}>
+      <strong>The broker does not answer.</strong>
+      <span>
+        {overview.value === undefined ? "" : "The figures below are the last known ones. "}
+        The page reconnects automatically.
+      </span>
+      <span class="muted small">{why}</span>
+    </div>
+  );
+}

@@ -1,0 +1,33 @@
+import type { JSX } from "preact";
+import type { GroupRow } from "../../../shared/api.ts";
+
+const kinds: Readonly<Record<string, string>> = {
+  Stable: "good",
+  Assigning: "warn",
+  Reconciling: "warn",
+  PreparingRebalance: "warn",
+  CompletingRebalance: "warn",
+  Empty: "",
+  Dead: "bad",
+  NotReady: "warn",
+};
+
+/** The state of a group. The colour shows whether it needs attention. */
+export function StateBadge({ state }: { state: string }): JSX.Element {
+  return <span class={`badge ${kinds[state] ?? ""}`}>{state === "" ? "unknown" : state}</span>;
+}
+
+/** Like {@link StateBadge}, but a group that has lag and makes no progress, or is too far behind, shows that instead. */
+export function GroupBadge({
+  group,
+}: {
+  group: Pick<GroupRow, "state" | "members" | "isStuck" | "isRestarting" | "isLate">;
+}): JSX.Element {
+  if (!group.isStuck && group.isLate) return <span class="badge warn">late</span>;
+  if (!group.isStuck) return <StateBadge state={group.state} />;
+  return group.members === 0 && !group.isRestarting ? (
+    <span class="badge warn">no consumer</span>
+  ) : (
+    <span class="badge bad">stuck</span>
+  );
+}

@@ -1,0 +1,51 @@
+import type { JSX } from "preact";
+import type { Subtopology } from "../../../shared/api.ts";
+import * as format from "../../state/format.ts";
+import { Card } from "../common/page.tsx";
+import { TopicLinks, TopologyNodes } from "./topology-nodes.tsx";
+
+/** The subtopologies of a Kafka Streams program, with the topics between them. */
+export function Topology({
+  of: parts = [],
+}: {
+  of: readonly Subtopology[] | undefined;
+}): JSX.Element | null {
+  if (parts.length === 0) return null;
+  return (
+    <Card title="Topology" flush>
+      <div class="table-wrap" tabIndex={0} role="region" aria-label="Topology">
+        <table>
+          <thead>
+            <tr>
+              <th>Subtopology</th>
+              <th>Reads</th>
+              <th>Writes</th>
+              <th>State</th>
+              <th class="num">Tasks</th>
+              <th class="num">Standby</th>
+            </tr>
+          </thead>
+          <tbody>
+            {parts.map((part) => (
+              <tr key={part.subtopologyId}>
+                <td>{part.subtopologyId}</td>
+                <td>
+                  <TopicLinks names={part.sources} />
+                </td>
+                <td>
+                  <TopicLinks names={part.sinks} />
+                </td>
+                <td>
+                  <TopicLinks names={part.changelogs} />
+                </td>
+                <td class="num">{format.count(part.active)}</td>
+                <td class="num">{format.count(part.standby)}</td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      <TopologyNodes of={parts} />
+    </Card>
+  );
+}

@@ -1,0 +1,148 @@
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { MessageRow } from "../../../shared/api.ts";
+import { COLUMNS_MAX, writeColumns } from "../../../shared/message-fields.ts";
+import { fieldPaths } from "../../state/field-paths.ts";
+import { route, setQuery } from "../../state/router.ts";
+import { Dialog } from "../common/dialog.tsx";
+import { Icon } from "../common/icons.tsx";
+
+/** Fields that the dialog offers. Others can be typed. */
+const OFFERED_MAX = 60;
+
+/** Several clusters may have a topic of this name, each at its own path. */
+function keyOf(topic: string): string {
+  return `columns ${location.pathname} ${topic}`;
+}
+
+/** Adds the columns that were chosen last for the topic to the address, unless it has some. */
+export function useColumnsOf(topic: string): void {
+  useEffect(() => {
+    const remembered = readStorage(keyOf(topic));
+    if (remembered === null || route.peek().query.has("columns")) return;
+    setQuery({ columns: remembered });
+  }, [topic]);
+}
+
+/** Chooses fields of the messages as columns of the list. */
+export function ColumnsButton({
+  topic,
+  columns,
+  rows,
+}: {
+  topic: string;
+  columns: readonly string[];
+  rows: readonly MessageRow[];
+}): JSX.Element {
+  const [isOpen, open] = useState(false);
+  return (
+    <>
+      <button type="button" class="button" onClick={() => open(true)}>
+        <Icon name="columns" size={16} /> Columns
+      </button>
+      {isOpen ? (
+        <ColumnsDialog
+          columns={columns}
+          offered={fieldPaths(rows, OFFERED_MAX)}
+          onClose={() => open(false)}
+          onChange={(chosen) => {
+            const text = writeColumns(chosen);
+            writeStorage(keyOf(topic), text);
+            setQuery({ columns: text });
+          }}
+        />
+      ) : null}
+    </>
+  );
+}
+
+function ColumnsDialog({
+  columns,
+  offered,
+  onClose,
+  onChange,
+}: {
+  columns: readonly string[];
+  offered: readonly string[];
+  onClose: () => void;
+  onChange: (columns: readonly string[]) => void;
+}): JSX.Element {
+  const [typed, setTyped] = useState("");
+  // The fields of the list may change while it is open.
+  const [fields] = useState(offered);
+  const listed = [...columns, ...fields.filter((field) => !columns.includes(field))];
+  const isFull = columns.length >= COLUMNS_MAX;
+  const add = (event: Event): void => {
+    event.preventDefault();
+    const field = typed.trim();
+    if (field === "" || columns.includes(field)) return;
+    onChange([...columns, field]);
+    setTyped("");
+  };
+  return (
+    <Dialog
+      title="Columns"
+      onClose={onClose}
+      foot={
+        <button type="button" class="button primary" onClick={onClose}>
+          Done
+        </button>
+      }
+    >
+      <p class="muted">
+        Fields of the messages, each in a column of its own. They are part of the address, and this
+        browser remembers them for the topic.
+      </p>
+      {listed.length === 0 ? <p>The messages in the list have no fields.</p> : null}
+      <div class="choices-list" role="group" aria-label="Fields">
+        {listed.map((field) => (
+          <label key={field} class="check mono">
+            <input
+              type="checkbox"
+              checked={columns.includes(field)}
+              disabled={isFull && !columns.includes(field)}
+              onChange={() =>
+                onChange(
+                  columns.includes(field)
+                    ? columns.filter((column) => column !== field)
+                    : [...columns, field],
+                )
+              }
+            />
+            {field}
+          </label>
+        ))}
+      </div>
+      <form class="row" onSubmit={add}>
+        <input
+          class="input mono search"
+          aria-label="Another field"
+          placeholder="value.customer.city"
+          value={typed}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
+        <button type="submit" class="button" disabled={isFull || typed.trim() === ""}>
+          Add
+        </button>
+      </form>
+    </Dialog>
+  );
+}
+
+/** Browsers may refuse to store anything. The address then still has the columns. */
+function readStorage(key: string): string | null {
+  try {
+    return localStorage.getItem(key);
+  } catch {
+    return null;
+  }
+}
+
+function writeStorage(key: string, text: string): void {
+  try {
+    if (text === "") localStorage.removeItem(key);
+    else localStorage.setItem(key, text);
+  } catch {
+    // See above.
+  }
+}

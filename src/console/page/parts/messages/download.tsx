@@ -1,0 +1,106 @@
+import type { JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { apiPath } from "../../state/api.ts";
+import * as format from "../../state/format.ts";
+import {
+  readMatches,
+  type DownloadFormat,
+  type DownloadProgress,
+  type Wanted,
+} from "../../state/message-pages.ts";
+import { showProblem } from "../common/toast.tsx";
+
+const types: Readonly<Record<DownloadFormat, string>> = {
+  ndjson: "application/x-ndjson",
+  csv: "text/csv",
+};
+
+/** Downloads the messages of the list, as JSON lines or for spreadsheets. The label says which ones. */
+export function DownloadMessages({
+  topic,
+  wanted,
+}: {
+  topic: string;
+  wanted: Wanted;
+}): JSX.Element {
+  if (wanted.filter !== "") return <DownloadMatches topic={topic} wanted={wanted} />;
+  const { from, partition, search, key, everywhere, columns } = wanted;
+  const label =
+    search !== "" || key !== ""
+      ? "Download all matches"
+      : from === "newest"
+        ? "Download newest 500"
+        : from === "oldest"
+          ? "Download all"
+          : "Download from here";
+  const link = (file: DownloadFormat): { readonly href: string; readonly download: string } => ({
+    href: apiPath(["topics", topic, `messages.${file}`], {
+      from,
+      partition,
+      search,
+      key,
+      everywhere,
+      ...(file === "csv" ? { columns } : {}),
+    }),
+    download: `${topic}.${file}`,
+  });
+  return (
+    <span class="joined" role="group" aria-label="Download">
+      <a class="button" {...link("ndjson")}>
+        {label}
+      </a>
+      <a class="button" aria-label={`${label} as CSV`} {...link("csv")}>
+        CSV
+      </a>
+    </span>
+  );
+}
+
+/** Filters run in the browser, so the page reads the topic and creates the file itself. */
+function DownloadMatches({ topic, wanted }: { topic: string; wanted: Wanted }): JSX.Element {
+  const [progress, setProgress] = useState<DownloadProgress | undefined>(undefined);
+  const running = useRef<AbortController | undefined>(undefined);
+  const { from, partition, search, key, filter } = wanted;
+  useEffect(() => () => running.current?.abort(), [topic, from, partition, search, key, filter]);
+  const start = async (file: DownloadFormat): Promise<void> => {
+    const abort = new AbortController();
+    running.current = abort;
+    setProgress({ scanned: 0, found: 0 });
+    try {
+      save(topic, file, await readMatches(topic, wanted, file, abort.signal, setProgress));
+    } catch (thrown) {
+      if (!abort.signal.aborted) showProblem(thrown);
+    }
+    setProgress(undefined);
+  };
+  if (progress === undefined) {
+    return (
+      <span class="joined" role="group" aria-label="Download">
+        <button type="button" class="button" onClick={() => void start("ndjson")}>
+          Download all matches
+        </button>
+        <button
+          type="button"
+          class="button"
+          aria-label="Download all matches as CSV"
+          onClick={() => void start("csv")}
+        >
+          CSV
+        </button>
+      </span>
+    );
+  }
+  return (
+    <button type="button" class="button" onClick={() => running.current?.abort()}>
+      Stop download ({format.count(progress.found)} of {format.count(progress.scanned)})
+    </button>
+  );
+}
+
+function save(topic: string, file: DownloadFormat, lines: string[]): void {
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(new Blob(lines, { type: types[file] }));
+  link.download = `${topic}.${file}`;
+  link.click();
+  URL.revokeObjectURL(link.href);
+}

@@ -1,0 +1,252 @@
+import type { JSX } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { MessageDetail, MessageRow, Payload } from "../../../shared/api.ts";
+import { messageLine } from "../../../shared/message-line.ts";
+import { apiPath, useGet } from "../../state/api.ts";
+import { fieldChanges } from "../../state/diff.ts";
+import { parseJson } from "../../state/json.ts";
+import * as format from "../../state/format.ts";
+import { AsCode, copy } from "../code/code.tsx";
+import { Dialog } from "../common/dialog.tsx";
+import { ProblemNotice, Waiting } from "../common/page.tsx";
+import { headerText, PayloadView } from "./payload.tsx";
+import { isTyping } from "../frame/keys.tsx";
+import { messageSnippets } from "../code/snippets.ts";
+import { ProduceDialog } from "./produce-dialog.tsx";
+
+export interface MessagePlace {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** A whole message, and the changes since the previous one with the same key. */
+export function MessageDialog({
+  topic,
+  partitions,
+  place,
+  row,
+  onClose,
+  onOpen,
+  onStep,
+}: {
+  topic: string;
+  partitions: number;
+  place: MessagePlace;
+  /** The beginning of the message, if the list has it. */
+  row: MessageRow | undefined;
+  onClose: () => void;
+  /** Shows another message instead. */
+  onOpen: (place: MessagePlace) => void;
+  /** Shows the next (1) or the previous (-1) row. */
+  onStep: (step: number) => void;
+}): JSX.Element {
+  const { partition, offset } = place;
+  const { state } = useGet<MessageDetail>(
+    apiPath(["topics", topic, "messages", partition, offset]),
+  );
+  const detail = state.value.value;
+  const whole =
+    detail?.message.offset === offset && detail.message.partition === partition
+      ? detail.message
+      : row;
+  const isCut =
+    whole === undefined || whole.value.truncated === true || whole.key.truncated === true;
+  const [isAgain, setAgain] = useState(false);
+  useLayoutEffect(() => {
+    if (isAgain) return undefined;
+    const onKey = (event: KeyboardEvent): void => {
+      // In wide content, arrow keys scroll.
+      const isWithin = (event.target as Element).closest?.("pre, .table-wrap") ?? null;
+      if (isTyping(event) || isWithin !== null) return;
+      if (event.key === "j" || event.key === "ArrowRight") onStep(1);
+      else if (event.key === "k" || event.key === "ArrowLeft") onStep(-1);
+    };
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  }, [onStep, isAgain]);
+  if (isAgain && whole !== undefined) {
+    return (
+      <ProduceDialog
+        topic={topic}
+        partitions={partitions}
+        begin={whole}
+        onClose={() => setAgain(false)}
+        onDone={() => setAgain(false)}
+      />
+    );
+  }
+  return (
+    <Dialog
+      title={`Message ${format.count(offset)} of partition ${partition}`}
+      onClose={onClose}
+      wide
+      foot={
+        <>
+          <span class="joined" role="group" aria-label="Other rows">
+            <button type="button" class="button" onClick={() => onStep(-1)}>
+              Previous row
+            </button>
+            <button type="button" class="button" onClick={() => onStep(1)}>
+              Next row
+            </button>
+          </span>
+          <button type="button" class="button" onClick={() => void copy(location.href)}>
+            Copy link
+          </button>
+          {whole === undefined ? null : (
+            <button type="button" class="button" onClick={() => void copy(asJson(topic, whole))}>
+              Copy as JSON
+            </button>
+          )}
+          <button
+            type="button"
+            data-changes
+            class="button"
+            disabled={isCut || whole.isMasked === true}
+            {...(isCut
+              ? { title: "The message is too large to produce from here." }
+              : whole.isMasked === true
+                ? { title: "Fields of this message are hidden." }
+                : {})}
+            onClick={() => setAgain(true)}
+          >
+            Produce again
+          </button>
+          <AsCode of={messageSnippets(topic, partition, offset)} />
+        </>
+      }
+    >
+      {whole === undefined ? (
+        state.value.problem === undefined ? (
+          <Waiting what="the message" />
+        ) : (
+          <ProblemNotice problem={state.value.problem} />
+        )
+      ) : (
+        <>
+          <p class="muted">
+            {format.fullTime(whole.timestamp)} ({whole.timestampType})
+            {whole.isMasked === true ? ". This console hides fields of the topic: ***" : ""}
+          </p>
+          <PayloadView payload={whole.key} label="key" />
+          <PayloadView key={`${partition} ${offset}`} payload={whole.value} label="value" />
+          <HeaderTable message={whole} />
+        </>
+      )}
+      <Before detail={detail?.message.offset === offset ? detail : undefined} onOpen={onOpen} />
+    </Dialog>
+  );
+}
+
+function HeaderTable({ message }: { message: MessageRow }): JSX.Element | null {
+  if (message.headers.length === 0) return null;
+  return (
+    <>
+      <h3>
+        Headers <span class="muted small">{format.count(message.headers.length)}</span>
+      </h3>
+      <div class="table-wrap">
+        <table class="even names">
+          <tbody>
+            {message.headers.map(({ key, value }, index) => (
+              <tr key={`${index} ${key}`}>
+                <td class="mono cell-name">{key}</td>
+                <td
+                  class={value.kind === "null" || value.kind === "binary" ? "mono muted" : "mono"}
+                >
+                  {headerText(value)}
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+    </>
+  );
+}
+
+/** The previous record with the same key, and the fields that changed. */
+function Before({
+  detail,
+  onOpen,
+}: {
+  detail: MessageDetail | undefined;
+  onOpen: (place: MessagePlace) => void;
+}): JSX.Element | null {
+  if (detail === undefined) return null;
+  const { message, previous } = detail;
+  if (message.key.kind === "null") return null;
+  if (previous === undefined) {
+    return (
+      <>
+        <h3>Changes</h3>
+        <p class="muted">
+          No record with the same key in the {format.plural(detail.scanned, "record")} before this
+          one.
+        </p>
+      </>
+    );
+  }
+  const changes = fieldChanges(contentOf(previous.value), contentOf(message.value));
+  return (
+    <>
+      <div class="row spread">
+        <h3>
+          Changes since the previous record of this key{" "}
+          <span class="muted small">
+            offset {format.count(previous.offset)}, {format.time(previous.timestamp)}
+          </span>
+        </h3>
+        <button type="button" class="button small" onClick={() => onOpen(previous)}>
+          Show previous
+        </button>
+      </div>
+      {changes.length === 0 ? (
+        <p class="muted">The value is the same.</p>
+      ) : (
+        <div class="table-wrap">
+          <table class="even">
+            <thead>
+              <tr>
+                <th>Field</th>
+                <th>Before</th>
+                <th>Now</th>
+              </tr>
+            </thead>
+            <tbody>
+              {changes.map((change) => (
+                <tr key={change.path} class={`diff-${change.kind}`}>
+                  <td class="mono cell-name">{change.path === "" ? "value" : change.path}</td>
+                  <td class="mono" style={{ overflowWrap: "anywhere" }}>
+                    {change.kind === "added" ? "–" : JSON.stringify(change.before)}
+                  </td>
+                  <td class="mono" style={{ overflowWrap: "anywhere" }}>
+                    {change.kind === "removed" ? "–" : JSON.stringify(change.after)}
+                  </td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+    </>
+  );
+}
+
+function contentOf({ kind, text }: Payload): unknown {
+  if (kind === "null") return null;
+  if (kind !== "json") return text;
+  try {
+    return parseJson(text);
+  } catch {
+    return text;
+  }
+}
+
+/** The message as in a download, but indented, and with a JSON value as JSON instead of a string. */
+function asJson(topic: string, message: MessageRow): string {
+  const { value } = message;
+  const line = JSON.parse(messageLine(topic, message)) as Record<string, unknown>;
+  const whole = value.kind === "json" ? { ...line, value: contentOf(value) } : line;
+  return JSON.stringify(whole, null, 2);
+}

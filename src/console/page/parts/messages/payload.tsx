@@ -1,0 +1,168 @@
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { Payload } from "../../../shared/api.ts";
+import * as format from "../../state/format.ts";
+import { parseJson } from "../../state/json.ts";
+import { copy } from "../code/code.tsx";
+import { JsonTree } from "./json-tree.tsx";
+
+/** Bytes per row in the hex view. */
+const HEX_ROW = 16;
+
+/** A key or a value in one line. */
+export function PayloadLine({
+  payload,
+  isValue = false,
+}: {
+  payload: Payload;
+  isValue?: boolean;
+}): JSX.Element {
+  if (payload.kind === "null") {
+    return isValue ? <span class="badge warn">tombstone</span> : <span class="muted">no key</span>;
+  }
+  if (payload.decoded !== undefined) {
+    const { text } = payload.decoded;
+    return (
+      <span class="message-value" title={text.slice(0, 600)}>
+        {text.slice(0, 400)}
+      </span>
+    );
+  }
+  if (payload.kind === "binary") {
+    return (
+      <span class="message-value muted" title={payload.undecodable}>
+        {format.bytes(payload.bytes)}: {hexOf(bytesOf(payload).subarray(0, 24), " ")}
+      </span>
+    );
+  }
+  return (
+    <span class="message-value" title={payload.text.slice(0, 600)}>
+      {payload.text === "" ? "(empty)" : visible(payload.text.slice(0, 400))}
+    </span>
+  );
+}
+
+type View = "tree" | "text" | "hex";
+
+const viewNames: Readonly<Record<View, string>> = { tree: "Tree", text: "Text", hex: "Hex" };
+
+/** A whole key or value: as a tree if it is JSON, as text, or in hex. */
+export function PayloadView({ payload, label }: { payload: Payload; label: string }): JSX.Element {
+  const { decoded, undecodable } = payload;
+  // With a schema, the text is the decoded form, and hex shows the bytes of the message.
+  const readable: Payload =
+    decoded === undefined
+      ? payload
+      : { kind: decoded.isCut ? "text" : "json", text: decoded.text, bytes: payload.bytes };
+  const views: readonly View[] =
+    readable.kind === "json"
+      ? ["tree", "text", "hex"]
+      : readable.kind === "text"
+        ? ["text", "hex"]
+        : ["hex"];
+  const [chosen, choose] = useState<View>(views[0] ?? "hex");
+  const view = views.includes(chosen) ? chosen : (views[0] ?? "hex");
+  const title = `${label.slice(0, 1).toUpperCase()}${label.slice(1)}`;
+  return (
+    <section class="payload">
+      <div class="row spread">
+        <h3>
+          {title}{" "}
+          <span class="muted small">
+            {payload.kind === "null" ? "" : format.bytes(payload.bytes)}
+            {payload.truncated === true ? ", only the beginning" : ""}
+          </span>
+        </h3>
+        {payload.kind === "null" ? null : (
+          <span class="row">
+            <button
+              type="button"
+              class="button small"
+              onClick={() =>
+                void copy(view === "hex" ? hexOf(bytesOf(payload), "") : readable.text)
+              }
+            >
+              Copy {label}
+            </button>
+            <span class="joined" role="group" aria-label={`${title} as`}>
+              {views.map((name) => (
+                <button
+                  key={name}
+                  type="button"
+                  class="button small"
+                  aria-pressed={name === view}
+                  onClick={() => choose(name)}
+                >
+                  {viewNames[name]}
+                </button>
+              ))}
+            </span>
+          </span>
+        )}
+      </div>
+      {undecodable === undefined ? null : (
+        <p class="muted small">It cannot be decoded: {undecodable}</p>
+      )}
+      {payload.kind === "null" ? (
+        <p class="muted">null</p>
+      ) : view === "tree" ? (
+        <JsonTree text={readable.text} />
+      ) : (
+        <pre
+          class={view === "hex" ? "code hex" : "code"}
+          tabIndex={0}
+          aria-label={view === "hex" ? `${label} in hex` : label}
+        >
+          {view === "hex" ? hexDump(bytesOf(payload)) : visible(prettyOf(readable))}
+        </pre>
+      )}
+    </section>
+  );
+}
+
+/** A header's value in one line. */
+export function headerText({ kind, text, bytes, truncated }: Payload): string {
+  if (kind === "null") return "null";
+  if (kind === "binary") {
+    const shown = hexOf(bytesOf({ kind, text, bytes }), " ");
+    return `${shown}${truncated === true ? " …" : ""}`;
+  }
+  return text === "" ? "(empty)" : text;
+}
+
+/** Marks the character that begins a terminal's colours, which is invisible itself. */
+function visible(text: string): string {
+  return text.replaceAll("\u001b", "␛");
+}
+
+function prettyOf({ kind, text }: Payload): string {
+  if (kind !== "json") return text;
+  try {
+    return JSON.stringify(parseJson(text), null, 2);
+  } catch {
+    return text;
+  }
+}
+
+function bytesOf({ kind, text }: Payload): Uint8Array {
+  if (kind !== "binary") return new TextEncoder().encode(text);
+  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+}
+
+function hexOf(bytes: Uint8Array, between: string): string {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(between);
+}
+
+function hexDump(bytes: Uint8Array): string {
+  const lines: string[] = [];
+  for (let at = 0; at < bytes.length; at += HEX_ROW) {
+    const row = bytes.subarray(at, at + HEX_ROW);
+    const text = Array.from(row, (byte) =>
+      byte >= 32 && byte < 127 ? String.fromCharCode(byte) : "·",
+    ).join("");
+    lines.push(
+      `${at.toString(16).padStart(6, "0")}  ${hexOf(row, " ").padEnd(HEX_ROW * 3)} ${text}`,
+    );
+  }
+  return lines.join("\n");
+}

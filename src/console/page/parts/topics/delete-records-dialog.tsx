@@ -1,0 +1,93 @@
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { RecordsDeleted, RecordsToDelete } from "../../../shared/api.ts";
+import { apiPath, call } from "../../state/api.ts";
+import * as format from "../../state/format.ts";
+import { deleteRecordsSnippets } from "../code/change-snippets.ts";
+import { AsCode } from "../code/code.tsx";
+import { Dialog } from "../common/dialog.tsx";
+import { showProblem, showToast } from "../common/toast.tsx";
+
+/** Deletes all records of a topic, or those of one partition before an offset. */
+export function DeleteRecordsDialog({
+  topic,
+  partitions,
+  onClose,
+  onDone,
+}: {
+  topic: string;
+  partitions: number;
+  onClose: () => void;
+  onDone: () => void;
+}): JSX.Element {
+  const [partition, setPartition] = useState("");
+  const [before, setBefore] = useState("");
+  const [typed, setTyped] = useState("");
+  const isAll = partition === "";
+  const records: RecordsToDelete = isAll
+    ? {}
+    : { partition: Number(partition), ...(before === "" ? {} : { before: Number(before) }) };
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    try {
+      const path = apiPath(["topics", topic, "delete-records"]);
+      const { deleted } = await call<RecordsDeleted>("POST", path, records);
+      showToast(`${format.plural(deleted, "record")} deleted`);
+      onDone();
+    } catch (thrown) {
+      showProblem(thrown);
+    }
+  };
+  return (
+    <Dialog title="Delete records" onClose={onClose}>
+      <form class="page" onSubmit={(event) => void submit(event)}>
+        <p>
+          This permanently deletes records of <strong>{topic}</strong>. The topic keeps its
+          settings, and groups keep their offsets.
+        </p>
+        <label class="field">
+          <span>Records of</span>
+          <select
+            class="input"
+            value={partition}
+            onChange={(event) => setPartition(event.currentTarget.value)}
+          >
+            <option value="">All partitions</option>
+            {Array.from({ length: partitions }, (_, index) => (
+              <option key={index} value={index}>
+                Partition {index}
+              </option>
+            ))}
+          </select>
+        </label>
+        {isAll ? (
+          <label class="field">
+            <span>Type the name of the topic to confirm</span>
+            <input
+              class="input"
+              value={typed}
+              onInput={(event) => setTyped(event.currentTarget.value)}
+            />
+          </label>
+        ) : (
+          <label class="field">
+            <span>First offset to keep (empty: delete all)</span>
+            <input
+              class="input"
+              type="number"
+              min={0}
+              value={before}
+              onInput={(event) => setBefore(event.currentTarget.value)}
+            />
+          </label>
+        )}
+        <div class="row">
+          <button type="submit" class="button danger" disabled={isAll && typed !== topic}>
+            Delete records
+          </button>
+          <AsCode of={deleteRecordsSnippets(topic, records)} />
+        </div>
+      </form>
+    </Dialog>
+  );
+}
