@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkLayers, findCycles, importsOf, type Layers } from "./check-layers.ts";
+import {
+  checkLayers,
+  findCycles,
+  importsOf,
+  readLayers,
+  readSources,
+  type Layers,
+  type SourceFile,
+} from "./check-layers.ts";
 
 const layers: Layers = {
   modules: { core: [], storage: ["core"], raft: ["core"], cli: ["core", "storage"] },
@@ -9,6 +17,8 @@ const layers: Layers = {
   reserved: { "src/storage/node": ["cli"] },
   entryPoints: ["src/index.ts"],
 };
+
+let sourcesOfConsole: SourceFile[] | undefined;
 
 const base = [
   { path: "src/core/a.ts", text: "export const a = 1;\n" },
@@ -108,3 +118,30 @@ test("all forms of imports are found, and nothing that only looks like one", () 
     ["five", "four", "one", "seven", "six", "three", "two"].map((name) => `src/core/${name}.ts`),
   );
 });
+
+for (const [kind, line] of [
+  ["an import", 'import { Frame } from "./frame.tsx";'],
+  ["an import of a type", 'import type { Frame } from "./frame.tsx";'],
+  ["a lazy import", 'const load = () => import("./frame.tsx");'],
+]) {
+  test(`${kind} that closes a cycle in the console's page is reported`, () => {
+    const folder = "src/console/page/parts/frame";
+    const changed = consoleSources().map(({ path, text }) => ({
+      path,
+      text: path === `${folder}/theme.ts` ? `${line}\n${text}` : text,
+    }));
+    assert.match(cyclesIn(changed).join("\n"), /^cycle: .*frame\.tsx → .*theme\.ts/);
+  });
+}
+
+test("the console's page has no cycle", () => {
+  assert.deepEqual(cyclesIn(consoleSources()), []);
+});
+
+function consoleSources(): SourceFile[] {
+  return (sourcesOfConsole ??= readSources().filter(({ path }) => path.startsWith("src/console/")));
+}
+
+function cyclesIn(files: readonly SourceFile[]): string[] {
+  return checkLayers(readLayers(), files).filter((complaint) => complaint.startsWith("cycle"));
+}

@@ -45,13 +45,13 @@ const importPatterns = [
 ];
 const reExportPattern = new RegExp(String.raw`^\s*export\s+${fromClause}["']`, "m");
 
-/** The relative imports of a file, without packages and Node's own modules. */
+/** The relative imports of a file, without packages, style sheets and Node's own modules. */
 export function importsOf(file: SourceFile): Import[] {
   const found: Import[] = [];
   for (const pattern of importPatterns) {
     for (const match of file.text.matchAll(pattern)) {
       const specifier = match[1] ?? "";
-      if (!specifier.startsWith(".")) continue;
+      if (!specifier.startsWith(".") || specifier.endsWith(".css")) continue;
       const target = join(dirname(file.path), specifier).replaceAll("\\", "/");
       const line = file.text.slice(0, match.index + match[0].length).split("\n").length;
       found.push({ target, line });
@@ -175,7 +175,7 @@ export function readLayers(): Layers {
 /** All TypeScript files with imports to check; the test of this file has imports in strings. */
 export function readSources(): SourceFile[] {
   return ["src", "bench", "test", "scripts", "examples"]
-    .flatMap((folder) => filesBelow(folder, ".ts"))
+    .flatMap((folder) => [".ts", ".tsx"].flatMap((ending) => filesBelow(folder, ending)))
     .filter((path) => path !== "scripts/check-layers.test.ts")
     .map((path) => ({ path, text: fs.readFileSync(join(root, path), "utf8") }));
 }
