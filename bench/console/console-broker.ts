@@ -4,7 +4,9 @@ import { createInterface } from "node:readline";
 import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { fileURLToPath } from "node:url";
-import { binary, root, run } from "../../scripts/lib.ts";
+import { rolldown } from "rolldown";
+import { asciiOnly, TARGET } from "../../scripts/bundle.ts";
+import { root } from "../../scripts/lib.ts";
 
 const source = fileURLToPath(new URL("broker.ts", import.meta.url));
 /** Beside `dist`, where the bundle looks for the page. */
@@ -17,23 +19,22 @@ export interface Pause {
   readonly cpuMs: number;
 }
 
-const bundleFlags = [
-  "--bundle",
-  "--splitting",
-  "--platform=node",
-  "--format=esm",
-  "--target=node22.15",
-  "--minify-whitespace",
-  "--minify-syntax",
-  "--packages=external",
-  "--log-level=warning",
-];
-
 /** Bundles `broker.ts` as `npm run build` bundles the command line, so that users' code is measured. */
 export async function bundleBroker(): Promise<void> {
   rmSync(bundle, { recursive: true, force: true });
-  const outcome = await run(binary("esbuild"), [source, ...bundleFlags, `--outdir=${bundle}`]);
-  if (outcome.code !== 0) throw new Error(outcome.output);
+  await using built = await rolldown({
+    input: source,
+    platform: "node",
+    external: /^[^./]/,
+    transform: { target: TARGET },
+    checks: { ineffectiveDynamicImport: false },
+    plugins: [asciiOnly],
+  });
+  await built.write({
+    dir: bundle,
+    format: "esm",
+    minify: { compress: true, mangle: false, codegen: true },
+  });
 }
 
 /** Starts and controls `broker.ts`. */
