@@ -41,6 +41,7 @@ import { Replicator } from "./replicator.ts";
 import { BATCH_BYTES_MAX, type Snapshot } from "./snapshot.ts";
 import { SnapshotCleaner, type SnapshotRetention } from "./snapshot-cleaner.ts";
 import type { RaftBatch, RaftListener, RecordCodec } from "./state-machine.ts";
+import type { Transition } from "./transitions.ts";
 import { supportedKraftVersions, VoterChanges } from "./voter-changes.ts";
 import {
   VoterHistory,
@@ -404,7 +405,7 @@ export class RaftDriver<T> implements AnsweringReplica {
     await new Promise<void>((resolve) => {
       const timer = this.#clock.setTimer(HAND_OVER_MAX_MS, resolve);
       this.#events.run(() => {
-        this.#raft.resign(this.#clock.monotonicMs());
+        this.#raft.resign(this.#clock.monotonicMs(), "this controller stops");
         this.#onHandedOver = () => {
           timer.cancel();
           resolve();
@@ -468,6 +469,7 @@ export class RaftDriver<T> implements AnsweringReplica {
     const ready = this.#raft.takeReady(this.#clock.monotonicMs());
     const { listener, self } = this.#options;
     const { election, truncateTo, elected, highWatermark, leader, fetchedSnapshot } = ready;
+    for (const transition of ready.transitions) this.#logTransition(transition);
     if (election !== undefined) this.#writeElection(election);
     if (truncateTo !== undefined) {
       this.#log.truncateTo(truncateTo);
@@ -478,7 +480,9 @@ export class RaftDriver<T> implements AnsweringReplica {
       this.#log.advanceHighWatermark(highWatermark);
       listener.commit(highWatermark);
       this.voterChanges.committed(highWatermark);
-      if (this.#raft.isRemovedLeader) this.#raft.resign(this.#clock.monotonicMs());
+      if (this.#raft.isRemovedLeader) {
+        this.#raft.resign(this.#clock.monotonicMs(), "it is no voter any more");
+      }
     }
     if (leader !== undefined) {
       this.#watchLeader(leader.epoch);
@@ -491,6 +495,15 @@ export class RaftDriver<T> implements AnsweringReplica {
     for (const request of ready.requests) this.#send(request);
     const steps = [election, truncateTo, elected, highWatermark, leader];
     return steps.some((step) => step !== undefined);
+  }
+
+  /** A quorum of one elects itself at every start, which is no news. */
+  #logTransition({ from, to, epoch, reason }: Transition): void {
+    const { logger, self } = this.#options;
+    const level = this.voters.isOnlyVoter(self) ? "debug" : "info";
+    logger[level](
+      `node ${self.id} is ${to} in epoch ${epoch} of the quorum, was ${from}: ${reason}`,
+    );
   }
 
   #writeElection(election: ElectionState): void {

@@ -1,8 +1,12 @@
 import { ZERO_UUID } from "../core/uuid.ts";
 import type { LogOutline } from "./epochs.ts";
 import type { FetchRequest, FetchResponse, LeaderView, RaftError } from "./messages.ts";
+import type { RaftTimeouts } from "./raft-options.ts";
 import type { Leader, Progress, RaftState } from "./states.ts";
 import type { ReplicaKey, VoterSet } from "./voter-set.ts";
+
+/** A majority must fetch within this many fetch timeouts, as in Kafka. */
+const CHECK_QUORUM_FACTOR = 1.5;
 
 /** The parts of the consensus that answers to fetches need. */
 export interface FetchSource {
@@ -34,6 +38,16 @@ export function trackReplica(state: Leader, key: ReplicaKey): Progress {
     state.progress.set(name, progress);
   }
   return progress;
+}
+
+/** By when a majority must have fetched, or the leader resigns. */
+export function checkQuorumDeadlineMs(timeouts: RaftTimeouts, startMs: number): number {
+  return startMs + timeouts.fetchTimeoutMs * CHECK_QUORUM_FACTOR;
+}
+
+/** Since when the leader waits for a majority to fetch. */
+export function checkQuorumStartMs(timeouts: RaftTimeouts, deadlineMs: number): number {
+  return deadlineMs - timeouts.fetchTimeoutMs * CHECK_QUORUM_FACTOR;
 }
 
 /** Whether a majority of the voters, with this one if it is a voter, has fetched since then. */
@@ -70,6 +84,14 @@ export function committedOffset(
   return committed === undefined || committed < 0 ? undefined : committed;
 }
 
+/**
+ * Whether the log up to `endOffset` has a record of the leader's own epoch. Until a majority has such a record, a node
+ * with a later last epoch can be elected and overwrite the older records, however many replicas have them.
+ */
+export function hasCommittedInEpoch(state: Leader, endOffset: number): boolean {
+  return endOffset > state.epochStartOffset;
+}
+
 /** The refusal of a fetch, if there is one. It names the leader: this is how replicas find it. */
 export function checkFetch(source: FetchSource, request: FetchRequest): FetchResponse | undefined {
   const { state } = source;
@@ -94,7 +116,7 @@ export function leaderError(state: RaftState, epoch: number): RaftError {
  */
 export function reportedHighWatermark({ state, highWatermark }: FetchSource): number {
   if (highWatermark === undefined) return -1;
-  return state.kind === "leader" && highWatermark <= state.epochStartOffset ? -1 : highWatermark;
+  return state.kind === "leader" && !hasCommittedInEpoch(state, highWatermark) ? -1 : highWatermark;
 }
 
 /** The answer to a fetch by the present state of the log. */

@@ -128,7 +128,7 @@ test("a leader that resigns hands over within a fraction of the fetch timeout", 
     cluster.run(10_000);
     const first = cluster.leader!;
     const { epoch } = first.raft!;
-    first.raft!.resign(cluster.nowMs);
+    first.raft!.resign(cluster.nowMs, "it stops");
     first.settle();
     cluster.run(1_500);
     assert.ok(cluster.leader !== undefined && cluster.leader.raft!.epoch > epoch);

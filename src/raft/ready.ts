@@ -1,6 +1,7 @@
 import type { OffsetAndEpoch } from "./epochs.ts";
 import type { OutboundRequest } from "./messages.ts";
 import type { ElectionState } from "./quorum-state.ts";
+import type { Transition } from "./transitions.ts";
 
 /**
  * What the driver must do now, in this order: make `election` durable, truncate the log, append the first
@@ -18,6 +19,8 @@ export interface Ready {
   readonly leader: { readonly leaderId: number | undefined; readonly epoch: number } | undefined;
   /** Set if it has moved. */
   readonly highWatermark: number | undefined;
+  /** The changes of state, in order, for the log. */
+  readonly transitions: readonly Transition[];
 }
 
 export interface Elected {

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { ControlRecord } from "./control-records.ts";
-import { progressOf } from "./leader.ts";
+import { hasCommittedInEpoch, progressOf } from "./leader.ts";
 import type { RaftError } from "./messages.ts";
 import type { Raft } from "./raft.ts";
 import { sameReplica, VoterSet, type ReplicaKey, type Voter } from "./voter-set.ts";
@@ -218,7 +218,10 @@ export class VoterChanges {
     const { state, highWatermark = 0 } = raft;
     if (state.kind !== "leader") return notLeader;
     if (this.#isAsking) return timedOut("another voter is being added");
-    if (highWatermark <= state.epochStartOffset) return timedOut("the leader was elected just now");
+    // An earlier leader may have begun another change. With both, two majorities could have no voter in common.
+    if (!hasCommittedInEpoch(state, highWatermark)) {
+      return timedOut("the leader was elected just now");
+    }
     if (!raft.voters.isLastCommitted(highWatermark)) {
       return timedOut("the last change of the voters is not committed yet");
     }
