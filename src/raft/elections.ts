@@ -16,7 +16,7 @@ import { Votes, type Candidate, type Prospective, type RaftState } from "./state
 import { brokenRule, type Transition } from "./transitions.ts";
 import { answerPreVote, answerVote, illegalVote } from "./vote.ts";
 import {
-  sameReplica,
+  namesReplica,
   type ReplicaKey,
   type VoterEndpoint,
   type VoterHistory,
@@ -126,7 +126,7 @@ export class Elections {
    */
   #mayStandAgain(leaderId: number | undefined, voted: ReplicaKey | undefined): boolean {
     if (leaderId !== undefined || !this.isVoter) return false;
-    return voted !== undefined && sameReplica(voted, this.#self);
+    return voted !== undefined && namesReplica(voted, this.#self);
   }
 
   /** Handles the timer, if it has expired. */
@@ -215,10 +215,12 @@ export class Elections {
     }
   }
 
+  /**
+   * A node on a new disk does not vote in place of the voter that had the old one. Its log is empty, so it would elect a
+   * candidate that lacks committed records.
+   */
   #isMe(key: ReplicaKey | undefined): boolean {
-    if (key === undefined) return true;
-    if (key.id !== this.#self.id) return false;
-    return this.#voters.kraftVersion === 0 || key.directoryId === this.#self.directoryId;
+    return key === undefined || namesReplica(key, this.#self);
   }
 
   // ---- news of leaders
@@ -240,7 +242,7 @@ export class Elections {
     this.learnLeader({ ...request, leaderEndpoints: [] }, nowMs);
     const state = this.#state;
     if (state.kind === "follower" && state.leaderId === request.leaderId) {
-      const place = request.successors.findIndex(({ id }) => id === this.#self.id);
+      const place = request.successors.findIndex((key) => this.#isMe(key));
       state.fetchDeadlineMs = nowMs + this.#successionMs(place, request.successors.length);
     }
     return answer("NONE");

@@ -1,6 +1,6 @@
 import { electionStateOf, type ElectionState } from "./quorum-state.ts";
 import type { RaftState } from "./states.ts";
-import { sameReplica, type ReplicaKey } from "./voter-set.ts";
+import { namesReplica, type ReplicaKey } from "./voter-set.ts";
 
 /** The kind of a state. A process is `starting` until it has taken up the content of the file quorum-state. */
 export type StateKind = RaftState["kind"] | "starting";
@@ -79,5 +79,5 @@ export function brokenRule(node: NodeBefore, next: RaftState): string | undefine
 function keepsPromises(before: ElectionState, after: ElectionState, self: ReplicaKey): boolean {
   if (before.leaderId !== undefined && before.leaderId !== after.leaderId) return false;
   if (before.voted === undefined || after.leaderId === self.id) return true;
-  return after.voted !== undefined && sameReplica(before.voted, after.voted);
+  return after.voted !== undefined && namesReplica(before.voted, after.voted);
 }

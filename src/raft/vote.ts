@@ -1,7 +1,7 @@
 import type { LogOutline } from "./epochs.ts";
 import type { VoteRequest } from "./messages.ts";
 import type { RaftState } from "./states.ts";
-import { sameReplica } from "./voter-set.ts";
+import { namesReplica } from "./voter-set.ts";
 
 /** Whether the request contradicts itself; the answer is INVALID_REQUEST. */
 export function illegalVote(request: VoteRequest): boolean {
@@ -11,10 +11,13 @@ export function illegalVote(request: VoteRequest): boolean {
   return request.preVote ? request.lastEpoch > request.epoch : request.lastEpoch >= request.epoch;
 }
 
-/** Grants one vote per epoch, to a log at least as complete as ours, and none if the epoch has a leader. */
+/**
+ * A second vote in an epoch could elect two leaders, and a vote for a shorter log a leader without committed records.
+ * Grants one vote per epoch, to a log at least as complete as ours, and none if the epoch has a leader.
+ */
 export function answerVote(state: RaftState, log: LogOutline, request: VoteRequest): boolean {
   if (state.kind !== "unattached" && state.kind !== "prospective") return false;
-  if (state.voted !== undefined) return sameReplica(state.voted, request.candidate);
+  if (state.voted !== undefined) return namesReplica(state.voted, request.candidate);
   if (state.leaderId !== undefined) return false;
   return log.isUpToDate(request.lastEpoch, request.lastOffset);
 }

@@ -11,6 +11,11 @@ export function sameReplica(a: ReplicaKey, b: ReplicaKey): boolean {
   return a.id === b.id && a.directoryId === b.directoryId;
 }
 
+/** Whether `name` stands for this replica. A name without a directory id matches every directory of its node. */
+export function namesReplica(name: ReplicaKey, replica: ReplicaKey): boolean {
+  return name.directoryId === ZERO_UUID ? name.id === replica.id : sameReplica(name, replica);
+}
+
 /** The address of a voter on one of its controller listeners. */
 export interface VoterEndpoint {
   readonly name: string;
@@ -59,8 +64,7 @@ export class VoterSet {
   /** Static voters have no directory ids, so an entry matches every directory of its node. */
   isVoter(key: ReplicaKey): boolean {
     const voter = this.voter(key.id);
-    if (voter === undefined) return false;
-    return voter.directoryId === ZERO_UUID || voter.directoryId === key.directoryId;
+    return voter !== undefined && namesReplica(voter, key);
   }
 
   isOnlyVoter(key: ReplicaKey): boolean {
