@@ -230,6 +230,7 @@ export class Elections {
       return { kind: "begin-quorum-epoch", error, ...this.leaderView() };
     };
     if (request.epoch < this.#state.epoch) return answer("FENCED_LEADER_EPOCH");
+    if (request.leaderId < 0) return answer("INVALID_REQUEST");
     this.learnLeader(request, nowMs);
     return answer(this.#isMe(request.voter) ? "NONE" : "INVALID_VOTER_KEY");
   }
@@ -239,6 +240,7 @@ export class Elections {
       return { kind: "end-quorum-epoch", error, ...this.leaderView() };
     };
     if (request.epoch < this.#state.epoch) return answer("FENCED_LEADER_EPOCH");
+    if (request.leaderId < 0) return answer("INVALID_REQUEST");
     this.learnLeader({ ...request, leaderEndpoints: [] }, nowMs);
     const state = this.#state;
     if (state.kind === "follower" && state.leaderId === request.leaderId) {

@@ -77,7 +77,7 @@ export function leaderViewOf(
   const leaderEndpoints: VoterEndpoint[] = nodes
     .filter(({ nodeId }) => nodeId === leaderId)
     .map(({ host, port }) => ({ name: listenerName, host, port }));
-  const isKnown = leaderId !== NO_NODE;
+  const isKnown = leaderId >= 0;
   return { epoch: leaderEpoch, leaderId: isKnown ? leaderId : undefined, leaderEndpoints };
 }
 
