@@ -265,14 +265,14 @@ export class Elections {
     // Only votes make this node the leader, not the word of another node.
     if (leaderId === undefined || leaderId === this.#self.id) {
       if (isLater) this.#becomeUnattached(epoch, nowMs, "another node knows a later epoch");
-    } else if (isLater || this.#isLookingFor(leaderId)) {
+    } else if (isLater || this.#isLookingFor(leaderId, view.leaderEndpoints)) {
       const leaderEndpoints = this.#endpointsOf(leaderId, view.leaderEndpoints);
       this.#becomeFollower({ epoch, leaderId, leaderEndpoints }, nowMs, `node ${leaderId} leads`);
     }
   }
 
   /** Whether this node begins to follow when it hears that `leaderId` leads its own epoch. */
-  #isLookingFor(leaderId: number): boolean {
+  #isLookingFor(leaderId: number, named: readonly VoterEndpoint[]): boolean {
     const state = this.#state;
     const known = this.leaderId;
     // The logs of two leaders differ at the same offset and epoch, so no truncation could repair them.
@@ -281,6 +281,7 @@ export class Elections {
       known,
       claimed: leaderId,
     });
+    if (state.kind === "follower") return state.leaderEndpoints.length === 0 && named.length > 0;
     // A prospective node has given up on the leader that it knows.
     if (state.kind === "prospective") return known === undefined;
     return state.kind === "unattached" || state.kind === "candidate";
