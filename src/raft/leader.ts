@@ -21,12 +21,14 @@ export interface FetchSource {
  * its disk follows as another replica, which does not count for it.
  */
 export function progressOf(state: Leader, key: ReplicaKey): Progress | undefined {
-  const exact = state.progress.get(`${key.id}/${key.directoryId}`);
-  if (exact !== undefined || key.directoryId !== ZERO_UUID) return exact;
+  if (key.directoryId !== ZERO_UUID) return state.progress.get(`${key.id}/${key.directoryId}`);
+  // The directory that fetched last counts: records on a disk that the voter has lost are no replicas.
+  let latest: Progress | undefined;
   for (const progress of state.progress.values()) {
-    if (progress.key.id === key.id) return progress;
+    if (progress.key.id !== key.id) continue;
+    if ((progress.lastFetchMs ?? 0) >= (latest?.lastFetchMs ?? 0)) latest = progress;
   }
-  return undefined;
+  return latest;
 }
 
 /** The leader's record of a replica, made when it is first heard of. */
