@@ -359,6 +359,8 @@ export class Raft {
     if (state === undefined) return;
     this.#heardFromLeader(state, nowMs);
     state.hasFetched = true;
+    const cutsLog = answer.diverging !== undefined || answer.snapshot !== undefined;
+    if (cutsLog && !this.#endsAsAsked(request)) return;
     if (answer.diverging !== undefined) this.#truncate(answer.diverging);
     else if (answer.snapshot !== undefined) {
       // A repeated answer does not start the transfer again.
@@ -368,6 +370,14 @@ export class Raft {
       const reached = Math.min(answer.highWatermark, this.log.endOffset);
       if (reached > (this.#highWatermark ?? -1)) this.#moveHighWatermark(reached);
     }
+  }
+
+  /**
+   * Whether the log still ends where it did when the fetch was sent. A fetch through a bootstrap server can be overtaken
+   * by later ones, and its answer would cut off records that the leader has counted as replicated since.
+   */
+  #endsAsAsked({ fetchOffset, lastFetchedEpoch }: FetchRequest): boolean {
+    return fetchOffset === this.log.endOffset && lastFetchedEpoch === this.log.lastEpoch;
   }
 
   #heardFromLeader(state: Follower, nowMs: number): void {
