@@ -6,6 +6,7 @@ import type { FetchRequest, FetchResponse, FetchSnapshotRequest } from "./messag
 import type { MetadataDirectory } from "./metadata-directory.ts";
 import type { AnsweredFetch, FetchedSnapshotBytes } from "./peer-fetch-messages.ts";
 import type { Raft } from "./raft.ts";
+import { BOOTSTRAP_SNAPSHOT, compareSnapshots } from "./snapshot.ts";
 
 /** What a fetch may take, besides what the consensus decides. */
 export interface FetchLimits {
@@ -83,7 +84,9 @@ export class LogServer {
     assert(response?.kind === "fetch-snapshot", "the fetch of a snapshot has another answer");
     if (response.error !== "NONE") return { answer: response, bytes: NO_BYTES };
     const { snapshot, position } = request;
-    const read = this.#directory.readBytes(snapshot, position, maxBytes);
+    // The snapshot of formatting is no part of the log: the first leader appends its records.
+    const isBootstrap = compareSnapshots(snapshot, BOOTSTRAP_SNAPSHOT) === 0;
+    const read = isBootstrap ? undefined : this.#directory.readBytes(snapshot, position, maxBytes);
     if (read === undefined) {
       return { answer: { ...response, error: "SNAPSHOT_NOT_FOUND" }, bytes: NO_BYTES };
     }

@@ -156,7 +156,9 @@ export class MetadataDirectory {
     const file = this.#disk.open(path, "read");
     try {
       const sizeBytes = file.size();
-      const bytes = Buffer.alloc(Math.max(0, Math.min(maxBytes, sizeBytes - position)));
+      const wantedBytes = Math.min(maxBytes, sizeBytes - position);
+      if (position < 0 || wantedBytes <= 0) return { bytes: Buffer.alloc(0), sizeBytes };
+      const bytes = Buffer.alloc(wantedBytes);
       const length = file.read(bytes, 0, bytes.length, position);
       return { bytes: bytes.subarray(0, length), sizeBytes };
     } finally {
