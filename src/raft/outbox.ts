@@ -52,16 +52,14 @@ export class Outbox {
   }
 
   /** A request has its answer, `undefined` if there was none. */
-  settled(to: number, request: RaftRequest, answer: RaftResponse | undefined, nowMs: number): void {
+  settled(to: number, answer: RaftResponse | undefined, nowMs: number): void {
     const destination = this.#destination(to);
     destination.inFlight = false;
-    const isUnreachable = answer === undefined || answer.error === "BROKER_NOT_AVAILABLE";
-    // Without a leader every controller refuses fetches at once, until the election is over.
-    const isRefused = request.kind === "fetch" && answer?.error !== "NONE";
-    if (isUnreachable || isRefused) {
+    // A refusal comes at once, and would come again: for example from every controller until an election is over.
+    if (answer?.error !== "NONE") {
       destination.notBeforeMs = Math.max(destination.notBeforeMs, nowMs + this.#retryBackoffMs);
     }
-    this.#leaderUnreachable = isUnreachable;
+    this.#leaderUnreachable = answer === undefined || answer.error === "BROKER_NOT_AVAILABLE";
   }
 
   /** Takes the requests that must be sent now. */

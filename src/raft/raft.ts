@@ -211,7 +211,7 @@ export class Raft {
     answer: RaftResponse | undefined,
     nowMs: number,
   ): void {
-    this.#outbox.settled(to, request, answer, nowMs);
+    this.#outbox.settled(to, answer, nowMs);
     if (answer === undefined) return;
     this.#elections.learnLeader(answer, nowMs);
     switch (request.kind) {
