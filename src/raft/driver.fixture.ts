@@ -144,7 +144,7 @@ export class QuorumMember {
       logger: silentLogger,
       log,
       folder: manager.metadataFolder,
-      self: { id: this.id, directoryId: ZERO_UUID },
+      self: { id: this.id, directoryId: `directory${this.id}AAAAAAAAAAAA` },
       selfEndpoints: [endpointOf(this.id)],
       staticVoters: this.#quorum.voters,
       codec: { encode: (text) => Buffer.from(text), decode: (bytes) => bytes.toString() },

@@ -1,3 +1,4 @@
+import { ZERO_UUID } from "../core/uuid.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { ControlRecord } from "./control-records.ts";
 import { hasCommittedInEpoch, progressOf } from "./leader.ts";
@@ -77,6 +78,10 @@ export class VoterChanges {
     timeoutMs = COMMIT_MS_MAX,
   ): Promise<VoterChangeResult> {
     const name = nameOf(voter);
+    // Such an entry would match every directory of the node, so it could vote again after it has lost its disk.
+    if (voter.directoryId === ZERO_UUID) {
+      return { error: "INVALID_REQUEST", message: `controller ${voter.id} has no directory id` };
+    }
     const refusal = this.#refusal() ?? this.#duplicate(voter);
     if (refusal !== undefined) return refusal;
     const range = await this.#ask(voter);
@@ -87,10 +92,7 @@ export class VoterChanges {
     if (later !== undefined) return later;
     const { raft } = this.#options;
     const { kraftVersion } = raft.voters;
-    if (range.min > kraftVersion || range.max < kraftVersion) {
-      const message = `controller ${name} does not support kraft.version ${kraftVersion}`;
-      return { error: "INVALID_REQUEST", message };
-    }
+    if (!supports(range, kraftVersion)) return unsupported(voter, kraftVersion);
     if (!this.#isCaughtUp(voter)) {
       return timedOut(`controller ${name} does not have the whole metadata log yet`);
     }
@@ -126,6 +128,8 @@ export class VoterChanges {
     if (known === undefined || !(isStatic || sameReplica(known, voter))) {
       return { error: "VOTER_NOT_FOUND", message: `${nameOf(voter)} is not among the voters` };
     }
+    const range = { min: voter.kraftVersionMin, max: voter.kraftVersionMax };
+    if (!supports(range, kraftVersion)) return unsupported(voter, kraftVersion);
     if (isStatic) {
       this.#describedNow().set(voter.id, voter);
       return done;
@@ -175,7 +179,6 @@ export class VoterChanges {
   }
 
   #settle(resultOf: (change: WaitingChange) => VoterChangeResult | undefined): void {
-    if (this.#waiting.length === 0) return;
     this.#waiting = this.#waiting.filter((change) => {
       const result = resultOf(change);
       if (result === undefined) return true;
@@ -267,6 +270,15 @@ const notCommitted = timedOut("the change is in the log, but not committed yet")
 
 function timedOut(message: string): VoterChangeResult {
   return { error: "REQUEST_TIMED_OUT", message };
+}
+
+function supports({ min, max }: KraftVersionRange, kraftVersion: number): boolean {
+  return min <= kraftVersion && kraftVersion <= max;
+}
+
+function unsupported(key: ReplicaKey, kraftVersion: number): VoterChangeResult {
+  const message = `controller ${nameOf(key)} does not support kraft.version ${kraftVersion}`;
+  return { error: "INVALID_REQUEST", message };
 }
 
 /** Whether a voter's entry in the voter set is as it describes itself. */
