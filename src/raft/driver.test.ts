@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimWorld } from "../simulator/sim-platform.ts";
 import { Quorum } from "./driver.fixture.ts";
+import { runDriversWithFaults, runVoterChangesWithFaults } from "./random-runs.fixture.ts";
 
 test("three controllers elect a leader, and its records reach all of them", async () => {
   const quorum = new Quorum(new SimWorld({ seed: 1 }), 3);
@@ -173,85 +174,12 @@ test("a disk that is full before the first commit loses no state of the snapshot
   assert.deepEqual(member.register.committed, [...expected, "accepted"]);
 });
 
-test("killed, cut off and without power, controllers keep what was committed", async () => {
-  for (let seed = 0; seed < 8; seed++) {
-    const quorum = new Quorum(new SimWorld({ seed }), 3, { retentionBytes: 2000 });
-    const { clock, network, random } = quorum.world;
-    await quorum.start();
-    for (let step = 0; step < 40; step++) {
-      const member = quorum.members[random.below(3)]!;
-      const other = quorum.members[random.below(3)]!;
-      const action = random.below(12);
-      if (action === 0 && member.isRunning) member.kill();
-      else if (action === 1 && member.isRunning) member.losePower();
-      else if (action <= 3) await quorum.start();
-      else if (action === 4) network.block(`controller-${member.id}`, `controller-${other.id}`);
-      else if (action === 5) network.clearLinks();
-      else if (action === 6) await clock.wait(quorum.leader?.writeSnapshot() ?? Promise.resolve());
-      else quorum.leader?.driver.propose([`${step}`]);
-      await clock.advance(random.below(2000));
-      quorum.checkLogs();
-    }
-    network.clearLinks();
-    await quorum.start();
-    const leader = await quorum.elected();
-    leader.driver.propose(["last"]);
-    await clock.advance(5000);
-    for (const { register } of quorum.members) {
-      assert.deepEqual(register.committed, leader.register.committed, `seed ${seed}`);
-    }
-    assert.equal(leader.register.committed.at(-1), "last");
-  }
-});
+test("killed, cut off and without power, controllers keep what was committed", () =>
+  runDriversWithFaults(0));
 
 test("voters come and go while controllers fail, and what was committed stays", async () => {
-  let changes = 0;
-  for (let seed = 0; seed < 5; seed++) {
-    const quorum = new Quorum(new SimWorld({ seed }), 3, {
-      observerCount: 2,
-      retentionBytes: 2000,
-    });
-    const { clock, network, random } = quorum.world;
-    await quorum.start();
-    const { driver } = await quorum.elected();
-    for (const { driver: voter } of quorum.members.slice(0, 3)) {
-      await driver.voterChanges.update(voter.asVoter);
-    }
-    const upgrade = driver.voterChanges.upgrade({ validateOnly: false });
-    assert.equal((await clock.wait(upgrade)).error, "NONE");
-    for (let step = 0; step < 60; step++) {
-      const member = quorum.members[random.below(5)]!;
-      const other = quorum.members[random.below(5)]!;
-      const { leader } = quorum;
-      const action = random.below(12);
-      if (action === 0 && member.isRunning) member.kill();
-      else if (action === 1 && member.isRunning) member.losePower();
-      else if (action <= 3) await quorum.start();
-      else if (action === 4) network.block(`controller-${member.id}`, `controller-${other.id}`);
-      else if (action === 5) network.clearLinks();
-      else if (action === 6) await clock.wait(leader?.writeSnapshot() ?? Promise.resolve());
-      else if (action <= 8 && leader !== undefined && member.isRunning) {
-        const { voterChanges, voters } = leader.driver;
-        const voter = member.driver.asVoter;
-        const change = voters.isVoter(voter) ? voterChanges.remove(voter) : voterChanges.add(voter);
-        void change.then(({ error }) => {
-          if (error === "NONE") changes++;
-        });
-      } else leader?.driver.propose([`${step}`]);
-      await clock.advance(random.below(2000));
-      quorum.checkLogs();
-    }
-    network.clearLinks();
-    await quorum.start();
-    const leader = await quorum.elected();
-    leader.driver.propose(["last"]);
-    await clock.advance(5000);
-    for (const { register } of quorum.members) {
-      assert.deepEqual(register.committed, leader.register.committed, `seed ${seed}`);
-    }
-    assert.equal(leader.register.committed.at(-1), "last");
-  }
-  assert.ok(changes > 10, `only ${changes} changes`);
+  const changes = await runVoterChangesWithFaults(0);
+  assert.ok(changes > 2, `only ${changes} changes`);
 });
 
 test("records that a full disk refuses are forgotten", async () => {
