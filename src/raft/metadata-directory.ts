@@ -62,7 +62,10 @@ export class MetadataDirectory {
     staticVoterIds: readonly number[],
   ): void {
     const content = encodeQuorumState(state, kraftVersion, staticVoterIds);
-    writeFileAtomically(this.#disk, `${this.path}/${QUORUM_STATE_FILE}`, content);
+    const path = `${this.path}/${QUORUM_STATE_FILE}`;
+    // The name of a new folder is not on disk before the log's first flush, and the vote would be lost with the folder.
+    if (this.#disk.status(path) === undefined) this.#disk.syncDirectory(parentOf(this.path));
+    writeFileAtomically(this.#disk, path, content);
   }
 
   /** The finished snapshots, oldest first, without the one of formatting (0-0). */
