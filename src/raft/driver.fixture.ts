@@ -26,7 +26,10 @@ import { logConfig, settings } from "../storage/storage.fixture.ts";
 import { silentLogger } from "../telemetry/logger.ts";
 import { FakeBroker } from "../wire/fake-broker.fixture.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
-import { RaftDriver } from "./driver.ts";
+import { ProcessWatch } from "../wire/process-watch.ts";
+import { RaftDriver, type RaftDriverOptions } from "./driver.ts";
+import { loggerInto, textCodec } from "./metadata-log.fixture.ts";
+import { key } from "./node.fixture.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import { PeerRequests, type AnsweringReplica } from "./peer-requests.ts";
 import { Peers } from "./peers.ts";
@@ -94,6 +97,10 @@ export class Register implements RaftListener<string> {
 /** A controller without a state machine of its own: a real driver, log and connections on a simulated host. */
 export class QuorumMember {
   readonly id: number;
+  /** The log lines of its driver. */
+  readonly lines: string[] = [];
+  /** The APIs of the requests that it has received since its start. */
+  asked: readonly string[] = [];
   readonly #quorum: Quorum;
   readonly #host: SimHost;
   #running:
@@ -127,7 +134,7 @@ export class QuorumMember {
     return this.#running;
   }
 
-  async start(): Promise<void> {
+  async start(changes: Partial<RaftDriverOptions<string>> = {}): Promise<void> {
     const { platform } = this.#host.start();
     const { network } = platform;
     const manager = LogManager.open({
@@ -141,21 +148,30 @@ export class QuorumMember {
     const register = new Register();
     const driver = RaftDriver.open<string>({
       platform,
-      logger: silentLogger,
+      logger: loggerInto(this.lines),
       log,
       folder: manager.metadataFolder,
-      self: { id: this.id, directoryId: `directory${this.id}AAAAAAAAAAAA` },
+      self: key(this.id),
       selfEndpoints: [endpointOf(this.id)],
       staticVoters: this.#quorum.voters,
-      codec: { encode: (text) => Buffer.from(text), decode: (bytes) => bytes.toString() },
+      codec: textCodec,
       listener: register,
-      peers: peersOf(this.id, this.#quorum.ids, platform, this.#quorum.timeouts),
+      peers: peersOf(
+        this.id,
+        this.#quorum.ids,
+        platform,
+        this.#quorum.timeouts,
+        this.#quorum.watches,
+      ),
       timeouts: this.#quorum.timeouts,
       retention: this.#quorum.retention,
       onFatal: (error) => assert.fail(error),
+      ...changes,
     });
     this.#running = { driver, log, register };
-    serveQuorum(driver, await FakeBroker.start(network, hostOf(this.id), PORT));
+    const listener = await FakeBroker.start(network, hostOf(this.id), PORT);
+    serveQuorum(driver, listener);
+    this.asked = listener.asked;
   }
 
   /** Writes a snapshot of all that is committed. */
@@ -188,6 +204,7 @@ export function peersOf(
   ids: readonly number[],
   platform: Platform,
   { fetchTimeoutMs } = defaultTimeouts,
+  watches = false,
 ): Peers {
   return new Peers({
     connections: new PeerConnections({
@@ -200,6 +217,7 @@ export function peersOf(
     bootstrapServers: ids.filter((other) => other !== id).map(endpointOf),
     logger: silentLogger,
     fetchTimeoutMs,
+    watch: watches ? (watched) => new ProcessWatch({ ...platform, ...watched }) : undefined,
   });
 }
 
@@ -250,6 +268,8 @@ export class Quorum {
   readonly members: readonly QuorumMember[];
   readonly retention: { readonly bytes: number; readonly ms: number };
   readonly timeouts: RaftTimeouts;
+  /** Whether followers notice the end of the leader's process. */
+  readonly watches: boolean;
 
   constructor(
     world: SimWorld,
@@ -258,9 +278,11 @@ export class Quorum {
       readonly observerCount?: number;
       readonly retentionBytes?: number;
       readonly timeouts?: Partial<RaftTimeouts>;
+      readonly watches?: boolean;
     } = {},
   ) {
     this.world = world;
+    this.watches = options.watches ?? false;
     this.timeouts = { ...defaultTimeouts, ...options.timeouts };
     this.retention = { bytes: options.retentionBytes ?? -1, ms: -1 };
     this.ids = Array.from({ length: voterCount }, (_, index) => index + 1);

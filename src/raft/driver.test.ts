@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { SimConnection } from "../simulator/sim-network.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
-import { Quorum } from "./driver.fixture.ts";
+import { hostOf, PORT, Quorum } from "./driver.fixture.ts";
 import { runDriversWithFaults, runVoterChangesWithFaults } from "./random-runs.fixture.ts";
 
 test("three controllers elect a leader, and its records reach all of them", async () => {
@@ -193,3 +194,78 @@ test("records that a full disk refuses are forgotten", async () => {
   await quorum.world.clock.advance(1000);
   assert.deepEqual(leader.register.committed, ["accepted"]);
 });
+
+test("a leader that stops waits a second for voters that do not answer, and a follower does not wait", async () => {
+  const quorum = new Quorum(new SimWorld({ seed: 5 }), 3);
+  const { clock } = quorum.world;
+  await quorum.start();
+  const leader = await quorum.elected();
+  const durations: number[] = [];
+  for (const member of [...quorum.members.filter((other) => other !== leader), leader]) {
+    const startMs = clock.monotonicMs();
+    await clock.wait(member.stop());
+    durations.push(Math.round((clock.monotonicMs() - startMs) / 500) * 500);
+  }
+  assert.deepEqual(durations, [0, 0, 1000]);
+  assert.ok(leader.lines.some((line) => line.endsWith("was leader: this controller stops")));
+});
+
+test("only the voters watch the leader's process, and elect the next one long before the fetch timeout", async () => {
+  const quorum = new Quorum(new SimWorld({ seed: 3 }), 3, { observerCount: 1, watches: true });
+  const { clock, network } = quorum.world;
+  await quorum.start();
+  const first = await quorum.elected();
+  await clock.advance(1000);
+  const toLeader = ({ remoteAddress, remotePort }: SimConnection): boolean =>
+    remoteAddress === hostOf(first.id) && remotePort === PORT;
+  // Three fetch, and two of them watch.
+  assert.equal(network.connections().filter(toLeader).length, 5);
+  first.kill();
+  await clock.advance(500);
+  assert.notEqual(quorum.leader, undefined);
+});
+
+/** Three voters that have become dynamic by describing themselves to the leader, and one observer. */
+async function dynamicQuorum() {
+  const quorum = new Quorum(new SimWorld({ seed: 1 }), 3, { observerCount: 1 });
+  const { clock } = quorum.world;
+  await quorum.start();
+  const leader = await quorum.elected();
+  const { voterChanges } = leader.driver;
+  for (const { driver } of quorum.members.slice(0, 3)) await voterChanges.update(driver.asVoter);
+  assert.equal((await clock.wait(voterChanges.upgrade({ validateOnly: false }))).error, "NONE");
+  return { quorum, clock, leader, voterChanges, observer: quorum.members[3]! };
+}
+
+test("a leader adds a voter, removes itself, and resigns when that is committed", async () => {
+  const { quorum, clock, leader, voterChanges, observer } = await dynamicQuorum();
+  assert.equal((await clock.wait(voterChanges.add(observer.driver.asVoter))).error, "NONE");
+  assert.equal((await clock.wait(voterChanges.remove(leader.driver.asVoter))).error, "NONE");
+  assert.match(leader.lines.at(-1) ?? "", /is resigned .* was leader: it is no voter any more$/);
+  const { driver } = await quorum.elected();
+  assert.deepEqual(
+    driver.voters.ids,
+    [1, 2, 3, 4].filter((id) => id !== leader.id),
+  );
+});
+
+test("a change of the voters fails when its leader loses the majority", async () => {
+  const { quorum, clock, leader, voterChanges } = await dynamicQuorum();
+  const others = quorum.members.filter((member) => member !== leader);
+  const removed = others[0]!.driver.asVoter;
+  for (const member of others) member.kill();
+  assert.equal((await clock.wait(voterChanges.remove(removed))).error, "NOT_LEADER_OR_FOLLOWER");
+});
+
+for (const [what, options, joins] of [
+  ["a controller with auto-join asks", { autoJoin: true }, true],
+  ["a controller without auto-join does not ask", {}, false],
+  ["a broker does not ask", { autoJoin: true, isController: false }, false],
+] as const) {
+  test(`${what} to become a voter`, async () => {
+    const { clock, leader, observer } = await dynamicQuorum();
+    await observer.start(options);
+    await clock.advance(2500);
+    assert.equal(leader.asked.includes("AddRaftVoter"), joins);
+  });
+}

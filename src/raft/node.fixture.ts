@@ -1,6 +1,8 @@
 /** One node of the consensus in a chosen state, and the messages that tests send to it. */
 import assert from "node:assert/strict";
 import { ZERO_UUID } from "../core/uuid.ts";
+import { decodeMessage, encodeMessage } from "../protocol/codec.ts";
+import type { AnyMessage, InputOf, ValueOf } from "../protocol/schema.ts";
 import { LogOutline } from "./epochs.ts";
 import type {
   BeginQuorumEpochRequest,
@@ -207,4 +209,13 @@ export function snapshotResponse(
 ): FetchSnapshotResponse {
   const part = { sizeBytes: 100, endPosition: 40 };
   return { kind: "fetch-snapshot", error: "NONE", ...part, ...ledBy(2), ...changes };
+}
+
+/** A message as its receiver reads it. */
+export function sent<M extends AnyMessage>(
+  message: M,
+  version: number,
+  body: InputOf<M>,
+): ValueOf<M> {
+  return decodeMessage(message, version, encodeMessage(message, version, body));
 }

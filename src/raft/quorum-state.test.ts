@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { ZERO_UUID } from "../core/uuid.ts";
-import { decodeQuorumState, encodeQuorumState, type ElectionState } from "./quorum-state.ts";
+import { election, key, onNewDisk } from "./node.fixture.ts";
+import {
+  decodeQuorumState,
+  encodeQuorumState,
+  sameElection,
+  type ElectionState,
+} from "./quorum-state.ts";
 
 const id = fc.option(fc.nat(0x7fffffff), { nil: undefined });
 
@@ -40,21 +46,43 @@ test("the bytes are those of Apache Kafka", () => {
   );
 });
 
-test("a damaged quorum-state is refused", () => {
-  const good = encodeQuorumState({ epoch: 2, leaderId: 1, voted: undefined }, 0, [1]).toString();
-  for (const bad of [
-    "",
-    "{",
-    "null",
-    "[]",
-    good.replace('"data_version":0', '"data_version":2'),
-    good.replace('"leaderEpoch":2', '"leaderEpoch":-2'),
-    good.replace('"leaderEpoch":2', '"leaderEpoch":"2"'),
-    good.replace('"leaderEpoch":2,', ""),
-    good.replace('"votedId":-1', '"votedId":99999999999'),
-  ]) {
-    assert.throws(() => decodeQuorumState(Buffer.from(bad), "quorum-state"), {
+const good = { leaderId: 1, leaderEpoch: 2, votedId: -1, data_version: 0 };
+const changed = (fields: object): string => JSON.stringify({ ...good, ...fields });
+const noNumber = (name: string): string => `${name} is missing or no 32-bit number`;
+
+for (const [content, reason] of [
+  ["", "Unexpected end of JSON input"],
+  ["null", "not a JSON object"],
+  ["7", "not a JSON object"],
+  ["[]", noNumber("data_version")],
+  [changed({ data_version: 2 }), "unknown data_version 2"],
+  [changed({ leaderEpoch: -1 }), "a negative number"],
+  [changed({ leaderId: -2 }), "a negative number"],
+  [changed({ votedId: -2 }), "a negative number"],
+  [changed({ leaderEpoch: "2" }), noNumber("leaderEpoch")],
+  [changed({ leaderEpoch: undefined }), noNumber("leaderEpoch")],
+  [changed({ leaderId: 1.5 }), noNumber("leaderId")],
+  [changed({ votedId: 2 ** 31 }), noNumber("votedId")],
+  [changed({ data_version: 1 }), "votedDirectoryId is no uuid"],
+  [changed({ data_version: 1, votedDirectoryId: "x" }), "votedDirectoryId is no uuid"],
+] as const) {
+  test(`a quorum-state with the content '${content}' is refused`, () => {
+    assert.throws(() => decodeQuorumState(Buffer.from(content), "quorum-state"), {
       code: "QUORUM_STATE_DAMAGED",
+      message: `quorum-state is damaged: ${reason}`,
+      remedy: /^Restore the file from a backup/,
     });
+  });
+}
+
+test("epoch 0 and the largest 32-bit id are read", () => {
+  const bytes = Buffer.from(changed({ leaderEpoch: 0, leaderId: 2 ** 31 - 1 }));
+  assert.deepEqual(decodeQuorumState(bytes, "f"), election({ epoch: 0, leaderId: 2 ** 31 - 1 }));
+});
+
+test("two states are the same only with the same epoch, leader and vote", () => {
+  const states = [{}, { epoch: 6 }, { leaderId: 2 }, { voted: key(2) }, { voted: onNewDisk(2) }];
+  for (const a of states) {
+    for (const b of states) assert.equal(sameElection(election(a), election(b)), a === b);
   }
 });

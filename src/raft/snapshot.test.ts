@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
-import * as fs from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { test, type TestContext } from "node:test";
+import { test } from "node:test";
 import fc from "fast-check";
-import { nodePlatform } from "../platform/node/platform.ts";
 import { batchesIn } from "../records/record-batch.ts";
-import { MetadataDirectory } from "./metadata-directory.ts";
+import { batchAt, controlAt } from "./metadata-log.fixture.ts";
 import {
+  compareSnapshots,
   parseSnapshotFileName,
   readSnapshot,
   SnapshotBuilder,
@@ -99,33 +96,13 @@ test("a truncated or damaged snapshot is refused", () => {
 test("snapshot names sort by offset and epoch", () => {
   assert.equal(snapshotFileName(id), "00000000000000000042-0000000003.checkpoint");
   assert.deepEqual(parseSnapshotFileName(snapshotFileName(id)), id);
-  for (const name of ["42-3.checkpoint", `${snapshotFileName(id)}.part`, "quorum-state"]) {
+  assert.ok(compareSnapshots(id, { offset: 43, epoch: 2 }) < 0);
+  assert.ok(compareSnapshots(id, { offset: 42, epoch: 4 }) < 0);
+  const whole = snapshotFileName(id);
+  const tooLarge = `9${whole.slice(1)}`;
+  for (const name of ["42-3.checkpoint", `${whole}.part`, `0${whole}`, tooLarge, "quorum-state"]) {
     assert.equal(parseSnapshotFileName(name), undefined);
   }
-});
-
-function directoryFor(t: TestContext): MetadataDirectory {
-  const folder = fs.mkdtempSync(join(tmpdir(), "snapshots-"));
-  t.after(() => fs.rmSync(folder, { recursive: true }));
-  return new MetadataDirectory(nodePlatform, folder);
-}
-
-test("only whole snapshots are used, and those of a crash are removed", async (t) => {
-  const directory = directoryFor(t);
-  const values = Array.from({ length: 3 }, (_, i) => Buffer.alloc(200_000, i));
-  const writing = directory.write(header(), values);
-  assert.deepEqual(directory.snapshots(), []);
-  await writing;
-  assert.deepEqual(directory.snapshots(), [id]);
-  assert.deepEqual(directory.read(id).values, values);
-  fs.writeFileSync(join(directory.path, "0-0-1.checkpoint.part"), "x");
-  fs.writeFileSync(join(directory.path, `${snapshotFileName(id)}.deleted`), "x");
-  fs.writeFileSync(join(directory.path, snapshotFileName({ offset: 7, epoch: 1 })), "x");
-  directory.cleanAtStart(10);
-  assert.deepEqual(fs.readdirSync(directory.path), [snapshotFileName(id)]);
-  directory.delete(id);
-  directory.close();
-  assert.deepEqual(fs.readdirSync(directory.path), [`${snapshotFileName(id)}.deleted`]);
 });
 
 test("all records of a batch have the same time, or Apache Kafka does not read the snapshot", () => {
@@ -140,4 +117,54 @@ test("all records of a batch have the same time, or Apache Kafka does not read t
   for (const batch of batchesIn(Buffer.concat(batches))) {
     assert.equal(batch.baseTimestamp, batch.maxTimestamp);
   }
+});
+
+function countsOf(bytes: Buffer): number[] {
+  return Array.from(batchesIn(bytes), (batch) => batch.count);
+}
+
+test("a batch is filled as long as the next value fits with 32 bytes to spare", () => {
+  const values = [Buffer.alloc(10), Buffer.alloc(20)];
+  const [, first] = batchesIn(build(values.slice(0, 1), {}));
+  const batchBytesMax = first!.sizeBytes + 20 + 32;
+  assert.deepEqual(countsOf(build(values, { batchBytesMax })), [1, 2, 1]);
+  assert.deepEqual(countsOf(build(values, { batchBytesMax: batchBytesMax - 1 })), [1, 1, 1, 1]);
+});
+
+for (const [kraftVersion, voters, controlRecords] of [
+  [0, header(1).voters, 1],
+  [1, undefined, 2],
+  [1, header(1).voters, 3],
+] as const) {
+  test(`with kraft.version ${kraftVersion} and ${voters?.size ?? 0} voters the first batch has ${controlRecords} records`, () => {
+    const batches: Buffer[] = [];
+    const options = { nowMs: () => 5, write: (batch: Buffer) => batches.push(batch) };
+    const builder = new SnapshotBuilder({ ...header(), kraftVersion, voters }, options);
+    builder.finish();
+    assert.deepEqual(countsOf(Buffer.concat(batches)), [controlRecords, 1]);
+    assert.throws(() => builder.append(Buffer.alloc(1)), /a finished snapshot grows/);
+  });
+}
+
+const head = controlAt(0, 3, [{ kind: "snapshot-header", lastContainedLogTimestampMs: 77 }]);
+const foot = controlAt(2, 3, [{ kind: "snapshot-footer" }]);
+const flipped = batchAt(1, 3, ["a"]);
+flipped[flipped.length - 2]! ^= 1;
+for (const [batches, reason] of [
+  [[batchAt(1, 3, ["a"]), foot], "it has no header"],
+  [[head, batchAt(1, 3, ["a"])], "it is cut short"],
+  [[head, batchAt(1, 3, [null]), foot], "a record without value"],
+  [[head, flipped, foot], `the checksum at byte ${head.length} is wrong`],
+] as const) {
+  test(`the refusal of a snapshot says: ${reason}`, () => {
+    assert.throws(() => readSnapshot(Buffer.concat(batches), id, "f"), {
+      message: `the snapshot f cannot be used: ${reason}`,
+      remedy: /restore it from another controller/,
+    });
+  });
+}
+
+test("a snapshot with bytes after its footer is refused", () => {
+  const bytes = Buffer.concat([head, foot, Buffer.alloc(5)]);
+  assert.throws(() => readSnapshot(bytes, id, "f"), { code: "SNAPSHOT_DAMAGED" });
 });
