@@ -1,0 +1,85 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Hono } from "hono";
+import { catalog } from "../../src/cli/command-line/catalog.ts";
+import { foreignFlagsOf } from "../../src/cli/command-line/foreign-flags.ts";
+import { parseFlags } from "../../src/cli/specs/command-spec.ts";
+import { brokerSettingsByName } from "../../src/config/broker-settings.ts";
+import { consoleApp, stateRoutes } from "../../src/console/console-app.ts";
+import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metrics.ts";
+import { registryApp } from "../../src/registry/registry-app.ts";
+import { silentLogger } from "../../src/telemetry/logger.ts";
+import { root } from "../lib.ts";
+import { addExports } from "./exports.ts";
+import { addNames, LIST_FILE, listText, parseList, type NameList } from "./name-list.ts";
+
+async function addCommands(list: NameList): Promise<void> {
+  for (const { word, also = [], load } of catalog) {
+    addNames(list, "moldau", [word, ...also]);
+    for (const command of await load()) {
+      const flags = [...command.options, ...foreignFlagsOf(command)].flatMap((option) => {
+        const { name, letter } = parseFlags(option.flags);
+        return [
+          ...(name === letter ? [] : [`--${name}`]),
+          ...(letter === undefined ? [] : [`-${letter}`]),
+        ];
+      });
+      addNames(list, `moldau ${command.name}`, flags);
+    }
+  }
+}
+
+/** Stands for every part of an app. Routes use their parts only when they get a request. */
+function anyPart(): never {
+  const part: unknown = new Proxy(() => undefined, {
+    get: (_target, key) => (key === Symbol.toPrimitive ? () => "" : part),
+    apply: () => part,
+  });
+  return part as never;
+}
+
+function addRoutes(list: NameList, owner: string, { routes }: Hono): void {
+  const served = routes.filter(({ method }) => method !== "ALL");
+  addNames(
+    list,
+    owner,
+    served.map(({ method, path }) => `${method} ${path.replace(/:\w+/g, ":")}`),
+  );
+}
+
+/** The public names of these sources. */
+export async function currentNames(): Promise<NameList> {
+  const list: NameList = new Map();
+  addExports(list);
+  await addCommands(list);
+  const withLogins = consoleApp({
+    sessions: anyPart(),
+    isReadOnly: false,
+    disk: anyPart(),
+    pageFolder: "",
+    hostNames: [],
+    logger: silentLogger,
+  });
+  addRoutes(list, "routes of the console", withLogins);
+  addRoutes(list, "routes of the console", stateRoutes(anyPart(), silentLogger));
+  addRoutes(list, "routes of the schema registry", registryApp(anyPart(), silentLogger, ""));
+  const metrics = [...Object.values(clusterFamilies), ...Object.values(brokerFamilies)];
+  addNames(
+    list,
+    "metrics",
+    metrics.map(({ name }) => name),
+  );
+  addNames(list, "settings of brokers", brokerSettingsByName.keys());
+  return list;
+}
+
+export function listedNames(): NameList {
+  return parseList(readFileSync(join(root, LIST_FILE), "utf8"));
+}
+
+/** Adds the new names to the list, and removes none. */
+export async function extendList(): Promise<void> {
+  const list = listedNames();
+  for (const [owner, names] of await currentNames()) addNames(list, owner, names);
+  writeFileSync(join(root, LIST_FILE), listText(list));
+}
