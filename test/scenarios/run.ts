@@ -1,17 +1,18 @@
 /**
- * `npm run scenarios [-- [names...] [--seeds-max N]]`: applies each known bug to a copy of the source and runs the
- * simulator there until a seed fails. Exits with 1 when a bug is not found.
+ * `npm run scenarios`: applies each known bug to a copy of the source and runs the simulator there until a seed fails.
+ * Exits with 1 when a bug is not found.
  */
 import { execFile } from "node:child_process";
+import { join } from "node:path";
 import process from "node:process";
-import { parseArgs } from "node:util";
-import { build } from "esbuild";
+import { rolldown } from "rolldown";
+import { readArguments, refuseUsage, wholeNumberOf } from "../../scripts/lib.ts";
+import { readHints, saveHint } from "./hints.ts";
 import { applyScenario, copySource, scenarios, type Copy, type Scenario } from "./patches.ts";
+import { search, type Found } from "./search.ts";
 
 /** Default limit of seeds per bug. */
 const SEEDS_MAX = 1000;
-/** Seeds per process. The first ones are slow, until the code is compiled. */
-const SEEDS_AT_ONCE = 250;
 /** Bugs that are searched in parallel. */
 const AT_ONCE = 2;
 /** Time limit of a process, many times what it needs. */
@@ -21,31 +22,38 @@ const BUNDLE = "simulator.mjs";
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 const NAME_WIDTH = 34;
 
-interface Found {
-  readonly seed: number;
-  readonly checker: string;
-}
+const USAGE = `Put known bugs into a copy of the source; the simulator must find each
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { "seeds-max": { type: "string", default: String(SEEDS_MAX) } },
+Usage
+  npm run scenarios [-- [NAME]… [options]]
+
+Options
+      --seeds-max N  give up after so many seeds (default: ${SEEDS_MAX})
+      --save-hints   write the seeds that found the bugs to test/scenarios/hints.json
+  -h, --help         print this text`;
+
+const { values, positionals } = readArguments(USAGE, {
+  "seeds-max": { type: "string", default: String(SEEDS_MAX) },
+  "save-hints": { type: "boolean", default: false },
 });
+const seedsMax = wholeNumberOf("--seeds-max", values["seeds-max"], USAGE);
+const hints = readHints();
+/** Bugs that their first hint did not find. */
+let staleHints = 0;
 
 const write = (text: string): void => {
   process.stdout.write(`${text}\n`);
 };
 
 async function bundle({ path }: Copy): Promise<void> {
-  await build({
-    absWorkingDir: path,
-    entryPoints: ["src/simulator/run.ts"],
-    outfile: BUNDLE,
-    bundle: true,
+  const input = join(path, "src", "simulator", "run.ts");
+  await using built = await rolldown({
+    input,
     platform: "node",
-    format: "esm",
-    packages: "external",
+    external: /^[^./]/,
     logLevel: "silent",
   });
+  await built.write({ file: join(path, BUNDLE), format: "esm", codeSplitting: false });
 }
 
 /** Runs `count` seeds. Returns the first that fails. */
@@ -71,34 +79,34 @@ function runSeeds(
   });
 }
 
-/** The first seed that fails with the bug and passes without it. */
-async function find(scenario: Scenario, sound: Copy, seedsMax: number): Promise<Found | undefined> {
-  const { nodes } = scenario;
+/** A seed that fails with the bug and passes without it. */
+async function find(scenario: Scenario, sound: Copy): Promise<Found | undefined> {
+  const { name, nodes } = scenario;
   const copy = copySource(sound.path);
   try {
     applyScenario(scenario, copy);
     await bundle(copy);
-    for (let first = 1; first <= seedsMax;) {
-      const count = Math.min(SEEDS_AT_ONCE, seedsMax - first + 1);
-      const found = await runSeeds(copy, nodes, first, count);
-      if (found === undefined) first += count;
-      else if ((await runSeeds(sound, nodes, found.seed, 1)) === undefined) return found;
-      else first = found.seed + 1;
-    }
-    return undefined;
+    return await search({
+      hints: hints[name] ?? [],
+      seedsMax,
+      withBug: (first, count) => runSeeds(copy, nodes, first, count),
+      passesWithoutBug: async (seed) => (await runSeeds(sound, nodes, seed, 1)) === undefined,
+    });
   } finally {
     copy.remove();
   }
 }
 
 /** Prints which seed finds the bug. Returns whether there is one. */
-async function judge(scenario: Scenario, sound: Copy, seedsMax: number): Promise<boolean> {
+async function judge(scenario: Scenario, sound: Copy): Promise<boolean> {
   const name = scenario.name.padEnd(NAME_WIDTH);
   try {
-    const found = await find(scenario, sound, seedsMax);
+    const found = await find(scenario, sound);
     if (found === undefined) write(`${name} not found in ${seedsMax} seeds  ${scenario.what}`);
     else {
       const { seed, checker } = found;
+      if (seed !== hints[scenario.name]?.[0]) staleHints++;
+      if (values["save-hints"]) saveHint(scenario.name, seed);
       write(`${name} ${String(seed).padStart(4)}  ${checker.padEnd(20)} ${scenario.what}`);
     }
     return found !== undefined;
@@ -110,12 +118,8 @@ async function judge(scenario: Scenario, sound: Copy, seedsMax: number): Promise
 
 const all = scenarios();
 const known = new Set(all.map(({ name }) => name));
-const seedsMax = Number(values["seeds-max"]);
 const unknown = positionals.filter((name) => !known.has(name));
-if (unknown.length > 0 || !Number.isSafeInteger(seedsMax) || seedsMax < 1) {
-  write(unknown.length > 0 ? `no such scenario: ${unknown.join(", ")}` : "--seeds-max is a count");
-  process.exit(2);
-}
+if (unknown.length > 0) refuseUsage(`no such scenario: ${unknown.join(", ")}`, USAGE);
 const chosen =
   positionals.length === 0 ? all : all.filter(({ name }) => positionals.includes(name));
 write(`${"scenario".padEnd(NAME_WIDTH)} seed  ${"found by".padEnd(20)} what it is`);
@@ -123,13 +127,16 @@ let passed = 0;
 const sound = copySource();
 const waiting = chosen.values();
 const next = async (): Promise<void> => {
-  for (const scenario of waiting) if (await judge(scenario, sound, seedsMax)) passed++;
+  for (const scenario of waiting) if (await judge(scenario, sound)) passed++;
 };
 try {
   await bundle(sound);
   await Promise.all(Array.from({ length: AT_ONCE }, next));
 } finally {
   sound.remove();
+}
+if (staleHints > 0 && !values["save-hints"]) {
+  write(`${staleHints} bugs needed a search; with --save-hints the next run is faster`);
 }
 write(`${passed} passed, ${chosen.length - passed} failed`);
 process.exitCode = passed === chosen.length ? 0 : 1;

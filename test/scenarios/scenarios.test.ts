@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
+import { readHints } from "./hints.ts";
 import { applyScenario, copySource, scenarios } from "./patches.ts";
 
 const SCENARIOS_MIN = 10;
@@ -9,6 +10,14 @@ after(() => copy.remove());
 
 test("there are at least ten known bugs", () => {
   assert.ok(scenarios().length >= SCENARIOS_MIN);
+});
+
+test("every hint is for a known bug", () => {
+  const names = scenarios().map(({ name }) => name);
+  assert.deepEqual(
+    Object.keys(readHints()).filter((name) => !names.includes(name)),
+    [],
+  );
 });
 
 for (const scenario of scenarios()) {
