@@ -12,7 +12,7 @@ import type { Broker, Product } from "../test/interop/broker.ts";
 import { root } from "../test/interop/cache.ts";
 import { startKafka } from "../test/interop/kafka.ts";
 import { startMoldau } from "../test/interop/moldau.ts";
-import { freePort } from "../test/interop/processes.ts";
+import { reservePort } from "../test/interop/ports.ts";
 import { goalText, reached, type Measured, type Metric } from "./figures.ts";
 import { producerPerformance } from "./java-load.ts";
 import { cpuSeconds } from "./processes.ts";
@@ -56,7 +56,7 @@ class Cluster {
 
   static async start(product: Product, folder: string): Promise<Cluster> {
     const ports = await Promise.all(
-      IDS.map(async () => [await freePort(), await freePort()] as const),
+      IDS.map(async () => [await reservePort(), await reservePort()] as const),
     );
     const cluster = new Cluster(product, folder, ports);
     await Promise.all(IDS.map((id) => cluster.start(id)));

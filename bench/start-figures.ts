@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Product } from "../test/interop/broker.ts";
 import { prepareKafka } from "../test/interop/kafka.ts";
 import { prepareMoldau } from "../test/interop/moldau.ts";
-import { freePort } from "../test/interop/processes.ts";
+import { reservePort } from "../test/interop/ports.ts";
 import type { StartingFigure } from "./figures.ts";
 import {
   createTopicError,
@@ -124,7 +124,7 @@ export const startFigure: StartingFigure = {
     for (let run = 0; run < times; run += 1) {
       const own = join(folder, `start-${run}`);
       mkdirSync(own, { recursive: true });
-      const ports = [await freePort(), await freePort()] as const;
+      const ports = [await reservePort(), await reservePort()] as const;
       const empty = performance.now();
       const command = await prepare(product, own, ports);
       const before = performance.now();
@@ -181,7 +181,7 @@ export const restartFigure: StartingFigure = {
   async measure(product, folder, scale) {
     const own = join(folder, "restart");
     mkdirSync(own, { recursive: true });
-    const command = await prepare(product, own, [await freePort(), await freePort()]);
+    const command = await prepare(product, own, [await reservePort(), await reservePort()]);
     let child = launch(command, own);
     try {
       await until(command.port, (connection) => produceOnce(connection, "first", 1));

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync }
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { root } from "../test/interop/cache.ts";
-import { freePort } from "../test/interop/processes.ts";
+import { reservePort } from "../test/interop/ports.ts";
 import { cpuSeconds, residentMegabytes } from "./processes.ts";
 import { printConditions, printTable, saveTable, summary } from "./report.ts";
 import { produceOnce, until } from "./start-figures.ts";
@@ -68,7 +68,7 @@ async function end(group: number): Promise<void> {
 
 async function start(way: Way, folder: string): Promise<Start> {
   const { program, args } = ways[way];
-  const port = await freePort();
+  const port = await reservePort();
   const data = mkdtempSync(join(folder, "data-"));
   const own = ["--port", String(port), "--data", data, "--console", "0"];
   const beganMs = performance.now();

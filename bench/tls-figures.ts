@@ -4,7 +4,7 @@ import { makeAuthority } from "../src/platform/node/certificates.fixture.ts";
 import type { Broker, Product } from "../test/interop/broker.ts";
 import { startKafka } from "../test/interop/kafka.ts";
 import { startMoldau } from "../test/interop/moldau.ts";
-import { freePort } from "../test/interop/processes.ts";
+import { reservePort } from "../test/interop/ports.ts";
 import type { StartingFigure } from "./figures.ts";
 import { consumerPerformance, producerPerformance, type LoadTarget } from "./java-load.ts";
 import { costOf } from "./processes.ts";
@@ -27,7 +27,11 @@ async function startEncrypted(product: Product, folder: string): Promise<Encrypt
   const own = join(folder, "broker.pem");
   writeFileSync(trusted, authority.cert);
   writeFileSync(own, key + cert);
-  const [port, tlsPort, controllerPort] = [await freePort(), await freePort(), await freePort()];
+  const [port, tlsPort, controllerPort] = [
+    await reservePort(),
+    await reservePort(),
+    await reservePort(),
+  ];
   const listeners = `PLAINTEXT://${HOST}:${port},SSL://${HOST}:${tlsPort},CONTROLLER://${HOST}:${controllerPort}`;
   const start = product === "kafka" ? startKafka : startMoldau;
   const broker = await start({

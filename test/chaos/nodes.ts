@@ -1,4 +1,5 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { nodeClock } from "../../src/platform/node/clock.ts";
+import { pause } from "../../src/simulator/eventually.fixture.ts";
 import type { Product } from "../interop/broker.ts";
 import { javaClassPath } from "../interop/cache.ts";
 import { MixedNodes } from "../interop/mixed-nodes.ts";
@@ -76,7 +77,7 @@ export class Nodes {
   async pause(id: number, durationMs: number): Promise<void> {
     const { pid } = this.#nodes.process(id);
     process.kill(pid, "SIGSTOP");
-    await sleep(durationMs);
+    await pause(nodeClock, durationMs);
     process.kill(pid, "SIGCONT");
   }
 }

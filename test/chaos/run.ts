@@ -6,12 +6,12 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { printResult } from "../../scripts/lib.ts";
 import { connect } from "../../src/client/index.ts";
+import { nodeClock } from "../../src/platform/node/clock.ts";
+import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
 import { SimRandom } from "../../src/simulator/sim-random.ts";
-import { waitFor } from "../interop/processes.ts";
 import { clientKinds, prepareClients, startClient, type Client } from "./clients.ts";
 import { Ledger, type LoggedRecord } from "./ledger.ts";
 import { Nodes, SEGMENT_BYTES } from "./nodes.ts";
@@ -110,9 +110,9 @@ class Chaos {
       const places = { ...at, group: COPIERS, to: COPY };
       this.#clients.push(startClient({ ...common, ...copier, args: places }));
     }
-    await waitFor("the first records", 120_000, () => {
+    await eventually(nodeClock, "the first records", () => {
       this.#gather();
-      return this.ledger.consumedCount > 0 ? true : undefined;
+      return this.ledger.consumedCount > 0;
     });
     const counts = ["kills", "acknowledged", "consumed", "copied"];
     console.log(rowOf(...counts, "start p50 ms", "start max ms", "broken"));
@@ -130,7 +130,7 @@ class Chaos {
   }
 
   async #cycle(cycle: number): Promise<void> {
-    await sleep(this.#random.between(...LIFE_MS));
+    await pause(nodeClock, this.#random.between(...LIFE_MS));
     this.#checkAlive();
     const id = this.#random.pick(this.#nodes.ids);
     if (this.#options.pauses && cycle % PAUSE_EVERY === 0) {
@@ -211,10 +211,15 @@ class Chaos {
     const writers = this.#clients.filter(({ name }) => name.startsWith("writer"));
     await Promise.all(writers.map(({ running }) => running.stop("SIGTERM", DRAIN_MS_MAX)));
     const records = await readTopic(this.#nodes.bootstrap, TOPIC, PARTITIONS);
-    await waitFor("the group to have read everything", DRAIN_MS_MAX, () => {
-      this.#gather();
-      return this.ledger.unseen(records) === 0 ? true : undefined;
-    }).catch(() => {
+    await eventually(
+      nodeClock,
+      "the group to have read everything",
+      () => {
+        this.#gather();
+        return this.ledger.unseen(records) === 0;
+      },
+      { withinMs: DRAIN_MS_MAX },
+    ).catch(() => {
       const message = `${this.ledger.unseen(records)} of ${records.length} were not read`;
       this.ledger.fail("the group sees every record", message);
     });
@@ -230,10 +235,15 @@ class Chaos {
 
   /** Waits until everything is copied, and compares the copy. */
   async #auditCopies(records: readonly LoggedRecord[]): Promise<void> {
-    const copies = await waitFor("all records to be copied", DRAIN_MS_MAX, async () => {
-      const copied = await readTopic(this.#nodes.bootstrap, COPY, PARTITIONS);
-      return copied.length >= records.length ? copied : undefined;
-    }).catch(() => readTopic(this.#nodes.bootstrap, COPY, PARTITIONS));
+    const copies = await eventually(
+      nodeClock,
+      "all records to be copied",
+      async () => {
+        const copied = await readTopic(this.#nodes.bootstrap, COPY, PARTITIONS);
+        return copied.length >= records.length ? copied : undefined;
+      },
+      { withinMs: DRAIN_MS_MAX },
+    ).catch(() => readTopic(this.#nodes.bootstrap, COPY, PARTITIONS));
     this.ledger.auditCopies(records, copies);
     console.log(`${copies.length} of ${records.length} records copied in transactions`);
   }

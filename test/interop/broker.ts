@@ -1,5 +1,10 @@
 import { createConnection } from "node:net";
+import { messageOf } from "../../src/core/errors.ts";
+import { nodeClock } from "../../src/platform/node/clock.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import type { Running } from "./processes.ts";
+
+const START_MS_MAX = 180_000;
 
 export type Product = "kafka" | "moldau";
 
@@ -19,6 +24,7 @@ export interface Broker {
 
 export interface BrokerOptions {
   readonly dataDir: string;
+  /** Default: Moldau listens on port 0, and Apache Kafka on a reserved one. */
   readonly port?: number;
   /** The controller's port, which must stay the same over restarts of one data directory. */
   readonly controllerPort?: number;
@@ -54,19 +60,29 @@ export function answers(port: number, timeoutMs = 2000): Promise<boolean> {
   });
 }
 
-/** Waits until the broker answers; rejects with its output when it ends before or takes too long. */
+/** Waits until a process has started; rejects with its output when it ends before or takes too long. */
+export async function untilStarted<T>(
+  process: Running,
+  ask: () => T | Promise<T>,
+  withinMs = START_MS_MAX,
+): Promise<NonNullable<T>> {
+  const askIfAlive = (): T | Promise<T> => {
+    if (!process.alive) throw new Error("the process has ended");
+    return ask();
+  };
+  try {
+    return await eventually(nodeClock, "the process answers", askIfAlive, { withinMs });
+  } catch (cause) {
+    const tail = process.output().split("\n").slice(-25).join("\n");
+    throw new Error(`${messageOf(cause)}; the end of its output:\n${tail}`, { cause });
+  }
+}
+
+/** Waits until the broker answers at this port. */
 export async function waitUntilReady(
   process: Running,
   port: number,
-  timeoutMs = 60_000,
+  withinMs?: number,
 ): Promise<void> {
-  const deadline = Date.now() + timeoutMs;
-  while (!(await answers(port))) {
-    if (!process.alive || Date.now() > deadline) {
-      const why = process.alive ? `did not answer within ${timeoutMs} ms` : "ended";
-      const tail = process.output().split("\n").slice(-25).join("\n");
-      throw new Error(`the broker ${why}; the end of its output:\n${tail}`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
+  await untilStarted(process, () => answers(port), withinMs);
 }

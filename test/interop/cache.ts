@@ -21,7 +21,7 @@ export const root = dirname(dirname(here));
 const cache = join(root, ".cache", "interop");
 const fetchTimeoutMs = 900_000;
 
-/** Something cannot run on this machine; the part that needs it is skipped by name. */
+/** A program that this machine lacks. The part that needs it fails; benchmarks leave its client out. */
 export class Missing extends Error {
   override readonly name = "Missing";
 }
@@ -35,8 +35,26 @@ export function which(program: string): string | undefined {
   return undefined;
 }
 
-function need(program: string): void {
-  if (which(program) === undefined) throw new Missing(`${program} is not installed`);
+/** The packages of Debian that have the programs. */
+const packageOf = {
+  java: "default-jdk-headless",
+  javac: "default-jdk-headless",
+  javap: "default-jdk-headless",
+  mvn: "maven",
+  python3: "python3-venv",
+  go: "golang-go",
+  npm: "npm",
+  kcat: "kcat",
+  openssl: "openssl",
+} as const;
+
+/** The path of a program. Throws {@link Missing} with what to install. */
+export function need(program: keyof typeof packageOf): string {
+  const path = which(program);
+  if (path !== undefined) return path;
+  throw new Missing(
+    `${program} is not on the PATH; install it (on Debian: apt-get install ${packageOf[program]})`,
+  );
 }
 
 async function must(program: string, args: readonly string[], options: RunOptions): Promise<void> {
@@ -298,7 +316,5 @@ function copyPrograms(folder: string): void {
 
 /** kcat from the machine's packages. */
 export function kcat(): string {
-  const path = which("kcat") ?? which("kafkacat");
-  if (path === undefined) throw new Missing("kcat is not installed (apt-get install kcat)");
-  return path;
+  return which("kafkacat") ?? need("kcat");
 }

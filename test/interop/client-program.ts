@@ -1,6 +1,8 @@
 import { join } from "node:path";
+import { nodeClock } from "../../src/platform/node/clock.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import type { Context, Part } from "./part.ts";
-import { run, start, waitFor, type Running } from "./processes.ts";
+import { run, start, type Running } from "./processes.ts";
 
 /**
  * A client of its own kind, wrapped into a program with the modes `suite`, `cross-write`,
@@ -97,28 +99,25 @@ export async function groupScenario(
   try {
     const leaver = join_(0);
     if (inTurn) {
-      await waitFor("the first member", 40_000, () =>
-        seenBy([leaver]).assignments > 0 ? true : undefined,
-      );
+      await eventually(nodeClock, "the first member", () => seenBy([leaver]).assignments > 0);
     }
     const victim = join_(1);
     const feedArgs = ["--count", `${groupRecords}`, "--rate", `${groupRate}`];
     const feeding = run(program, [...first, "feed", ...at, ...feedArgs]);
-    const enough = (count: number) => () =>
-      seenBy(members).records.size >= count ? true : undefined;
+    const enough = (count: number) => () => seenBy(members).records.size >= count;
     const late = join_(2);
-    await waitFor("the first records", 40_000, enough(groupRecords / 6));
-    await waitFor("every member's first assignment", 40_000, () =>
-      members.every((member) => seenBy([member]).assignments > 0) ? true : undefined,
+    await eventually(nodeClock, "the first records", enough(groupRecords / 6));
+    await eventually(nodeClock, "every member's first assignment", () =>
+      members.every((member) => seenBy([member]).assignments > 0),
     );
     await victim.stop("SIGKILL");
     await leaver.stop("SIGTERM", 20_000);
     join_(3);
     const fed = await feeding;
     if (fed.code !== 0) throw new Error(`the feed failed:\n${fed.stdout}\n${fed.stderr}`);
-    await waitFor(
+    await eventually(
+      nodeClock,
       `all ${groupRecords} records (${seenBy(members).records.size} so far)`,
-      60_000,
       enough(groupRecords),
     );
     if (!late.alive) throw new Error(`a member ended by itself:\n${late.output().slice(-2000)}`);

@@ -1,9 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { singleNodeSettings } from "../recordings/surroundings.ts";
 import { type Broker, type BrokerOptions, waitUntilReady } from "./broker.ts";
 import { classArchive, here, javaClassPath } from "./cache.ts";
 import { QUICK_JVM } from "./jvm.ts";
-import { freePort, run, start } from "./processes.ts";
+import { reservePort } from "./ports.ts";
+import { run, start } from "./processes.ts";
 
 /** What Kafka's start script gives the virtual machine: 1 GB of heap and these. */
 const startScriptOptions = [
@@ -25,15 +27,6 @@ const startScriptOptions = [
 export const SMALL_HEAP = ["-Xms64M", "-Xmx256M"];
 
 export const KAFKA_CLUSTER_ID = "TW9sZGF1SW50ZXJvcDEyMw";
-
-/** What a single node sets away from Kafka's defaults, as its own example of one does. */
-export const singleNodeSettings: Readonly<Record<string, string>> = {
-  "offsets.topic.replication.factor": "1",
-  "transaction.state.log.replication.factor": "1",
-  "transaction.state.log.min.isr": "1",
-  "share.coordinator.state.topic.replication.factor": "1",
-  "share.coordinator.state.topic.min.isr": "1",
-};
 
 /** Whether the quorum of a data directory keeps its voters in its log (kraft.version 1). */
 function keepsVotersInLog(dataDir: string): boolean {
@@ -101,8 +94,8 @@ export interface KafkaOptions extends BrokerOptions {
 
 /** Writes the properties, formats an empty folder, and gives the command that starts the broker. */
 export async function prepareKafka(options: KafkaOptions): Promise<KafkaCommand> {
-  const port = options.port ?? (await freePort());
-  const controllerPort = options.controllerPort ?? (await freePort());
+  const port = options.port ?? (await reservePort());
+  const controllerPort = options.controllerPort ?? (await reservePort());
   mkdirSync(options.dataDir, { recursive: true });
   const properties = writeProperties(options, port, controllerPort);
   await formatKafka(properties, options);
@@ -116,7 +109,7 @@ export async function prepareKafka(options: KafkaOptions): Promise<KafkaCommand>
 export async function startKafka(options: KafkaOptions): Promise<Broker> {
   const command = await prepareKafka(options);
   const process = start(command.program, command.args, options.logPath);
-  await waitUntilReady(process, command.port, 90_000);
+  await waitUntilReady(process, command.port);
   return {
     product: "kafka",
     process,

@@ -3,10 +3,11 @@ import { createConnection } from "node:net";
 import { join } from "node:path";
 import { formatStorage, type InitialQuorum } from "../../src/controller/format.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
-import { waitUntilReady, type Product } from "./broker.ts";
+import { untilStarted, waitUntilReady, type Product } from "./broker.ts";
 import { KAFKA_CLUSTER_ID, prepareKafka, quickKafkaJvm, SMALL_HEAP } from "./kafka.ts";
 import { prepareMoldau } from "./moldau.ts";
-import { freePort, start, waitFor, type Running } from "./processes.ts";
+import { reservePort } from "./ports.ts";
+import { start, type Running } from "./processes.ts";
 
 const START_MS_MAX = 300_000;
 
@@ -48,7 +49,7 @@ export class MixedNodes {
 
   /** Chooses ports and a directory for a node. The controllers must all be added before the first start. */
   async add(id: number, roles: Roles): Promise<MixedNode> {
-    const [port, controllerPort] = [await freePort(), await freePort()];
+    const [port, controllerPort] = [await reservePort(), await reservePort()];
     const node = { id, roles, port, controllerPort, dataDir: join(this.#folder, `node-${id}`) };
     this.#nodes.set(id, node);
     return node;
@@ -71,7 +72,7 @@ export class MixedNodes {
     const process = await this.launch(id, product);
     const { roles, port, controllerPort } = this.#node(id);
     if (roles.includes("broker")) await waitUntilReady(process, port, START_MS_MAX);
-    else await waitFor(`node ${id} listens`, START_MS_MAX, () => listens(controllerPort));
+    else await untilStarted(process, () => listens(controllerPort), START_MS_MAX);
   }
 
   /** Starts a node without waiting for it. A majority of the controllers has to start at the same time. */
@@ -172,13 +173,13 @@ function format({ id, roles, dataDir }: MixedNode, quorum: InitialQuorum): void 
   });
 }
 
-function listens(port: number): Promise<true | undefined> {
+function listens(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createConnection({ host: "127.0.0.1", port });
     socket.once("connect", () => {
       socket.destroy();
       resolve(true);
     });
-    socket.once("error", () => resolve(undefined));
+    socket.once("error", () => resolve(false));
   });
 }

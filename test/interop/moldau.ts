@@ -1,8 +1,13 @@
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { type Broker, type BrokerOptions, waitUntilReady } from "./broker.ts";
+import { type Broker, type BrokerOptions, untilStarted, waitUntilReady } from "./broker.ts";
 import { Missing, root } from "./cache.ts";
-import { freePort, start } from "./processes.ts";
+import { start } from "./processes.ts";
+
+export interface MoldauOptions extends BrokerOptions {
+  /** More arguments of `moldau start`. */
+  readonly args?: readonly string[];
+}
 
 /** The command that starts Moldau. */
 export interface MoldauCommand {
@@ -16,35 +21,43 @@ function moldauBin(): string {
   return process.env.MOLDAU_BIN ?? join(root, "src", "cli", "bin.ts");
 }
 
-export async function prepareMoldau(options: BrokerOptions): Promise<MoldauCommand> {
+export async function prepareMoldau(options: MoldauOptions): Promise<MoldauCommand> {
   const bin = moldauBin();
   if (!existsSync(bin)) throw new Missing(`${bin} does not exist`);
-  const port = options.port ?? (await freePort());
+  const port = options.port ?? 0;
   mkdirSync(options.dataDir, { recursive: true });
-  const controllerPort = options.controllerPort ?? (await freePort());
+  const controllerPort = options.controllerPort ?? 0;
   const settings = {
     listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`,
     "controller.quorum.voters": `1@127.0.0.1:${controllerPort}`,
     ...options.settings,
   };
-  const args = [...(options.runtimeArgs ?? []), bin, "start"];
+  const args = [...(options.runtimeArgs ?? []), bin, "start", ...(options.args ?? [])];
   args.push("--port", String(port), "--data", options.dataDir);
   for (const [name, value] of Object.entries(settings)) args.push("--set", `${name}=${value}`);
   return { program: process.execPath, args, port };
 }
 
+function portIn(readyFile: string): number | undefined {
+  if (!existsSync(readyFile)) return undefined;
+  const { bootstrap } = JSON.parse(readFileSync(readyFile, "utf8")) as { bootstrap: string };
+  return Number(bootstrap.split(":").at(-1));
+}
+
 /** Starts Moldau on the data directory. */
-export async function startMoldau(options: BrokerOptions): Promise<Broker> {
+export async function startMoldau(options: MoldauOptions): Promise<Broker> {
   const command = await prepareMoldau(options);
-  const running = start(command.program, command.args, options.logPath, {
-    env: options.env ?? {},
-  });
-  await waitUntilReady(running, command.port);
+  const readyFile = `${options.dataDir}.ready.json`;
+  rmSync(readyFile, { force: true });
+  const args = [...command.args, "--ready-file", readyFile];
+  const running = start(command.program, args, options.logPath, { env: options.env ?? {} });
+  const port = command.port || (await untilStarted(running, () => portIn(readyFile)));
+  await waitUntilReady(running, port);
   return {
     product: "moldau",
     process: running,
-    port: command.port,
-    bootstrap: `127.0.0.1:${command.port}`,
+    port,
+    bootstrap: `127.0.0.1:${port}`,
     dataDir: options.dataDir,
     async stop() {
       const code = await running.stop("SIGTERM");

@@ -5,10 +5,12 @@ import type { Report } from "./report.ts";
 export interface PartContext {
   readonly product: Product;
   readonly report: Report;
+  /** Whether the part replaces its recordings with what Apache Kafka answers now. */
+  readonly records: boolean;
   /** A folder of this part's own, removed after it. */
   readonly scratch: string;
   /** Starts another broker: the one under test, or Apache Kafka by name. */
-  start(product: Product, options: BrokerOptions): Promise<Broker>;
+  readonly start: (product: Product, options: BrokerOptions) => Promise<Broker>;
 }
 
 /** What a part is given that uses the broker of the suite. */
@@ -19,8 +21,8 @@ export interface Context extends PartContext {
 interface Named {
   readonly name: string;
   readonly about: string;
-  /** It takes long, so it runs only when the command names it. */
-  readonly isOptional?: boolean;
+  /** The test files of this project that it runs, from the root of the clone. */
+  readonly files?: readonly string[];
 }
 
 /** A group of tests with one client or one subject. */
@@ -32,5 +34,7 @@ export interface Part extends Named {
 /** A part that starts its brokers itself. It runs beside those that share one. */
 export interface PartWithOwnBrokers extends Named {
   readonly ownBrokers: true;
+  /** It keeps the processors busy, so that other parts would miss their time limits. It runs after them. */
+  readonly runsAlone?: boolean;
   run(context: PartContext): Promise<void>;
 }

@@ -15,7 +15,7 @@ import { ownClientPart } from "./parts/client.ts";
 import { loginsPart } from "./parts/logins.ts";
 import { compactionPart } from "./parts/compaction.ts";
 import { connectPart } from "./parts/connect.ts";
-import { crossReadingPart } from "./parts/cross-reading.ts";
+import { crossReadingPart, crossReadingPartOf } from "./parts/cross-reading.ts";
 import { differentialPart } from "./parts/differential.ts";
 import { examplesPart } from "./parts/examples.ts";
 import { flinkPart } from "./parts/flink.ts";
@@ -29,6 +29,7 @@ import { schemasPart } from "./parts/schemas.ts";
 import { springPart } from "./parts/spring.ts";
 import { streamsPart } from "./parts/streams.ts";
 import { swapPart } from "./parts/swap.ts";
+import { adminMethodsPart, consoleExamplesPart, docsPart } from "./parts/test-files.ts";
 import { versionsPart } from "./parts/versions.ts";
 
 const confluentKafka: ClientProgram = {
@@ -57,20 +58,24 @@ const nodeProgram = (name: string): ClientProgram => ({
   command: async () => [process.execPath, join(await nodeClients(), `${name}.mjs`)],
 });
 
-/** Every client program, in the order in which they write for each other. */
-export const clients: readonly ClientProgram[] = [
-  confluentKafka,
-  aiokafka,
-  javaProgram,
-  franzGo,
-  nodeProgram("kafkajs"),
-  nodeProgram("platformatic"),
+const [kafkajs, platformatic] = [nodeProgram("kafkajs"), nodeProgram("platformatic")];
+/** The client in Go takes too long to build for the core. */
+const quicklyFetched = [confluentKafka, aiokafka, javaProgram, kafkajs, platformatic];
+
+/** The parts of `.ci/run`. In an empty clone they take about two minutes on two cores. */
+export const coreParts: readonly (Part | PartWithOwnBrokers)[] = [
+  versionsPart,
+  kcatPart,
+  clientPart(confluentKafka),
+  clientPart(javaProgram),
+  crossReadingPart(quicklyFetched),
+  swapPart({ name: "swap", first: "moldau", second: "kafka" }),
 ];
 
-/** The suite, in order. */
-export const parts: readonly (Part | PartWithOwnBrokers)[] = [
+/** The parts of the release check. */
+export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   examplesPart,
-  ...clients.map(clientPart),
+  ...[aiokafka, franzGo, kafkajs, platformatic].map(clientPart),
   mixedGroupPart([javaProgram, confluentKafka, franzGo, aiokafka]),
   ownMemberPart([
     { assignor: "range", clients: [moldauClient, javaProgram, confluentKafka] },
@@ -80,12 +85,10 @@ export const parts: readonly (Part | PartWithOwnBrokers)[] = [
     { assignor: "default", clients: [confluentKafka, moldauClient, javaProgram] },
     { assignor: "new", clients: [moldauClient, javaProgram, confluentKafka] },
   ]),
-  crossReadingPart(clients),
-  kcatPart,
+  crossReadingPartOf(franzGo, quicklyFetched),
   schemasPart,
-  versionsPart,
   javaToolsPart,
-  swapPart,
+  swapPart({ name: "swap-from-kafka", first: "kafka", second: "moldau" }),
   compactionPart,
   streamsPart,
   springPart,
@@ -105,4 +108,10 @@ export const parts: readonly (Part | PartWithOwnBrokers)[] = [
   clientMemoryPart,
   mixedClusterPart,
   mixedVotersPart,
+  docsPart,
+  consoleExamplesPart,
+  adminMethodsPart,
 ];
+
+/** The whole suite, in order. */
+export const parts = [...coreParts, ...restParts];

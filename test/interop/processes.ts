@@ -1,7 +1,5 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "../real-time/free-ports.fixture.ts";
 
 /** How a program that ran to its end went. */
 export interface Outcome {
@@ -13,7 +11,8 @@ export interface Outcome {
 
 export interface RunOptions {
   readonly cwd?: string;
-  readonly env?: Readonly<Record<string, string>>;
+  /** Beside those of this process; `undefined` removes one. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
   readonly input?: string;
   /** The program is killed after this time, and the outcome says so. */
   readonly timeoutMs?: number;
@@ -24,16 +23,29 @@ const defaultTimeoutMs = 120_000;
 /** Every child that lives, so that an end of the runner leaves none behind. */
 const living = new Set<ChildProcess>();
 
-process.on("exit", () => {
+const ENDING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+function killLiving(): void {
   for (const child of living) child.kill("SIGKILL");
-});
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-  process.on(signal, () => process.exit(130));
 }
 
+function exitOnSignal(): void {
+  process.exit(130);
+}
+
+/** The listeners are there only while a child lives, because tests share their process with others. */
 function remember(child: ChildProcess): void {
+  if (living.size === 0) {
+    process.on("exit", killLiving);
+    for (const signal of ENDING_SIGNALS) process.on(signal, exitOnSignal);
+  }
   living.add(child);
-  child.once("exit", () => living.delete(child));
+  child.once("close", () => {
+    living.delete(child);
+    if (living.size > 0) return;
+    process.off("exit", killLiving);
+    for (const signal of ENDING_SIGNALS) process.off(signal, exitOnSignal);
+  });
 }
 
 /** Runs a program to its end. Never rejects for what the program does. */
@@ -62,7 +74,6 @@ export function run(
     child.stdin.end(options.input ?? "");
     const finish = (code: number): void => {
       clearTimeout(timer);
-      living.delete(child);
       resolve({
         code,
         stdout: Buffer.concat(out).toString("utf8"),
@@ -131,24 +142,4 @@ export function start(
       return code;
     },
   };
-}
-
-/** A port that the system gives to nobody else, also while its server is starting or restarting. */
-export function freePort(): Promise<number> {
-  return freePorts(1);
-}
-
-/** Asks until the answer is not undefined. Rejects with `what` when `timeoutMs` is over. */
-export async function waitFor<T>(
-  what: string,
-  timeoutMs: number,
-  ask: () => T | undefined | Promise<T | undefined>,
-): Promise<T> {
-  const deadline = Date.now() + timeoutMs;
-  for (;;) {
-    const answer = await ask();
-    if (answer !== undefined) return answer;
-    if (Date.now() > deadline) throw new Error(`waited ${timeoutMs} ms in vain for ${what}`);
-    await sleep(50);
-  }
 }

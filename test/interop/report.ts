@@ -4,7 +4,6 @@ const REPEATED_LINES_MAX = 12;
 export class Report {
   #passed = 0;
   #failed = 0;
-  #skipped = 0;
   /** The name of each failed test, and the beginning of its reason. */
   readonly failures: string[] = [];
 
@@ -21,11 +20,6 @@ export class Report {
       .map((line) => `    ${line}`);
     this.failures.push([`${part}: ${test}`, ...lines.slice(0, REPEATED_LINES_MAX)].join("\n"));
     console.log([`not ok ${part}: ${test}`, ...lines].join("\n"));
-  }
-
-  skip(part: string, reason: string): void {
-    this.#skipped += 1;
-    console.log(`skipped ${part}: ${reason}`);
   }
 
   /** Runs one test; what it throws is its failure. Returns whether it passed. */
@@ -51,7 +45,6 @@ export class Report {
 
   /** The last line of the suite. */
   summary(): string {
-    const skipped = this.#skipped === 0 ? "" : `, ${this.#skipped} skipped`;
-    return `${this.#passed} passed, ${this.#failed} failed${skipped}`;
+    return `${this.#passed} passed, ${this.#failed} failed`;
   }
 }

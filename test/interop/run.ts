@@ -1,13 +1,12 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
+import { readArguments, refuseUsage } from "../../scripts/lib.ts";
 import { answers, type Broker, type BrokerOptions, type Product } from "./broker.ts";
-import { Missing } from "./cache.ts";
 import { startKafkaForTest } from "./kafka.ts";
 import { startMoldau } from "./moldau.ts";
 import type { Part, PartContext, PartWithOwnBrokers } from "./part.ts";
-import { parts } from "./parts.ts";
+import { coreParts, parts, restParts } from "./parts.ts";
 import { Report } from "./report.ts";
 
 // Groups of tests are small and many: they need not wait for further members at their first join.
@@ -21,34 +20,59 @@ function startBroker(product: Product, options: BrokerOptions): Promise<Broker> 
 interface Options {
   readonly product: Product;
   readonly keep: boolean;
+  readonly records: boolean;
   readonly chosen: readonly (Part | PartWithOwnBrokers)[];
 }
 
-function usage(problem: string): never {
-  console.error(problem);
-  console.error("usage: npm run interop [-- [--target moldau|kafka] [--keep] NAME…]");
-  for (const part of parts) console.error(`  ${part.name.padEnd(20)} ${part.about}`);
-  process.exit(2);
-}
+const USAGE = `Test Moldau with other clients and beside Apache Kafka
+
+Usage
+  npm run interop [-- [PART]… [options]]
+
+Arguments
+  [PART]…  parts to run (default: all)
+
+Options
+      --core         run the parts of .ci/run
+      --rest         run all other parts, as the release check does
+      --list         print the chosen parts instead of running them
+      --record       replace the recordings of the chosen parts with Apache Kafka's answers
+      --target NAME  test moldau (the default) or kafka
+      --keep         keep the folder with the output of brokers and clients
+  -h, --help         print this text
+
+Examples
+  npm run interop -- java kcat
+  npm run interop -- --record differential`;
 
 function parseOptions(): Options {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: {
-      target: { type: "string", default: "moldau" },
-      keep: { type: "boolean", default: false },
-    },
+  const { values, positionals } = readArguments(USAGE, {
+    core: { type: "boolean", default: false },
+    rest: { type: "boolean", default: false },
+    list: { type: "boolean", default: false },
+    record: { type: "boolean", default: false },
+    target: { type: "string", default: "moldau" },
+    keep: { type: "boolean", default: false },
   });
-  if (values.target !== "moldau" && values.target !== "kafka") usage(`no target ${values.target}`);
+  const { target } = values;
+  if (target !== "moldau" && target !== "kafka") refuseUsage(`there is no target ${target}`, USAGE);
   const unknown = positionals.find((name) => !parts.some((part) => part.name === name));
-  if (unknown !== undefined) usage(`there is no part ${unknown}`);
-  return {
-    product: values.target,
-    keep: values.keep,
-    chosen: parts.filter(({ name, isOptional }) =>
-      positionals.length === 0 ? isOptional !== true : positionals.includes(name),
-    ),
-  };
+  if (unknown !== undefined) refuseUsage(`there is no part ${unknown}; see --list`, USAGE);
+  const named = parts.filter(
+    (part) =>
+      positionals.includes(part.name) ||
+      (values.core && coreParts.includes(part)) ||
+      (values.rest && restParts.includes(part)),
+  );
+  const chosen = named.length === 0 ? parts : named;
+  if (values.list) {
+    for (const part of chosen) {
+      const kind = coreParts.includes(part) ? "core" : "rest";
+      console.log(`${part.name.padEnd(20)} ${kind}  ${part.about}`);
+    }
+    process.exit(0);
+  }
+  return { product: target, keep: values.keep, records: values.record, chosen };
 }
 
 /** Runs one part after the other. */
@@ -98,15 +122,14 @@ class Runner {
   }
 
   async #run(name: string, run: (context: PartContext) => Promise<void>): Promise<void> {
-    const { product, keep } = this.#options;
+    const { product, keep, records } = this.#options;
     const scratch = join(this.#scratch, name);
     mkdirSync(scratch, { recursive: true });
     const began = performance.now();
     try {
-      await run({ product, report: this.#report, scratch, start: startBroker });
+      await run({ product, report: this.#report, records, scratch, start: startBroker });
     } catch (error) {
-      if (error instanceof Missing) this.#report.skip(name, error.message);
-      else this.#report.fail(name, "the part runs", String(error));
+      this.#report.fail(name, "the part runs", String(error));
     }
     console.log(`# ${name}: ${secondsSince(began)} s`);
     if (!keep) rmSync(scratch, { recursive: true, force: true });
@@ -125,9 +148,10 @@ async function main(): Promise<void> {
   const runner = new Runner(options, report, scratch);
   const sharing: Part[] = [];
   const others: PartWithOwnBrokers[] = [];
+  const last: PartWithOwnBrokers[] = [];
   for (const part of options.chosen) {
-    if (part.ownBrokers === true) others.push(part);
-    else sharing.push(part);
+    if (part.ownBrokers !== true) sharing.push(part);
+    else (part.runsAlone === true ? last : others).push(part);
   }
   try {
     // Most of the time they wait, so two parts at a time need little more of the processors than one.
@@ -135,6 +159,7 @@ async function main(): Promise<void> {
       runner.runWithSharedBroker(sharing).then(() => runner.runWithOwnBrokers(others)),
       runner.runWithOwnBrokers(others),
     ]);
+    await runner.runWithOwnBrokers(last);
   } catch (error) {
     report.fail("suite", "the broker starts", String(error));
   }

@@ -9,17 +9,13 @@ import {
   prepareSecured,
   writePem,
 } from "../client/secured-settings.ts";
-import {
-  passwords,
-  sessionMs,
-  type SecuredListener,
-  type SecuredTarget,
-} from "../client/secured-target.ts";
+import { passwords, sessionMs, type SecuredTarget } from "../client/secured-target.ts";
 import type { Broker, Product } from "./broker.ts";
-import { which } from "./cache.ts";
+import { need } from "./cache.ts";
 import { startKafkaForTest } from "./kafka.ts";
 import { startMoldau } from "./moldau.ts";
-import { freePort, run } from "./processes.ts";
+import { reservePort, reservePorts } from "./ports.ts";
+import { run } from "./processes.ts";
 
 /** A broker with a listener for each way to connect, and what a client needs to know of it. */
 export interface SecuredKafka {
@@ -33,9 +29,8 @@ export async function startSecuredKafka(
   folder: string,
   product: Product = "kafka",
 ): Promise<SecuredKafka> {
-  const ports: Partial<Record<SecuredListener, number>> = {};
-  for (const name of listenerNames) ports[name] = await freePort();
-  const controllerPort = await freePort();
+  const ports = await reservePorts(listenerNames);
+  const controllerPort = await reservePort();
   const isKafka = product === "kafka";
   const { settings, known } = prepareSecured(folder, {
     product,
@@ -45,7 +40,7 @@ export async function startSecuredKafka(
   const options = {
     dataDir: join(folder, "data"),
     logPath: join(folder, `${product}.log`),
-    port: ports.plaintext ?? 0,
+    port: ports.plaintext,
     controllerPort,
     settings,
   };
@@ -59,8 +54,8 @@ export async function startSecuredKafka(
   const pkcs12 = await pkcs12Of(folder, known.clients.alice);
   const target: SecuredTarget = {
     ...known,
-    bootstrap: addressesOf((name) => ports[name] ?? 0),
-    ...(pkcs12 === undefined ? {} : { pkcs12 }),
+    bootstrap: addressesOf((name) => ports[name]),
+    pkcs12,
   };
   const targetFile = join(folder, "target.json");
   writeFileSync(targetFile, JSON.stringify(target));
@@ -78,9 +73,8 @@ function scramArgs(): readonly string[] {
 async function pkcs12Of(
   folder: string,
   credential: Credential,
-): Promise<SecuredTarget["pkcs12"] | undefined> {
-  const openssl = which("openssl");
-  if (openssl === undefined) return undefined;
+): Promise<NonNullable<SecuredTarget["pkcs12"]>> {
+  const openssl = need("openssl");
   const pem = writePem(folder, "alice", credential);
   const passphrase = "store-Secret-23";
   const args = [

@@ -1,8 +1,11 @@
 /** Runs `StreamsCount.java`, and checks what it counts. */
 
+import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../src/client/index.ts";
+import { nodeClock } from "../../src/platform/node/clock.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import { javaStreams } from "./cache.ts";
 import { QUICK_JVM } from "./jvm.ts";
 import { start, type Running } from "./processes.ts";
@@ -76,15 +79,12 @@ export async function untilCounted(
   records: number,
   programs: readonly Running[],
 ): Promise<void> {
-  const until = performance.now() + WAIT_MS;
-  for (;;) {
+  const isCounted = async (): Promise<void> => {
     const sum = await counted(bootstrap, output);
     if (sum > records) throw new Error(`${sum} records were counted, ${records} were written`);
-    if (sum === records) return;
-    if (performance.now() > until) {
-      const texts = programs.map((program) => program.output().slice(-1500)).join("\n");
-      throw new Error(`${sum} of ${records} were counted:\n${texts}`);
-    }
-    await new Promise((resolve) => setTimeout(resolve, 500));
-  }
+    const texts = programs.map((program) => program.output().slice(-400)).join("\n");
+    assert.ok(sum === records, `${sum} of ${records} were counted:\n${texts}`);
+  };
+  const options = { holds: () => true, withinMs: WAIT_MS, everyMs: 500 };
+  await eventually(nodeClock, "all records are counted", isCounted, options);
 }

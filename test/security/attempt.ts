@@ -1,6 +1,3 @@
-import { once } from "node:events";
-import * as net from "node:net";
-import * as tls from "node:tls";
 import { errorName } from "../../src/protocol/error-code.ts";
 import { decodeResponse, encodeRequest } from "../../src/protocol/framing.ts";
 import { listGroupsRequest, listGroupsResponse } from "../../src/protocol/messages/list-groups.ts";
@@ -14,49 +11,17 @@ import {
   saslHandshakeResponse,
 } from "../../src/protocol/messages/sasl-handshake.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../src/protocol/schema.ts";
+import type { Wire } from "../recordings/wire.ts";
 
 const SIZE_BYTES = 4;
-/** A broker that neither answers nor closes has failed the case. */
-const SILENCE_MS_MAX = 5000;
 
 /** One connection, and what its client has seen so far. */
 export class Attempt {
-  readonly #socket: net.Socket;
+  readonly #wire: Wire;
   readonly #seen: string[] = [];
-  #rest: Buffer = Buffer.alloc(0);
-  #isClosed = false;
-  #wake: (() => void) | undefined;
 
-  private constructor(socket: net.Socket) {
-    this.#socket = socket;
-    socket.on("error", () => undefined);
-    socket.on("data", (bytes: Buffer) => {
-      this.#rest = Buffer.concat([this.#rest, bytes]);
-      this.#wake?.();
-    });
-    socket.on("close", () => {
-      this.#isClosed = true;
-      this.#wake?.();
-    });
-    // A broker that closes its side is done.
-    socket.on("end", () => socket.destroy());
-  }
-
-  static async open(port: number): Promise<Attempt> {
-    const socket = net.connect({ host: "127.0.0.1", port });
-    await once(socket, "connect");
-    return new Attempt(socket);
-  }
-
-  /** A TLS connection. A client learns only later that its certificate is refused. */
-  static async openTls(port: number, options: tls.ConnectionOptions): Promise<Attempt> {
-    const socket = tls.connect({ host: "127.0.0.1", port, ...options });
-    const attempt = new Attempt(socket);
-    await new Promise<void>((resolve) => {
-      socket.once("secureConnect", resolve);
-      socket.once("close", () => resolve());
-    });
-    return attempt;
+  constructor(wire: Wire) {
+    this.#wire = wire;
   }
 
   /** Answers that are no success, and how it ended. */
@@ -69,7 +34,7 @@ export class Attempt {
   }
 
   sendBytes(bytes: Uint8Array): void {
-    if (!this.#isClosed) this.#socket.write(bytes);
+    this.#wire.send([bytes]);
   }
 
   /** Sends a frame and returns the next one; `undefined` once the connection is closed. */
@@ -81,33 +46,11 @@ export class Attempt {
   }
 
   async next(): Promise<Buffer | undefined> {
-    for (;;) {
-      const end =
-        SIZE_BYTES + (this.#rest.length < SIZE_BYTES ? Infinity : this.#rest.readInt32BE());
-      if (this.#rest.length >= end) {
-        const frame = this.#rest.subarray(SIZE_BYTES, end);
-        this.#rest = this.#rest.subarray(end);
-        return frame;
-      }
-      if (this.#isClosed) {
-        if (!this.isOver) this.#seen.push("closed");
-        return undefined;
-      }
-      await this.#somethingNew();
-    }
-  }
-
-  #somethingNew(): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => {
-        this.#seen.push("silence");
-        this.#socket.destroy();
-      }, SILENCE_MS_MAX);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
+    const reply = await this.#wire.next();
+    if (reply.kind === "frame") return reply.bytes;
+    if (reply.kind === "silent") this.#seen.push("silence");
+    if (!this.isOver) this.#seen.push("closed");
+    return undefined;
   }
 
   async ask<Q extends AnyMessage, R extends AnyMessage>(
@@ -158,7 +101,7 @@ export class Attempt {
         await this.next();
       }
     }
-    this.#socket.destroy();
+    this.#wire.close();
     return this.outcome;
   }
 }

@@ -1,4 +1,3 @@
-import { certificateCases } from "./cases/certificates.ts";
 import { oauthBearerCases } from "./cases/oauth-bearer.ts";
 import { otherBytesCases } from "./cases/other-bytes.ts";
 import { plainCases } from "./cases/plain.ts";
@@ -7,6 +6,7 @@ import { renewalCases } from "./cases/renewals.ts";
 import { scramCases } from "./cases/scram.ts";
 import { tooEarlyCases } from "./cases/too-early.ts";
 
+/** The cases without TLS. Those with it are in `test/real-time/security`. */
 export const cases: readonly RefusedLogin[] = [
   ...plainCases,
   ...scramCases,
@@ -14,5 +14,4 @@ export const cases: readonly RefusedLogin[] = [
   ...tooEarlyCases,
   ...otherBytesCases,
   ...renewalCases,
-  ...certificateCases,
 ];

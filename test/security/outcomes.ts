@@ -1,54 +1,103 @@
-import { connect } from "../../src/index.ts";
+import assert from "node:assert/strict";
+import { pbkdf2Sync } from "node:crypto";
+import { ErrorCode } from "../../src/protocol/error-code.ts";
+import * as p from "../../src/protocol/index.ts";
+import { RawClient } from "../../src/server/raw-client.fixture.ts";
+import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { MetadataBarrier } from "../recordings/metadata-barrier.ts";
+import { HOST, type Surroundings } from "../recordings/surroundings.ts";
+import { Wire } from "../recordings/wire.ts";
 import { Attempt } from "./attempt.ts";
 import type { DelegationLogin, RefusedLogin, Setting } from "./cases/refused-login.ts";
 import { passwords, type LoginTarget } from "./target.ts";
 
-/** Connections at a time. */
-const AT_A_TIME = 16;
+const ITERATIONS = 4096;
+const scramMechanisms = [
+  { mechanism: 1, hash: "sha256", sizeBytes: 32 },
+  { mechanism: 2, hash: "sha512", sizeBytes: 64 },
+] as const;
 
 /** Creates the users of SCRAM, and the delegation tokens of ada. */
-export async function prepareUsers(target: LoginTarget): Promise<Setting> {
-  const own = await connect(`127.0.0.1:${target.ports.own}`);
-  await own.admin.alterUserScramCredentials(
-    Object.entries(passwords).flatMap(([user, password]) => [
-      { user, mechanism: "SCRAM-SHA-256", iterations: 4096, password } as const,
-      { user, mechanism: "SCRAM-SHA-512", iterations: 4096, password } as const,
-    ]),
+export async function prepareUsers(
+  surroundings: Surroundings,
+  target: LoginTarget,
+): Promise<Setting> {
+  const barrier = new MetadataBarrier(surroundings, target.ports.own, "");
+  try {
+    await createScramUsers(surroundings, target);
+    const ada = new Attempt(await Wire.open(surroundings, target.ports.sasl));
+    await ada.handshake("PLAIN");
+    await ada.authenticate(`\0ada\0${passwords.ada}`);
+    const tokens = { valid: await createToken(ada), revoked: await createToken(ada) };
+    await barrier.pass();
+    const expiry = { hmac: Buffer.from(tokens.revoked.password, "base64"), expiryTimePeriodMs: -1 };
+    const expired = await ada.ask(
+      p.expireDelegationTokenRequest,
+      p.expireDelegationTokenResponse,
+      2,
+      expiry,
+    );
+    assert.equal(expired?.errorCode, ErrorCode.NONE);
+    await barrier.pass();
+    assert.equal(await ada.finish(), "served");
+    const wait = (durationMs: number): Promise<void> => pause(surroundings.clock, durationMs);
+    return { surroundings, wait, target, tokens };
+  } finally {
+    barrier.close();
+  }
+}
+
+async function createScramUsers({ network }: Surroundings, { ports }: LoginTarget): Promise<void> {
+  const client = await RawClient.connect(network, { host: HOST, port: ports.own });
+  const salt = Buffer.from("salt of the tests");
+  // A request may name a user only once.
+  for (const { mechanism, hash, sizeBytes } of scramMechanisms) {
+    const upsertions = Object.entries(passwords).map(([name, password]) => {
+      const saltedPassword = pbkdf2Sync(password, salt, ITERATIONS, sizeBytes, hash);
+      return { name, mechanism, iterations: ITERATIONS, salt, saltedPassword };
+    });
+    const { results } = await client.send(
+      p.alterUserScramCredentialsRequest,
+      p.alterUserScramCredentialsResponse,
+      0,
+      { upsertions },
+    );
+    for (const { errorCode } of results) assert.equal(errorCode, ErrorCode.NONE);
+  }
+  client.close();
+}
+
+async function createToken(owner: Attempt): Promise<DelegationLogin> {
+  const created = await owner.ask(
+    p.createDelegationTokenRequest,
+    p.createDelegationTokenResponse,
+    2,
+    { maxLifetimeMs: -1 },
   );
-  await own.close();
-  const ada = await connect(`127.0.0.1:${target.ports.sasl}`, {
-    sasl: { mechanism: "PLAIN", username: "ada", password: passwords.ada },
-  });
-  const create = async (): Promise<DelegationLogin & { readonly hmac: Buffer }> => {
-    const { tokenId, hmac } = await ada.admin.createDelegationToken();
-    return { id: tokenId, password: hmac.toString("base64"), hmac };
-  };
-  const [valid, revoked] = [await create(), await create()];
-  // Apache Kafka knows a token only after it has answered.
-  while ((await ada.admin.describeDelegationTokens()).length < 2);
-  await ada.admin.expireDelegationToken(revoked.hmac);
-  while ((await ada.admin.describeDelegationTokens()).length > 1);
-  await ada.close();
-  return { target, tokens: { valid, revoked } };
+  assert.equal(created?.errorCode, ErrorCode.NONE);
+  return { id: created.tokenId, password: created.hmac.toString("base64") };
 }
 
 async function outcomeOf(refused: RefusedLogin, setting: Setting): Promise<string> {
   const { listener = "sasl", open, run } = refused;
-  const attempt = await (open?.(setting) ?? Attempt.open(setting.target.ports[listener]));
+  const { surroundings, target } = setting;
+  const attempt =
+    (await open?.()) ?? new Attempt(await Wire.open(surroundings, target.ports[listener]));
   await run(attempt, setting);
   return attempt.finish();
 }
 
-/** What the client of each case saw, by name. */
+/** What the client of each case saw, by name, in the order of the cases. */
 export async function outcomesOf(
   cases: readonly RefusedLogin[],
   setting: Setting,
-): Promise<Map<string, string>> {
-  const outcomes = new Map<string, string>();
+  atATime = 16,
+): Promise<Record<string, string>> {
+  const outcomes = Object.fromEntries(cases.map(({ name }) => [name, ""]));
   const waiting = cases.values();
   const work = async (): Promise<void> => {
-    for (const refused of waiting) outcomes.set(refused.name, await outcomeOf(refused, setting));
+    for (const refused of waiting) outcomes[refused.name] = await outcomeOf(refused, setting);
   };
-  await Promise.all(Array.from({ length: AT_A_TIME }, work));
-  return new Map(cases.map(({ name }) => [name, outcomes.get(name) ?? ""]));
+  await Promise.all(Array.from({ length: atATime }, work));
+  return outcomes;
 }

@@ -1,70 +1,84 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { freePorts } from "../real-time/free-ports.fixture.ts";
-import { scratchFolder, type CommandOutcome } from "../cli/moldau.fixture.ts";
-import { startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
+import { before, test } from "node:test";
+import type { Timer } from "../../src/platform/clock.ts";
+import { createLogger } from "../../src/telemetry/logger.ts";
+import { CONTROLLER_PORT, withSimulatedMoldau } from "../recordings/simulated-moldau.ts";
 import { cases } from "./cases.ts";
 import type { Setting } from "./cases/refused-login.ts";
-import { differences, expectedOutcomes } from "./expected.ts";
+import {
+  assertNoSecretIn,
+  assertOutcomesOfKafka,
+  knownDifferences,
+  recordedOutcomes,
+} from "./expected.ts";
 import { outcomesOf, prepareUsers } from "./outcomes.ts";
-import { listeners, passwords, prepareTarget, TOKEN_SECRET, type ListenerName } from "./target.ts";
+import { loginSettings, loginTarget, publishedKeys } from "./target.ts";
 
-const CASES_MIN = 300;
+const KEYS_URL = "file:///keys.json";
 
-const scratch = scratchFolder();
-let broker: BrokerProcess;
+let printed = "";
 let setting: Setting;
-let ended: CommandOutcome | undefined;
+let found: Record<string, string>;
 
 before(async () => {
-  const names = Object.keys(listeners) as ListenerName[];
-  const first = await freePorts(names.length + 1);
-  const ports = Object.fromEntries(names.map((name, index) => [name, first + index]));
-  const prepared = prepareTarget(
-    scratch.path,
-    ports as Record<ListenerName, number>,
-    first + names.length,
-  );
-  const args = Object.entries(prepared.settings).flatMap(([name, value]) => [
-    "--set",
-    `${name}=${value}`,
-  ]);
+  const target = loginTarget({ own: 12_001, sasl: 12_002, renewing: 12_003 });
+  const sink = (text: string): void => void (printed += text);
   const options = {
-    folder: scratch.path,
-    env: {
-      KAFKA_OPTS: `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${prepared.allowedUrls}`,
+    settings: {
+      ...loginSettings(target.ports, CONTROLLER_PORT, KEYS_URL),
+      "org.apache.kafka.sasl.oauthbearer.allowed.urls": KEYS_URL,
+      "connection.failed.authentication.delay.ms": "0",
     },
+    files: { "/keys.json": publishedKeys(target.issuerKey) },
+    logger: createLogger({ level: "trace", format: "json", sink, nowMs: () => 0 }),
   };
-  broker = await startBroker(
-    ["start", "--console", "off", "--log-level", "trace", ...args],
-    options,
+  await withSimulatedMoldau(options, async (surroundings) => {
+    setting = await prepareUsers(surroundings, target);
+    found = await outcomesWhileTimeStands();
+  });
+});
+
+/**
+ * The broker verifies signatures in other threads. Simulated time would run on meanwhile and end sessions, so an event
+ * that is always due holds it, except while a case waits.
+ */
+async function outcomesWhileTimeStands(): Promise<Record<string, string>> {
+  let brake: Timer | undefined;
+  const hold = (): void => {
+    brake = setting.surroundings.clock.setTimer(0, hold);
+  };
+  const wait = async (durationMs: number): Promise<void> => {
+    brake?.cancel();
+    await setting.wait(durationMs);
+    hold();
+  };
+  hold();
+  try {
+    return await outcomesOf(cases, { ...setting, wait }, 1);
+  } finally {
+    brake?.cancel();
+  }
+}
+
+test("every refused login has the answer of Apache Kafka", () => {
+  assertOutcomesOfKafka(found);
+});
+
+test("every recorded login without TLS is a case, and no name is used twice", () => {
+  assert.deepEqual(
+    cases.map(({ name }) => name),
+    Object.keys(recordedOutcomes).filter((name) => !name.startsWith("TLS: ")),
   );
-  setting = await prepareUsers(prepared.target);
-});
-after(async () => {
-  if (ended === undefined) await broker.stop();
-  scratch.remove();
 });
 
-test("every refused login has the answer of Apache Kafka", async () => {
-  assert.ok(cases.length >= CASES_MIN);
-  assert.equal(new Set(cases.map(({ name }) => name)).size, cases.length);
-  const found = await outcomesOf(cases, setting);
-  const expected = new Map(expectedOutcomes());
-  for (const [name, { outcome }] of differences) expected.set(name, outcome);
-  const different = cases
-    .filter(({ name }) => found.get(name) !== expected.get(name))
-    .map(({ name }) => `${name}: ${found.get(name)}, and not ${expected.get(name)}`);
-  assert.deepEqual(different, []);
+test("every known difference is one, and names the recorded answer", () => {
+  for (const [name, { kafka, moldau }] of Object.entries(knownDifferences)) {
+    assert.equal(kafka, recordedOutcomes[name], name);
+    assert.notEqual(moldau, kafka, name);
+  }
 });
 
-test("nothing that the node printed meanwhile contains a secret", async () => {
-  ended = await broker.stop();
-  const printed = ended.stdout + ended.stderr;
+test("nothing that the node logged meanwhile contains a secret", () => {
   assert.match(printed, /a login with PLAIN was refused/);
-  const { valid, revoked } = setting.tokens;
-  const secrets = [...Object.values(passwords), TOKEN_SECRET, valid.password, revoked.password];
-  for (const secret of secrets) assert.ok(!printed.includes(secret), secret);
-  // Tokens of the identity provider, whole or in part.
-  assert.doesNotMatch(printed, /eyJ[\w-]{10}/);
+  assertNoSecretIn(printed, setting);
 });

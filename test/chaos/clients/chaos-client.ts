@@ -2,11 +2,12 @@
  * Moldau's client at work while its broker is killed: `produce`, `consume` or `copy`, until SIGTERM. Every line of
  * output is one fact, fields separated by tabs; see `facts.ts`.
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { connect } from "../../../src/client/index.ts";
 import type { Kafka } from "../../../src/client/index.ts";
 import { messageOf } from "../../../src/core/errors.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { pause } from "../../../src/simulator/eventually.fixture.ts";
 
 const CONNECT_MS_MAX = 60_000;
 const DELIVERY_MS_MAX = 600_000;
@@ -57,7 +58,7 @@ async function produce(kafka: Kafka): Promise<void> {
     );
     dueMs += pauseMs;
     const leftMs = dueMs - performance.now();
-    if (leftMs > 0) await sleep(leftMs);
+    if (leftMs > 0) await pause(nodeClock, leftMs);
   }
   await producer.close();
 }
@@ -99,7 +100,7 @@ async function copy(kafka: Kafka): Promise<void> {
   const consumer = kafka.consume(topic, { group, commit: "manual", ...GROUP_TIMES });
   let count = 0;
   while (!isStopping) {
-    await sleep(PAUSE_MS);
+    await pause(nodeClock, PAUSE_MS);
     try {
       await kafka.transaction(name, async (transaction) => {
         const records = await consumer.poll(POLL_MS);

@@ -2,6 +2,8 @@
 import { parseArgs } from "node:util";
 import { connect } from "../../../src/client/connect.ts";
 import type { ConsumeOptions } from "../../../src/client/consumer/consumer-options.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { pause } from "../../../src/simulator/eventually.fixture.ts";
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
@@ -52,7 +54,7 @@ async function feed(): Promise<void> {
   for (let i = 0; i < count; i++) {
     const dueMs = beganAtMs + (i * 1000) / Number(values.rate);
     if (dueMs > performance.now() + TICK_MS) {
-      await new Promise((resolve) => setTimeout(resolve, dueMs - performance.now()));
+      await pause(nodeClock, dueMs - performance.now());
     }
     producer.post(values.topic, { value: Buffer.from(`record ${i}`) });
   }

@@ -1,99 +1,91 @@
 import assert from "node:assert/strict";
+import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { refusalsIn } from "../authorization/audit-log.ts";
-import { AuthorizingBroker } from "../authorization/brokers.ts";
-import { brokerProbes } from "../authorization/broker-probes.ts";
-import { controllerProbes } from "../authorization/controller-probes.ts";
-import { denialsIn, essence, type Probe } from "../authorization/probe.ts";
-import { testUsers, type TestUser } from "../authorization/rights.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import {
+  AuthorizingBroker,
+  settingsAt,
+  type Ports,
+} from "../../recordings/authorization/authorizing-broker.ts";
+import { ANSWERS_FILE, recordingText } from "../../recordings/authorization/recording.ts";
+import { users } from "../../recordings/authorization/rights.ts";
+import { runProbes } from "../../recordings/authorization/runner.ts";
 import type { Product } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
+import { reservePorts } from "../ports.ts";
+import { confirmRecording } from "../recording.ts";
 
 const name = "authorization";
-const DIFFERENCES_SHOWN = 5;
 
-/** The newest version of each request, or all with `AUTHORIZATION_VERSIONS=all`. */
-function versionsOf({ versions }: Probe): readonly number[] {
-  return process.env.AUTHORIZATION_VERSIONS === "all" ? versions : versions.slice(-1);
+/** A data directory with the ports of its brokers. */
+interface Directory {
+  readonly path: string;
+  readonly ports: Ports;
 }
 
-/** Sends a request to both brokers as each user, and compares the answers. */
-async function compare(
-  probe: Probe,
-  users: readonly TestUser[],
-  brokers: readonly [kafka: AuthorizingBroker, moldau: AuthorizingBroker],
-): Promise<void> {
-  const differences: string[] = [];
-  const compareAs = async ({ name: user }: TestUser, version: number): Promise<void> => {
-    const [kafka, moldau] = await Promise.all(
-      brokers.map(async (broker) => {
-        const connection = broker.connectionOf(user, probe.listener);
-        const answer = await probe.send(connection, version, broker.subjectFor(user));
-        if (answer === "closed") return answer;
-        return JSON.stringify(probe.isOnlyForDenials ? denialsIn(answer) : essence(answer));
-      }),
-    );
-    if (kafka === moldau) return;
-    differences.push(`v${version} as ${user}\n  Kafka:  ${kafka}\n  Moldau: ${moldau}`);
-  };
-  for (const version of versionsOf(probe)) {
-    await Promise.all(users.map((user) => compareAs(user, version)));
-  }
-  if (differences.length === 0) return;
-  const shown = differences.slice(0, DIFFERENCES_SHOWN).join("\n");
-  throw new Error(`${differences.length} answers differ\n${shown}`);
+async function newDirectory({ scratch }: PartContext, label: string): Promise<Directory> {
+  const ports = await reservePorts(["own", "quorum", "broker", "controller"]);
+  return { path: join(scratch, label), ports };
 }
 
-/** Another product serves the ACLs that `first` has written. */
-async function handOver(
-  first: AuthorizingBroker,
-  product: Product,
+/** Starts a product on the directory, and stops it after `work`. */
+async function withBroker<T>(
   context: PartContext,
-  users: readonly TestUser[],
-): Promise<void> {
-  const written = await first.acls();
-  assert.ok(written.length >= users.length / 2);
-  await first.broker.stop();
-  const next = await AuthorizingBroker.open(product, context, users, first);
+  product: Product,
+  { path, ports }: Directory,
+  work: (broker: AuthorizingBroker, logPath: string) => Promise<T>,
+): Promise<T> {
+  const logPath = `${path}.${product}.log`;
+  const process = await context.start(product, {
+    dataDir: path,
+    logPath,
+    port: ports.own,
+    controllerPort: ports.quorum,
+    settings: settingsAt(ports),
+  });
   try {
-    assert.deepEqual(await next.acls(), written);
+    using broker = new AuthorizingBroker(nodePlatform, ports);
+    return await work(broker, logPath);
   } finally {
-    await next.stop();
+    await process.stop();
   }
 }
 
-/** The same ACLs, requests and users at Apache Kafka and at Moldau. */
+async function confirmAnswers(
+  context: PartContext,
+  broker: AuthorizingBroker,
+  logPath: string,
+): Promise<void> {
+  const log = openSync(logPath, "r");
+  try {
+    // Each read of the open file continues where the last one ended.
+    const outcomes = await runProbes(broker, () => readFileSync(log, "utf8").split("\n"));
+    await confirmRecording(context, name, ANSWERS_FILE, recordingText(outcomes));
+  } finally {
+    closeSync(log);
+  }
+}
+
 export const authorizationPart: PartWithOwnBrokers = {
   name,
-  about: "every request with and without each right, compared with Apache Kafka's answers",
+  about: "Apache Kafka still answers each request with and without each right as recorded",
   ownBrokers: true,
-  async run(context: PartContext) {
-    const users = testUsers();
-    const kafka = await AuthorizingBroker.start("kafka", context, users);
-    try {
-      const moldau = await AuthorizingBroker.start("moldau", context, users);
-      try {
-        for (const probe of [...brokerProbes, ...controllerProbes]) {
-          const title = `${probe.name} on a listener for ${probe.listener}s`;
-          await context.report.test(name, title, () => compare(probe, users, [kafka, moldau]));
-        }
-        await context.report.test(name, "the audit logs have the same refusals", async () => {
-          const [expected, actual] = ["kafka", "moldau"].map((product) =>
-            refusalsIn(join(context.scratch, `${product}.log`)),
-          );
-          assert.ok((expected?.length ?? 0) > users.length);
-          assert.deepEqual(actual, expected);
-        });
-        const about = "the ACLs in a data directory are those of the other product too";
-        await context.report.test(name, about, async () => {
-          await handOver(kafka, "moldau", context, users);
-          await handOver(moldau, "kafka", context, users);
-        });
-      } finally {
-        await moldau.stop();
-      }
-    } finally {
-      await kafka.stop();
+  async run(context) {
+    for (const [first, second] of [
+      ["kafka", "moldau"],
+      ["moldau", "kafka"],
+    ] as const) {
+      const directory = await newDirectory(context, first);
+      const written = await withBroker(context, first, directory, async (broker, logPath) => {
+        await broker.prepare();
+        if (first === "kafka") await confirmAnswers(context, broker, logPath);
+        return broker.acls();
+      });
+      await context.report.test(name, `${second} serves the ACLs that ${first} wrote`, async () => {
+        assert.ok(written.length >= users.length / 2);
+        const served = await withBroker(context, second, directory, (broker) => broker.acls());
+        assert.deepEqual(served, written);
+      });
     }
   },
 };

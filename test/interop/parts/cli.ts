@@ -27,6 +27,7 @@ export const cliPart: PartWithOwnBrokers = {
   name,
   about: "Moldau's commands against Apache Kafka, and kafka-* beside Kafka's own tools",
   ownBrokers: true,
+  files: [...files, ...manyBrokers],
   async run({ report, scratch }) {
     // Here, because the process of the tests would fetch the tools at the same time as another part.
     await javaToolArgs();

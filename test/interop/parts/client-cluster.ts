@@ -3,11 +3,12 @@ import { join } from "node:path";
 import { rackOf, type ClusterNode, type ClusterTarget } from "../../client/cluster-target.ts";
 import type { Broker } from "../broker.ts";
 import { startKafkaForTest } from "../kafka.ts";
+import { runNodeTests } from "../node-tests.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { freePort } from "../processes.ts";
-import { runClientTests } from "./client-tests.ts";
+import { reservePort } from "../ports.ts";
 
 const name = "client-cluster";
+const files = ["test/client/admin-brokers.test.ts"];
 const IDS = [1, 2, 3] as const;
 const LOG_DIRS = 2;
 
@@ -21,13 +22,13 @@ const BROKER_SESSION_MS = 5_000;
 export async function startCluster(
   folder: string,
 ): Promise<{ brokers: Broker[]; targetFile: string }> {
-  const bootstrapPort = await freePort();
+  const bootstrapPort = await reservePort();
   const brokers: Broker[] = [];
   const nodes: ClusterNode[] = [];
   for (const id of IDS) {
-    const port = await freePort();
+    const port = await reservePort();
     const isFirst = id === IDS[0];
-    const controllerPort = isFirst ? bootstrapPort : await freePort();
+    const controllerPort = isFirst ? bootstrapPort : await reservePort();
     const dataDir = join(folder, `node-${id}`);
     const logDirs = Array.from({ length: LOG_DIRS }, (_, i) => join(dataDir, `logs-${i}`));
     for (const path of logDirs) mkdirSync(path, { recursive: true });
@@ -70,7 +71,7 @@ async function runTests(context: PartContext): Promise<void> {
   const { brokers, targetFile } = await startCluster(context.scratch);
   try {
     const env = { MOLDAU_TEST_KAFKA_CLUSTER: targetFile };
-    await runClientTests(context, name, ["admin-brokers.test.ts"], env);
+    await runNodeTests(context.report, name, { files, env });
   } finally {
     for (const broker of brokers.reverse()) if (broker.process.alive) await broker.stop();
   }
@@ -80,5 +81,6 @@ export const clientClusterPart: PartWithOwnBrokers = {
   name,
   about: "the admin's calls at the brokers of an Apache Kafka of three, one of which ends",
   ownBrokers: true,
+  files,
   run: runTests,
 };

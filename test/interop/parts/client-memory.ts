@@ -11,6 +11,7 @@ const OUTPUT_MAX = 4000;
 export const clientMemoryPart: PartWithOwnBrokers = {
   name,
   ownBrokers: true,
+  runsAlone: true,
   about: "a minute of npm run soak: Moldau's client at full speed, whose memory has to stay flat",
   async run({ product, report, scratch, start }) {
     const broker = await start(product, {

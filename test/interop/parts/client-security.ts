@@ -17,6 +17,7 @@ export const clientSecurityPart: PartWithOwnBrokers = {
   name,
   about: "TLS, logins and ACLs: Moldau's client and commands at Apache Kafka and at Moldau",
   ownBrokers: true,
+  files: [...files, onlyAtKafka],
   async run({ report, scratch }) {
     for (const product of ["kafka", "moldau"] as const) {
       const folder = join(scratch, product);

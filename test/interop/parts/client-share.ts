@@ -1,21 +1,21 @@
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import type { ShareConsumer } from "../../../src/client/share/share-consumer.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { configureShareGroup } from "../../client/share-group.ts";
 import type { Broker } from "../broker.ts";
 import { javaToolArgs } from "../java.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { freePort, start, type Running } from "../processes.ts";
+import { reservePort } from "../ports.ts";
+import { start, type Running } from "../processes.ts";
 import { startCluster } from "./client-cluster.ts";
 
 const name = "client-share";
 const PARTITIONS = 6;
 const RECORDS = 2_000;
-const LOOK_MS = 50;
-const LOOKING_MAX_MS = 90_000;
 
 /** A share group at a cluster, and what its members were given. */
 class Scene {
@@ -69,10 +69,12 @@ class Scene {
 
   /** Until the group has so many members that all have partitions. */
   async gathered(members: number): Promise<void> {
-    await until(`${members} members have partitions`, async () => {
-      const described = await this.kafka.admin.describeGroup({ group: this.group, type: "Share" });
-      const having = described.members.filter(({ assignment }) => assignment.length > 0);
-      return having.length === members;
+    await eventually(nodeClock, `${members} members have partitions`, async () => {
+      const described = await this.kafka.admin
+        .describeGroup({ group: this.group, type: "Share" })
+        .catch(() => undefined);
+      const having = described?.members.filter(({ assignment }) => assignment.length > 0);
+      return having?.length === members;
     });
   }
 
@@ -86,9 +88,11 @@ class Scene {
 
   /** Until the group is done with all there is. */
   async done(): Promise<void> {
-    await until("the group is done", async () => {
-      const lag = await this.kafka.admin.groupLag({ group: this.group, type: "Share" });
-      return lag.partitions.length === PARTITIONS && lag.partitions.every((one) => one.lag === 0);
+    await eventually(nodeClock, "the group is done", async () => {
+      const lag = await this.kafka.admin
+        .groupLag({ group: this.group, type: "Share" })
+        .catch(() => undefined);
+      return lag?.partitions.length === PARTITIONS && lag.partitions.every((one) => one.lag === 0);
     });
   }
 
@@ -96,14 +100,6 @@ class Scene {
     await Promise.all(this.#members.map((member) => member.close()));
     await Promise.all(this.#working);
     await this.kafka.close();
-  }
-}
-
-async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  const endMs = performance.now() + LOOKING_MAX_MS;
-  while (!(await isSo().catch(() => false))) {
-    if (performance.now() > endMs) throw new Error(`not so in time: ${what}`);
-    await sleep(LOOK_MS);
   }
 }
 
@@ -154,7 +150,7 @@ async function withoutLeaders(brokers: readonly Broker[]): Promise<void> {
     await scene.gathered(2);
     await scene.produce(0, RECORDS / 4);
     const killing = (async () => {
-      await until("some are done", async () => scene.accepted.size > RECORDS / 4);
+      await eventually(nodeClock, "some are done", () => scene.accepted.size > RECORDS / 4);
       await brokers[2]!.kill();
     })();
     await scene.produce(RECORDS / 4, RECORDS / 2);
@@ -173,8 +169,8 @@ async function withRestarts(scratch: string): Promise<void> {
   const options = {
     dataDir: join(scratch, "restarted"),
     logPath: join(scratch, "restarted.log"),
-    port: await freePort(),
-    controllerPort: await freePort(),
+    port: await reservePort(),
+    controllerPort: await reservePort(),
   };
   let broker = await startKafkaForTest(options);
   const scene = await Scene.open([broker], "restarts", 1);
@@ -187,7 +183,7 @@ async function withRestarts(scratch: string): Promise<void> {
     for (const end of ["stop", "kill"] as const) {
       const from = end === "stop" ? quarter : 2 * quarter;
       const producing = scene.produce(from, from + quarter);
-      await until("some are done", () => Promise.resolve(scene.accepted.size > from));
+      await eventually(nodeClock, "some are done", () => scene.accepted.size > from);
       await broker[end]();
       broker = await startKafkaForTest(options);
       await producing;

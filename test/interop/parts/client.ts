@@ -31,6 +31,11 @@ const withoutKafka: ReadonlySet<string> = new Set([
   "types.test.ts",
 ]);
 
+const files = readdirSync(join(root, folder))
+  .filter((file) => file.endsWith(".test.ts") && !elsewhere.has(file) && !withoutKafka.has(file))
+  .map((file) => join(folder, file))
+  .concat(join("test", "registry", "registry.test.ts"));
+
 /**
  * What the tests need to be quick: no waiting for more members, sessions that end soon. Their records of long ago are
  * not deleted meanwhile.
@@ -47,6 +52,7 @@ const settings = {
 export const ownClientPart: PartWithOwnBrokers = {
   name,
   ownBrokers: true,
+  files,
   about:
     "the tests of Moldau's client and registry, which `npm test` runs against Moldau, against Apache Kafka",
   async run({ report, scratch }) {
@@ -56,12 +62,6 @@ export const ownClientPart: PartWithOwnBrokers = {
       settings,
     });
     try {
-      const files = readdirSync(join(root, folder))
-        .filter(
-          (file) => file.endsWith(".test.ts") && !elsewhere.has(file) && !withoutKafka.has(file),
-        )
-        .map((file) => join(folder, file))
-        .concat(join("test", "registry", "registry.test.ts"));
       const env = { MOLDAU_TEST_KAFKA: broker.bootstrap };
       await runNodeTests(report, name, { files, env, timeoutMs: 900_000 });
     } finally {

@@ -1,14 +1,15 @@
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually, pause } from "../../../src/simulator/eventually.fixture.ts";
 import type { Broker, Product } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { freePort } from "../processes.ts";
+import { reservePort } from "../ports.ts";
 
 const name = "compaction";
 const topic = "compacted";
 const KEYS = 500;
 const ROUNDS = 4;
-const WAIT_MS = 60_000;
 
 /** Segments are rolled by age, and compacted as soon as anything in them is new. */
 const configs = {
@@ -29,7 +30,7 @@ async function write(broker: Broker, fromRound: number, rounds: number): Promise
     }));
     await producer.sendAll(topic, records);
     // The next round begins a segment.
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await pause(nodeClock, 300);
   }
   // The active segment is not compacted.
   await producer.send(topic, { key: "last", value: String(fromRound + rounds) });
@@ -47,21 +48,18 @@ async function recordsOf(broker: Broker): Promise<string> {
 }
 
 /** What is left when nothing more is to be compacted. */
-async function compacted(broker: Broker): Promise<string> {
-  const until = performance.now() + WAIT_MS;
-  for (;;) {
-    const records = await recordsOf(broker);
-    const left = records.split("\n").length;
-    // One for each key, and those in segments that were active.
-    if (left <= KEYS + ROUNDS) return records;
-    if (performance.now() > until) throw new Error(`${left} records are left after a minute`);
-    await new Promise((resolve) => setTimeout(resolve, 500));
-  }
+function compacted(broker: Broker): Promise<string> {
+  // One for each key, and those in segments that were active.
+  const holds = (records: string): boolean => records.split("\n").length <= KEYS + ROUNDS;
+  return eventually(nodeClock, "the log is compacted", () => recordsOf(broker), {
+    holds,
+    everyMs: 500,
+  });
 }
 
 /** Compacted by one broker and opened by the other, which goes on compacting. */
 async function handOver(context: PartContext, first: Product, second: Product): Promise<string> {
-  const ports = { port: await freePort(), controllerPort: await freePort() };
+  const ports = { port: await reservePort(), controllerPort: await reservePort() };
   const settings = { "log.cleaner.backoff.ms": "200" };
   const dataDir = join(context.scratch, `${first}-${second}`);
   const open = (product: Product): Promise<Broker> =>

@@ -1,13 +1,15 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { untilStarted } from "../broker.ts";
 import { here, javaConnectClassPath } from "../cache.ts";
 import { QUICK_JVM } from "../jvm.ts";
 import { runNodeTests } from "../node-tests.ts";
 import type { Part } from "../part.ts";
-import { freePort, start, waitFor } from "../processes.ts";
+import { reservePort } from "../ports.ts";
+import { start } from "../processes.ts";
 
 const name = "connect";
-const START_MAX_MS = 120_000;
+const files = ["test/real-time/browser/connectors.interop.test.ts"];
 const TESTS_MAX_MS = 180_000;
 
 /** The settings of a worker with its topics on the broker under test. */
@@ -32,9 +34,10 @@ function workerSettings(bootstrap: string, url: string): string {
 export const connectPart: Part = {
   name,
   about: "Kafka Connect's worker on the broker, and its connectors in the console",
+  files,
   async run({ broker, report, scratch }) {
     const classPath = await javaConnectClassPath();
-    const url = `http://127.0.0.1:${await freePort()}`;
+    const url = `http://127.0.0.1:${await reservePort()}`;
     const settings = join(scratch, "connect.properties");
     writeFileSync(settings, workerSettings(broker.bootstrap, url));
     const logging = `-Dlog4j2.configurationFile=${join(here, "java", "tools", "log4j2.properties")}`;
@@ -42,13 +45,12 @@ export const connectPart: Part = {
     const args = [...QUICK_JVM, "-Xmx256M", logging, "-cp", classPath, main, settings];
     const worker = start("java", args, join(scratch, "connect.log"));
     try {
-      await waitFor("the worker", START_MAX_MS, async () => {
-        if (!worker.alive) throw new Error(`the worker ended: ${worker.output().slice(-2000)}`);
+      await untilStarted(worker, async () => {
         const response = await fetch(`${url}/connectors`).catch(() => undefined);
-        return response?.ok === true ? true : undefined;
+        return response?.ok;
       });
       await runNodeTests(report, name, {
-        files: ["test/real-time/browser/connectors.interop.test.ts"],
+        files,
         env: { MOLDAU_TEST_CONNECT: url, MOLDAU_TEST_CONNECT_BOOTSTRAP: broker.bootstrap },
         timeoutMs: TESTS_MAX_MS,
       });

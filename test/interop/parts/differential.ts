@@ -1,32 +1,31 @@
-import { describeDifference } from "../differential/compare.ts";
-import { groups } from "../differential/groups.ts";
-import { explain } from "../differential/known-differences.ts";
-import { startPair } from "../differential/pair.ts";
-import { compareAll } from "../differential/runner.ts";
+import { join } from "node:path";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { groups } from "../../recordings/differential/groups.ts";
+import { fileOf, recordingText } from "../../recordings/differential/recording.ts";
+import { runScenarios, settingsAt } from "../../recordings/differential/runner.ts";
+import { startKafkaForTest } from "../kafka.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
+import { reservePorts } from "../ports.ts";
+import { confirmRecording } from "../recording.ts";
 
 const name = "differential";
 
 export const differentialPart: PartWithOwnBrokers = {
   name,
   ownBrokers: true,
-  isOptional: true,
-  about: "Apache Kafka and Moldau get the same requests, and their responses are compared",
+  about: "Apache Kafka still answers valid and invalid requests as recorded",
   async run(context) {
-    const pair = await startPair(context.scratch, (...args) => context.start(...args));
+    const ports = await reservePorts(["port", "controllerPort"]);
+    const place = { ...ports, dataDir: join(context.scratch, "kafka") };
+    const logPath = join(context.scratch, "kafka.log");
+    const broker = await startKafkaForTest({ ...place, logPath, settings: settingsAt(place) });
     try {
+      const found = await runScenarios(nodePlatform, place);
       for (const group of groups) {
-        await context.report.test(name, group.name, async () => {
-          const { requests, differences } = await compareAll(pair, group.scenarios);
-          const unexplained = differences.filter((difference) => explain(difference) === undefined);
-          if (unexplained.length > 0) {
-            throw new Error(unexplained.map(describeDifference).join("\n"));
-          }
-          console.log(`# ${name}: ${requests} requests, ${differences.length} known differences`);
-        });
+        await confirmRecording(context, name, fileOf(group), recordingText(group, found));
       }
     } finally {
-      await pair.stop();
+      await broker.kill();
     }
   },
 };

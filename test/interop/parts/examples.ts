@@ -1,7 +1,9 @@
 import { join } from "node:path";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { python, root } from "../cache.ts";
 import type { Context, Part } from "../part.ts";
-import { run, start, waitFor } from "../processes.ts";
+import { run, start } from "../processes.ts";
 
 const folder = join(root, "examples", "python");
 
@@ -13,8 +15,8 @@ async function quickStart(context: Context): Promise<void> {
   const args = ["-u", join(folder, "consumer.py")];
   const consumer = start(program, args, log, { env: { BOOTSTRAP: bootstrap } });
   try {
-    await waitFor("the consumer's first line", 20_000, () =>
-      consumer.output().includes("waiting for orders") ? true : undefined,
+    await eventually(nodeClock, "the consumer's first line", () =>
+      consumer.output().includes("waiting for orders"),
     );
     for (let order = 0; order < 2; order += 1) {
       const outcome = await run(program, [join(folder, "producer.py"), bootstrap]);
@@ -23,8 +25,10 @@ async function quickStart(context: Context): Promise<void> {
       if (!wanted.test(outcome.stdout)) throw new Error(`producer.py said: ${outcome.stdout}`);
     }
     const line = "received 2 x mushroom pizza from ada";
-    await waitFor(`two orders in the consumer's output:\n${consumer.output()}`, 20_000, () =>
-      consumer.output().split(line).length === 3 ? true : undefined,
+    await eventually(
+      nodeClock,
+      `two orders in the consumer's output:\n${consumer.output()}`,
+      () => consumer.output().split(line).length === 3,
     );
   } finally {
     const code = await consumer.stop("SIGTERM", 15_000);
@@ -33,14 +37,12 @@ async function quickStart(context: Context): Promise<void> {
   // After a restart the group continues at its committed offset.
   const again = start(program, [...args, bootstrap], `${log}.again`);
   try {
-    await waitFor("the second consumer", 20_000, () =>
-      again.output().includes("waiting for orders") ? true : undefined,
+    await eventually(nodeClock, "the second consumer", () =>
+      again.output().includes("waiting for orders"),
     );
     const outcome = await run(program, [join(folder, "producer.py"), bootstrap]);
     if (outcome.code !== 0) throw new Error(`producer.py: ${outcome.stdout}${outcome.stderr}`);
-    await waitFor("the third order", 20_000, () =>
-      again.output().includes("received") ? true : undefined,
-    );
+    await eventually(nodeClock, "the third order", () => again.output().includes("received"));
     const received = again.output().split("received").length - 1;
     if (received !== 1) throw new Error(`${received} orders after the restart, expected 1`);
   } finally {

@@ -1,23 +1,24 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../src/index.ts";
-import { tokenOf } from "../../security/cases/oauth-bearer.ts";
-import { prepareUsers } from "../../security/outcomes.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import {
   listeners,
-  listenerSettings,
-  passwords,
   prepareTarget,
   type ListenerName,
   type PreparedTarget,
-} from "../../security/target.ts";
+} from "../../real-time/security/tls-target.ts";
+import { tokenOf } from "../../security/cases/oauth-bearer.ts";
+import { prepareUsers } from "../../security/outcomes.ts";
+import { listenerSettings, passwords } from "../../security/target.ts";
 import { waitUntilReady } from "../broker.ts";
-import { goClient, here, javaLogins, Missing, nodeClients, python } from "../cache.ts";
+import { goClient, here, javaLogins, nodeClients, python } from "../cache.ts";
 import { quickKafkaJvm } from "../kafka.ts";
 import { KAFKA_CLUSTER_ID } from "../kafka.ts";
 import { prepareMoldau } from "../moldau.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { freePort, run, start, type Running } from "../processes.ts";
+import { reservePort, reservePorts } from "../ports.ts";
+import { run, start, type Running } from "../processes.ts";
 
 const name = "logins";
 const TOPIC = "logins";
@@ -55,11 +56,8 @@ interface Node {
 }
 
 async function newNode(id: number): Promise<Node> {
-  const ports: Partial<Record<keyof typeof protocols, number>> = {};
-  for (const listener of Object.keys(protocols) as (keyof typeof protocols)[]) {
-    ports[listener] = await freePort();
-  }
-  return { id, ports: ports as Node["ports"], controllerPort: await freePort() };
+  const ports = await reservePorts(Object.keys(protocols) as (keyof typeof protocols)[]);
+  return { id, ports, controllerPort: await reservePort() };
 }
 
 function settingsOf(
@@ -103,8 +101,7 @@ async function startNodes(
         logPath,
         settings: settingsOf(node, nodes, prepared),
       });
-      const allowed = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${prepared.allowedUrls}`;
-      const env = { CLUSTER_ID: KAFKA_CLUSTER_ID, KAFKA_OPTS: allowed };
+      const env = { CLUSTER_ID: KAFKA_CLUSTER_ID, KAFKA_OPTS: prepared.systemProperty };
       return start(program, args, logPath, { env });
     }),
   );
@@ -121,7 +118,8 @@ async function loginsFor(
   prepared: PreparedTarget,
 ): Promise<string> {
   const { target, authority } = prepared;
-  const { tokens } = await prepareUsers(target);
+  const setting = await prepareUsers(nodePlatform, target);
+  const { tokens } = setting;
   const keyStore = join(folder, "ada.pem");
   writeFileSync(keyStore, target.clients.ada.key + target.clients.ada.cert);
   const at = (listener: ListenerName): string =>
@@ -144,7 +142,7 @@ async function loginsFor(
     for (const mechanism of ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]) {
       add(mechanism, mechanism, "ada", passwords.ada);
     }
-    add("OAUTHBEARER", "OAUTHBEARER", "", tokenOf(target));
+    add("OAUTHBEARER", "OAUTHBEARER", "", tokenOf(setting));
     const { id, password } = tokens.valid;
     add("delegation token", "SCRAM-SHA-256", id, password, "true");
   }
@@ -171,8 +169,7 @@ async function runClients({ report }: PartContext, file: string, where: string):
         report.fail(name, title("it ends well"), outcome.stdout + outcome.stderr);
       }
     } catch (error) {
-      if (!(error instanceof Missing)) throw error;
-      report.skip(name, `${client}: ${error.message}`);
+      report.fail(name, `${client} runs`, String(error));
     }
   }
 }
@@ -186,11 +183,11 @@ export const loginsPart: PartWithOwnBrokers = {
     for (const count of [1, 3]) {
       const folder = join(context.scratch, String(count));
       mkdirSync(folder);
-      const nodes: Node[] = [];
-      for (let id = 1; id <= count; id++) nodes.push(await newNode(id));
-      const [first] = nodes;
-      if (first === undefined) continue;
-      const prepared = prepareTarget(folder, first.ports, first.controllerPort);
+      const prepared = await prepareTarget(folder);
+      const ports = { ...prepared.target.ports, between: await reservePort() };
+      const first = { id: 1, ports, controllerPort: prepared.controllerPort };
+      const nodes: Node[] = [first];
+      for (let id = 2; id <= count; id++) nodes.push(await newNode(id));
       const running = await startNodes(folder, nodes, prepared);
       try {
         const file = await loginsFor(folder, nodes, prepared);

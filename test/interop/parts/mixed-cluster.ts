@@ -2,12 +2,13 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { batchesIn } from "../../../src/records/record-batch.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import type { Product } from "../broker.ts";
 import { javaClassPath } from "../cache.ts";
 import { MixedNodes, type MixedNode } from "../mixed-nodes.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { waitFor } from "../processes.ts";
 
 const name = "mixed-cluster";
 const topic = "mixed";
@@ -99,12 +100,17 @@ class MixedCluster {
 
   /** Waits until all replicas of the topic are in sync. */
   async inSync(): Promise<void> {
-    await waitFor("all replicas in sync", WAIT_MS_MAX, async () => {
-      const [outcome] = await this.kafka.admin.describeTopics([topic]);
-      const partitions = outcome?.value?.partitions ?? [];
-      const isInSync = partitions.length > 0 && partitions.every(({ isr }) => isr.length === 3);
-      return isInSync ? true : undefined;
-    });
+    await eventually(
+      nodeClock,
+      "all replicas in sync",
+      async () => {
+        const [outcome] = await this.kafka.admin.describeTopics([topic]);
+        const partitions = outcome?.value?.partitions ?? [];
+        const isInSync = partitions.length > 0 && partitions.every(({ isr }) => isr.length === 3);
+        return isInSync;
+      },
+      { withinMs: WAIT_MS_MAX },
+    );
   }
 
   async leader(): Promise<number> {
@@ -115,9 +121,9 @@ class MixedCluster {
   async leadBy(product: Product): Promise<void> {
     for (let id = await this.leader(); this.productOf(id) !== product; id = await this.leader()) {
       await this.#nodes.stop(id, "SIGKILL");
-      await waitFor("another leader", WAIT_MS_MAX, async () =>
-        (await this.leader()) === id ? undefined : true,
-      );
+      await eventually(nodeClock, "another leader", async () => (await this.leader()) !== id, {
+        withinMs: WAIT_MS_MAX,
+      });
       await this.#nodes.start(id, this.productOf(id));
       await this.inSync();
     }
@@ -154,7 +160,7 @@ async function compareLogs(
   acknowledged: readonly string[],
 ): Promise<void> {
   const folder = `${topic}-${partition}`;
-  const bytes = await waitFor(`equal logs of ${folder}`, 10_000, () => {
+  const bytes = await eventually(nodeClock, `equal logs of ${folder}`, () => {
     const [first, ...others] = [1, 2, 3].map((id) => cluster.logOf(id, folder));
     return others.every((other) => other.equals(first!)) ? first : undefined;
   });

@@ -1,10 +1,11 @@
 import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import type { Product } from "../broker.ts";
 import { javaClassPath } from "../cache.ts";
 import { MixedNodes } from "../mixed-nodes.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { waitFor } from "../processes.ts";
 
 const name = "mixed-voters";
 const products: readonly Product[] = ["kafka", "moldau", "kafka"];
@@ -12,11 +13,16 @@ const WAIT_MS_MAX = 120_000;
 
 /** The node that leads the quorum, once it has these voters. */
 async function leaderOf(kafka: Kafka, voters: readonly number[]): Promise<number> {
-  return await waitFor(`the voters ${voters.join()}`, WAIT_MS_MAX, async () => {
-    const quorum = await kafka.admin.describeMetadataQuorum();
-    const ids = quorum.voters.map(({ replicaId }) => replicaId).sort((a, b) => a - b);
-    return ids.join() === voters.join() ? quorum.leaderId : undefined;
-  });
+  return await eventually(
+    nodeClock,
+    `the voters ${voters.join()}`,
+    async () => {
+      const quorum = await kafka.admin.describeMetadataQuorum();
+      const ids = quorum.voters.map(({ replicaId }) => replicaId).sort((a, b) => a - b);
+      return ids.join() === voters.join() ? quorum.leaderId : undefined;
+    },
+    { withinMs: WAIT_MS_MAX },
+  );
 }
 
 async function runTests({ report, scratch }: PartContext): Promise<void> {
@@ -33,8 +39,11 @@ async function runTests({ report, scratch }: PartContext): Promise<void> {
   const replaceLeader = async (): Promise<void> => {
     const before = await leaderOf(kafka!, ids);
     await nodes.stop(before, "SIGKILL");
-    await waitFor("another leader", WAIT_MS_MAX, async () =>
-      (await leaderOf(kafka!, ids)) === before ? undefined : true,
+    await eventually(
+      nodeClock,
+      "another leader",
+      async () => (await leaderOf(kafka!, ids)) !== before,
+      { withinMs: WAIT_MS_MAX },
     );
     await kafka!.admin.createTopic({ name: "after", partitions: 1, replicationFactor: 2 });
   };

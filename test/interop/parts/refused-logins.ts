@@ -1,50 +1,38 @@
-import assert from "node:assert/strict";
 import { join } from "node:path";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { certificateCases } from "../../real-time/security/certificate-cases.ts";
+import { prepareTarget } from "../../real-time/security/tls-target.ts";
 import { cases } from "../../security/cases.ts";
+import { OUTCOMES_FILE } from "../../security/expected.ts";
 import { outcomesOf, prepareUsers } from "../../security/outcomes.ts";
-import { expectedOutcomes } from "../../security/expected.ts";
-import { listeners, prepareTarget, type ListenerName } from "../../security/target.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
-import { freePort } from "../processes.ts";
+import { confirmRecording } from "../recording.ts";
 
 const name = "refused-logins";
 
-/** The outcomes of all cases at an Apache Kafka that is started in this folder. */
-export async function outcomesOfKafka(folder: string): Promise<ReadonlyMap<string, string>> {
-  const ports: Partial<Record<ListenerName, number>> = {};
-  for (const listener of Object.keys(listeners) as ListenerName[])
-    ports[listener] = await freePort();
-  const controllerPort = await freePort();
-  const own = ports.own ?? 0;
-  const prepared = prepareTarget(folder, ports as Record<ListenerName, number>, controllerPort);
-  const broker = await startKafkaForTest({
-    dataDir: join(folder, "data"),
-    logPath: join(folder, "kafka.log"),
-    port: own,
-    controllerPort,
-    settings: prepared.settings,
-    runtimeArgs: [`-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${prepared.allowedUrls}`],
-  });
-  try {
-    return await outcomesOf(cases, await prepareUsers(prepared.target));
-  } finally {
-    await broker.stop();
-  }
-}
-
 export const refusedLoginsPart: PartWithOwnBrokers = {
   name,
-  about: "Apache Kafka answers the refused logins of test/security as Moldau does",
+  about: "Apache Kafka still answers the refused logins as recorded",
   ownBrokers: true,
-  async run({ report, scratch }) {
-    const startMs = performance.now();
-    const found = await outcomesOfKafka(scratch);
+  async run(context) {
+    const { target, controllerPort, settings, systemProperty } = await prepareTarget(
+      context.scratch,
+    );
+    const broker = await startKafkaForTest({
+      dataDir: join(context.scratch, "data"),
+      logPath: join(context.scratch, "kafka.log"),
+      port: target.ports.own,
+      controllerPort,
+      settings,
+      runtimeArgs: [systemProperty],
+    });
     try {
-      assert.deepEqual(Object.fromEntries(found), Object.fromEntries(expectedOutcomes()));
-      report.pass(name, `${found.size} cases`, performance.now() - startMs);
-    } catch (error) {
-      report.fail(name, "the answers differ", String(error));
+      const setting = await prepareUsers(nodePlatform, target);
+      const found = await outcomesOf([...cases, ...certificateCases(target)], setting);
+      await confirmRecording(context, name, OUTCOMES_FILE, `${JSON.stringify(found, null, 2)}\n`);
+    } finally {
+      await broker.kill();
     }
   },
 };

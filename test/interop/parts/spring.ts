@@ -1,9 +1,11 @@
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { javaSpring } from "../cache.ts";
 import { QUICK_JVM } from "../jvm.ts";
 import type { Context, Part } from "../part.ts";
-import { start, waitFor } from "../processes.ts";
+import { start } from "../processes.ts";
 
 const name = "spring";
 const RECORDS = 500;
@@ -39,10 +41,15 @@ async function copyExactlyOnce({ broker, scratch }: Context): Promise<void> {
       for await (const { value } of records) found.push(String(value));
       return found;
     };
-    const found = await waitFor("all copies", WAIT_MS, async () => {
-      const now = await copied();
-      return now.length >= RECORDS ? now : undefined;
-    });
+    const found = await eventually(
+      nodeClock,
+      "all copies",
+      async () => {
+        const now = await copied();
+        return now.length >= RECORDS ? now : undefined;
+      },
+      { withinMs: WAIT_MS },
+    );
     if (found.join() !== values.join()) throw new Error(`copied: ${found.join(" ").slice(0, 500)}`);
   } finally {
     await program.stop("SIGTERM", 10_000);

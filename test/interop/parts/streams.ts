@@ -1,9 +1,11 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { pause } from "../../../src/simulator/eventually.fixture.ts";
 import type { Broker } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { freePort } from "../processes.ts";
+import { reservePort } from "../ports.ts";
 import {
   QUICK_SESSIONS,
   recordsToCount,
@@ -34,7 +36,7 @@ async function feed(bootstrap: string, fault: (index: number) => Promise<void>):
   for (let part = 0; part <= FAULTS; part++) {
     const count = RECORDS / (FAULTS + 1);
     await producer.sendAll(INPUT, recordsToCount(count));
-    await new Promise((resolve) => setTimeout(resolve, 2000));
+    await pause(nodeClock, 2000);
     if (part < FAULTS) await fault(part);
   }
   await kafka.close();
@@ -45,8 +47,8 @@ async function countOverKills(context: PartContext, protocol: GroupProtocol): Pr
   const scratch = join(context.scratch, protocol);
   const options = {
     dataDir: join(scratch, "data"),
-    port: await freePort(),
-    controllerPort: await freePort(),
+    port: await reservePort(),
+    controllerPort: await reservePort(),
     settings: QUICK_SESSIONS,
   };
   mkdirSync(scratch);

@@ -5,14 +5,21 @@ import type { Broker, Product } from "../broker.ts";
 import { javaClient } from "../cache.ts";
 import { javaProgram } from "../java.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { freePort, run } from "../processes.ts";
+import { reservePort } from "../ports.ts";
+import { run } from "../processes.ts";
 import { beginGroups, continueGroups } from "./swap-groups.ts";
 
-const name = "swap";
 const cutPartition = "swap.none-1";
 const cutBelow = 120;
 
 type End = "clean stop" | "kill -9";
+
+/** A part, and the products in the order in which they open its directory. */
+interface Direction {
+  readonly name: string;
+  readonly first: Product;
+  readonly second: Product;
+}
 
 async function java(broker: Broker, args: readonly string[]): Promise<string> {
   const [program, ...first] = await javaProgram.command();
@@ -93,8 +100,8 @@ class Directory {
 
   async open(product: Product): Promise<Broker> {
     if (this.#port === 0) {
-      this.#port = await freePort();
-      this.#controllerPort = await freePort();
+      this.#port = await reservePort();
+      this.#controllerPort = await reservePort();
     }
     this.#starts += 1;
     return this.#context.start(product, {
@@ -139,8 +146,7 @@ async function end(broker: Broker, how: End): Promise<void> {
 /** `first` writes, `second` takes over and writes, `first` takes over again. */
 async function there(
   context: PartContext,
-  first: Product,
-  second: Product,
+  { name, first, second }: Direction,
   how: End,
 ): Promise<void> {
   const label = `${first}-${second}-${how.replaceAll(" ", "")}`;
@@ -187,7 +193,7 @@ async function there(
 }
 
 /** Groups of the new protocols go on where they were when another broker opens the directory. */
-async function groupsGoOn(context: PartContext, first: Product, second: Product): Promise<void> {
+async function groupsGoOn(context: PartContext, { name, first, second }: Direction): Promise<void> {
   const directory = new Directory(context, `${first}-${second}-groups`);
   let broker: Broker | undefined;
   const about = `${first} to ${second}: a consumer group and a share group go on`;
@@ -205,23 +211,19 @@ async function groupsGoOn(context: PartContext, first: Product, second: Product)
 }
 
 /** The data directory changes hands. Against Apache Kafka as target, it changes between its own kind. */
-export const swapPart: PartWithOwnBrokers = {
-  name,
-  about: "one data directory under Moldau, then Apache Kafka, then Moldau; and the other way round",
-  ownBrokers: true,
-  async run(context) {
-    await javaClient();
-    const directions: readonly (readonly [Product, Product])[] =
-      context.product === "kafka"
-        ? [["kafka", "kafka"]]
-        : [
-            ["moldau", "kafka"],
-            ["kafka", "moldau"],
-          ];
-    for (const [first, second] of directions) {
-      await groupsGoOn(context, first, second);
-      await there(context, first, second, "clean stop");
-      await there(context, first, second, "kill -9");
-    }
-  },
-};
+export function swapPart(direction: Direction): PartWithOwnBrokers {
+  const { name, first, second } = direction;
+  return {
+    name,
+    about: `one data directory under ${first}, then ${second}, then ${first} again`,
+    ownBrokers: true,
+    async run(context) {
+      await javaClient();
+      const own: Direction =
+        context.product === "kafka" ? { name, first: "kafka", second: "kafka" } : direction;
+      await groupsGoOn(context, own);
+      await there(context, own, "clean stop");
+      await there(context, own, "kill -9");
+    },
+  };
+}

@@ -1,8 +1,10 @@
 import { recordBatch, WireConnection } from "../../../bench/wire.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { apiOf } from "../../../src/protocol/apis.ts";
 import { decodeResponse, encodeRequest } from "../../../src/protocol/framing.ts";
 import * as p from "../../../src/protocol/index.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../../src/protocol/schema.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import type { Context, Part } from "../part.ts";
 
 const name = "versions";
@@ -258,25 +260,21 @@ async function makeSubject(caller: Caller): Promise<Subject> {
   const subject = { topic, topicId, group: `${topic}.group` };
   // The coordinator's topic comes into being with the first question for it.
   const find = { request: p.findCoordinatorRequest, response: p.findCoordinatorResponse };
-  for (let tries = 0; tries < 200; tries += 1) {
+  await eventually(nodeClock, "the topic and the coordinator are there", async () => {
     const found = await caller.call(find, 4, { coordinatorKeys: [subject.group] });
     const metadata = { request: p.metadataRequest, response: p.metadataResponse };
     const seen = await caller.call(metadata, 9, { topics: [{ name: topic }] });
-    if ([...errorsIn(found), ...errorsIn(seen)].every((code) => code === none)) return subject;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  throw new Error("no coordinator");
+    return [...errorsIn(found), ...errorsIn(seen)].every((code) => code === none);
+  });
+  return subject;
 }
 
-async function retrying(what: () => Promise<unknown>): Promise<number[]> {
-  let errors: number[] = [];
+function retrying(what: () => Promise<unknown>): Promise<number[]> {
   // 14 to 16: the coordinator is loading or not there yet.
-  for (let tries = 0; tries < 100; tries += 1) {
-    errors = errorsIn(await what());
-    if (!errors.some((code) => code >= 14 && code <= 16)) break;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  return errors;
+  const holds = (errors: number[]): boolean => !errors.some((code) => code >= 14 && code <= 16);
+  return eventually(nodeClock, "the coordinator answers", async () => errorsIn(await what()), {
+    holds,
+  });
 }
 
 async function everyVersion(one: Probe, caller: Caller, subject: Subject): Promise<void> {

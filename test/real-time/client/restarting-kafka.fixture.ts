@@ -3,7 +3,7 @@ import type { RestartingBroker } from "../../client/restarting-broker.ts";
 import { realTarget, uniqueName, type Target } from "../../client/target.ts";
 import type { Broker } from "../../interop/broker.ts";
 import { SMALL_HEAP, startKafkaForTest } from "../../interop/kafka.ts";
-import { freePort } from "../../interop/processes.ts";
+import { reservePort } from "../../interop/ports.ts";
 
 const SETTINGS = {
   "group.initial.rebalance.delay.ms": "0",
@@ -29,7 +29,7 @@ export class RestartingKafka implements RestartingBroker {
 
   static async at(folder: string): Promise<RestartingKafka> {
     const dataDir = join(folder, uniqueName("restarting"));
-    return new RestartingKafka(dataDir, await freePort(), await freePort());
+    return new RestartingKafka(dataDir, await reservePort(), await reservePort());
   }
 
   async start(): Promise<void> {

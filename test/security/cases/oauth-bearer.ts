@@ -1,28 +1,31 @@
 import type { Attempt } from "../attempt.ts";
 import { signedToken, tokenWithPublicKey, unsignedToken, type Claims } from "../json-web-token.ts";
-import { AUDIENCE, ISSUER, passwords, type LoginTarget } from "../target.ts";
-import type { RefusedLogin } from "./refused-login.ts";
+import { AUDIENCE, ISSUER, passwords } from "../target.ts";
+import type { RefusedLogin, Setting } from "./refused-login.ts";
 
 const HEADER = { alg: "RS256", kid: "1" };
-const seconds = (): number => Math.floor(Date.now() / 1000);
 
-function usualClaims(): Record<string, unknown> {
-  const now = seconds();
+export function secondsOf({ surroundings }: Setting): number {
+  return Math.floor(surroundings.clock.nowMs() / 1000);
+}
+
+function usualClaims(setting: Setting): Record<string, unknown> {
+  const now = secondsOf(setting);
   return { sub: "ada", iss: ISSUER, aud: AUDIENCE, iat: now, exp: now + 600 };
 }
 
 /** A token that is accepted, or would be without these changes. */
-export function tokenOf({ issuerKey }: LoginTarget, claims: Claims = {}, header: Claims = HEADER) {
-  return signedToken(issuerKey, header, { ...usualClaims(), ...claims });
+export function tokenOf(setting: Setting, claims: Claims = {}, header: Claims = HEADER) {
+  return signedToken(setting.target.issuerKey, header, { ...usualClaims(setting), ...claims });
 }
 
-const claimsByName: Readonly<Record<string, () => Claims>> = {
-  expired: () => ({ exp: seconds() - 60 }),
+const claimsByName: Readonly<Record<string, (nowSeconds: number) => Claims>> = {
+  expired: (now) => ({ exp: now - 60 }),
   "expired long ago": () => ({ exp: 1 }),
   "without its end": () => ({ exp: undefined }),
   "without its start": () => ({ iat: undefined }),
   "end that is a text": () => ({ exp: "tomorrow" }),
-  "not valid yet": () => ({ nbf: seconds() + 600 }),
+  "not valid yet": (now) => ({ nbf: now + 600 }),
   "for another service": () => ({ aud: "billing" }),
   "for other services": () => ({ aud: ["billing", "mail"] }),
   "for nobody": () => ({ aud: undefined }),
@@ -38,31 +41,33 @@ const claimsByName: Readonly<Record<string, () => Claims>> = {
   "with an empty scope": () => ({ scope: "" }),
 };
 
-const tokensByName: Readonly<Record<string, (target: LoginTarget) => string>> = {
+const tokensByName: Readonly<Record<string, (setting: Setting) => string>> = {
   ...Object.fromEntries(
     Object.entries(claimsByName).map(([name, claims]) => [
       name,
-      (target: LoginTarget) => tokenOf(target, claims()),
+      (setting: Setting) => tokenOf(setting, claims(secondsOf(setting))),
     ]),
   ),
-  "signed by another key": ({ strangeKey }) => signedToken(strangeKey, HEADER, usualClaims()),
-  "signed by an unknown key": (target) => tokenOf(target, {}, { alg: "RS256", kid: "2" }),
-  "without a signature": () => unsignedToken(usualClaims()),
-  "with the signature taken away": (target) => tokenOf(target).replace(/[^.]+$/, ""),
-  "with algorithm none and a signature": (target) => tokenOf(target, {}, { alg: "none", kid: "1" }),
-  "with another algorithm in its header": (target) =>
-    tokenOf(target, {}, { alg: "RS512", kid: "1" }),
-  "signed with the public key as a secret": ({ issuerKey }) =>
-    tokenWithPublicKey(issuerKey, usualClaims()),
-  "with changed claims": (target) => {
-    const [header, , signature] = tokenOf(target).split(".");
-    const [, claims] = tokenOf(target, { sub: "admin" }).split(".");
+  "signed by another key": (setting) =>
+    signedToken(setting.target.strangeKey, HEADER, usualClaims(setting)),
+  "signed by an unknown key": (setting) => tokenOf(setting, {}, { alg: "RS256", kid: "2" }),
+  "without a signature": (setting) => unsignedToken(usualClaims(setting)),
+  "with the signature taken away": (setting) => tokenOf(setting).replace(/[^.]+$/, ""),
+  "with algorithm none and a signature": (setting) =>
+    tokenOf(setting, {}, { alg: "none", kid: "1" }),
+  "with another algorithm in its header": (setting) =>
+    tokenOf(setting, {}, { alg: "RS512", kid: "1" }),
+  "signed with the public key as a secret": (setting) =>
+    tokenWithPublicKey(setting.target.issuerKey, usualClaims(setting)),
+  "with changed claims": (setting) => {
+    const [header, , signature] = tokenOf(setting).split(".");
+    const [, claims] = tokenOf(setting, { sub: "admin" }).split(".");
     return `${header}.${claims}.${signature}`;
   },
-  "of two parts": (target) => tokenOf(target).split(".").slice(0, 2).join("."),
-  "of four parts": (target) => `${tokenOf(target)}.AAAA`,
+  "of two parts": (setting) => tokenOf(setting).split(".").slice(0, 2).join("."),
+  "of four parts": (setting) => `${tokenOf(setting)}.AAAA`,
   "that is no token": () => "abc",
-  "of 100 kB": (target) => tokenOf(target, { more: "x".repeat(75_000), sub: undefined }),
+  "of 100 kB": (setting) => tokenOf(setting, { more: "x".repeat(75_000), sub: undefined }),
 };
 
 /** First messages that have no usable token. */
@@ -93,15 +98,15 @@ export const oauthBearerCases: readonly RefusedLogin[] = [
   ...Object.entries(tokensByName).map(([name, token]): RefusedLogin => {
     return {
       name: `OAUTHBEARER: token ${name}`,
-      run: (attempt, { target }) => bearer(attempt, token(target)),
+      run: (attempt, setting) => bearer(attempt, token(setting)),
     };
   }),
   ...Object.entries(messagesByName).map(([name, message]): RefusedLogin => {
     return {
       name: `OAUTHBEARER: ${name}`,
-      run: async (attempt, { target }) => {
+      run: async (attempt, setting) => {
         await attempt.handshake("OAUTHBEARER");
-        await attempt.authenticate(message(tokenOf(target)));
+        await attempt.authenticate(message(tokenOf(setting)));
       },
     };
   }),

@@ -1,8 +1,12 @@
+import type { Surroundings } from "../../recordings/surroundings.ts";
 import type { Attempt } from "../attempt.ts";
 import type { ListenerName, LoginTarget } from "../target.ts";
 
 /** What a case needs besides its connection. */
 export interface Setting {
+  readonly surroundings: Surroundings;
+  /** Lets so much time pass. */
+  readonly wait: (durationMs: number) => Promise<void>;
   readonly target: LoginTarget;
   /** Delegation tokens of ada. */
   readonly tokens: Readonly<Record<"valid" | "revoked", DelegationLogin>>;
@@ -19,6 +23,6 @@ export interface RefusedLogin {
   /** Default: `sasl`. */
   readonly listener?: ListenerName;
   /** Opens the connection itself, with TLS. */
-  readonly open?: (setting: Setting) => Promise<Attempt>;
+  readonly open?: () => Promise<Attempt>;
   readonly run: (attempt: Attempt, setting: Setting) => Promise<unknown>;
 }

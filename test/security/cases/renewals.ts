@@ -1,6 +1,6 @@
 import { passwords, SESSION_MS } from "../target.ts";
 import type { Attempt } from "../attempt.ts";
-import { tokenOf } from "./oauth-bearer.ts";
+import { secondsOf, tokenOf } from "./oauth-bearer.ts";
 import type { RefusedLogin } from "./refused-login.ts";
 import { scramLogin } from "./scram.ts";
 
@@ -33,8 +33,8 @@ async function plain(attempt: Attempt, user: keyof typeof passwords): Promise<vo
   await attempt.authenticate(`\0${user}\0${passwords[user]}`);
 }
 
-const pause = (durationMs: number): Promise<void> =>
-  new Promise((resolve) => void setTimeout(resolve, durationMs));
+/** Long enough for a login on a busy machine. */
+const TOKEN_SECONDS = 5;
 
 export const renewalCases: readonly RefusedLogin[] = [
   ...Object.entries(renewals).map(([name, renew]): RefusedLogin => {
@@ -50,18 +50,18 @@ export const renewalCases: readonly RefusedLogin[] = [
   {
     name: "a request after the end of the session",
     listener: "renewing",
-    run: async (attempt) => {
+    run: async (attempt, { wait }) => {
       await plain(attempt, "ada");
-      await pause(SESSION_MS + 100);
+      await wait(SESSION_MS + 100);
     },
   },
   {
     name: "a request after the end of the token",
-    run: async (attempt, { target }) => {
+    run: async (attempt, setting) => {
       await attempt.handshake("OAUTHBEARER");
-      const exp = Math.floor(Date.now() / 1000) + 1;
-      await attempt.authenticate(`n,,\x01auth=Bearer ${tokenOf(target, { exp })}\x01\x01`);
-      await pause(1100);
+      const exp = secondsOf(setting) + TOKEN_SECONDS;
+      await attempt.authenticate(`n,,\x01auth=Bearer ${tokenOf(setting, { exp })}\x01\x01`);
+      await setting.wait(TOKEN_SECONDS * 1000 + 100);
     },
   },
 ];

@@ -1,12 +1,13 @@
 import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
-import type { Attempt } from "../attempt.ts";
+import { Wire } from "../../recordings/wire.ts";
+import { Attempt } from "../attempt.ts";
 import { passwords } from "../target.ts";
 import type { RefusedLogin, Setting } from "./refused-login.ts";
 
 const NONCE = "abcdefghijklmnop";
 const HASHES = { "SCRAM-SHA-256": "sha256", "SCRAM-SHA-512": "sha512" } as const;
 type Mechanism = keyof typeof HASHES;
-export const scramMechanisms = Object.keys(HASHES) as Mechanism[];
+const scramMechanisms = Object.keys(HASHES) as Mechanism[];
 
 /** The client's first messages that no server accepts, or whose user does not exist. */
 const firstMessages: Readonly<Record<string, string | Buffer>> = {
@@ -38,12 +39,14 @@ const firstMessages: Readonly<Record<string, string | Buffer>> = {
 /** What the client knows before its last message. */
 interface Known {
   readonly nonce: string;
+  readonly proofBytes: number;
   /** Of the server's first message, and the proof of the right password for a message without it. */
   readonly prove: (withoutProof: string) => string;
 }
 
 const lastMessages: Readonly<Record<string, (known: Known) => string>> = {
-  "wrong proof": ({ nonce }) => `c=biws,r=${nonce},p=${Buffer.alloc(32).toString("base64")}`,
+  "wrong proof": ({ nonce, proofBytes }) =>
+    `c=biws,r=${nonce},p=${Buffer.alloc(proofBytes).toString("base64")}`,
   "proof of 1 byte": ({ nonce }) => `c=biws,r=${nonce},p=AA==`,
   "proof of 1000 bytes": ({ nonce }) =>
     `c=biws,r=${nonce},p=${Buffer.alloc(1000).toString("base64")}`,
@@ -83,6 +86,14 @@ export const scramCases: readonly RefusedLogin[] = scramMechanisms.flatMap((mech
       },
     };
   }),
+  // If the user did not exist, all other cases would be refused for that reason.
+  {
+    name: `${mechanism}: right password`,
+    run: async (attempt) => {
+      await attempt.handshake(mechanism);
+      await scramLogin(attempt, mechanism, passwords.ada);
+    },
+  },
   {
     name: `${mechanism}: wrong password`,
     run: async (attempt) => {
@@ -158,13 +169,13 @@ export async function scramLogin(
   const fields = /^r=([^,]+),s=([^,]+),i=(\d+)/.exec(serverFirst);
   const [, nonce = "", salt = "", iterations = ""] = fields ?? [];
   const hash = HASHES[mechanism];
+  const proofBytes = hash === "sha256" ? 32 : 64;
   const prove = (withoutProof: string): string => {
-    const size = hash === "sha256" ? 32 : 64;
     const salted = pbkdf2Sync(
       password,
       Buffer.from(salt, "base64"),
       Number(iterations),
-      size,
+      proofBytes,
       hash,
     );
     const clientKey = createHmac(hash, salted).update("Client Key").digest();
@@ -174,14 +185,16 @@ export async function scramLogin(
     const proof = Buffer.from(clientKey.map((byte, index) => byte ^ (signature[index] ?? 0)));
     return `${withoutProof},p=${proof.toString("base64")}`;
   };
-  const message = last({ nonce, prove });
+  const message = last({ nonce, proofBytes, prove });
   await attempt.authenticate(message);
   return message;
 }
 
-async function recordedLogin({ target }: Setting, mechanism: Mechanism): Promise<string> {
-  const { Attempt: Connection } = await import("../attempt.ts");
-  const attempt = await Connection.open(target.ports.sasl);
+async function recordedLogin(
+  { surroundings, target }: Setting,
+  mechanism: Mechanism,
+): Promise<string> {
+  const attempt = new Attempt(await Wire.open(surroundings, target.ports.sasl));
   await attempt.handshake(mechanism);
   const message = await scramLogin(attempt, mechanism, passwords.ada);
   await attempt.finish();

@@ -1,0 +1,49 @@
+/** Parts that only fetch other clients, and then run test files that start their brokers themselves. */
+import { javaClassPath, need, nodeClients, python } from "../cache.ts";
+import { runNodeTests } from "../node-tests.ts";
+import type { PartWithOwnBrokers } from "../part.ts";
+
+interface TestFiles {
+  readonly name: string;
+  readonly about: string;
+  readonly files: readonly string[];
+  /** They run here, because the process of the tests would fetch at the same time as another part. */
+  readonly fetches: readonly (() => unknown)[];
+}
+
+function partOf({ name, about, files, fetches }: TestFiles): PartWithOwnBrokers {
+  return {
+    name,
+    about,
+    files,
+    ownBrokers: true,
+    async run({ report }) {
+      for (const fetch of fetches) await fetch();
+      await runNodeTests(report, name, { files, env: {} });
+    },
+  };
+}
+
+export const docsPart = partOf({
+  name: "docs",
+  about: "the programs in Python and Java and those with kafkajs that the documents show",
+  files: [
+    "test/real-time/docs/other-clients.interop.test.ts",
+    "test/real-time/docs/migrating-from-kafkajs.interop.test.ts",
+  ],
+  fetches: [python, javaClassPath, nodeClients],
+});
+
+export const consoleExamplesPart = partOf({
+  name: "console-examples",
+  about: "the examples in Python and Java that the console shows",
+  files: ["test/real-time/browser/snippets-other-languages.interop.test.ts"],
+  fetches: [python, javaClassPath],
+});
+
+export const adminMethodsPart = partOf({
+  name: "admin-methods",
+  about: "Moldau's admin has a counterpart for every method of Apache Kafka's",
+  files: ["test/client/admin-methods.interop.test.ts"],
+  fetches: [javaClassPath, () => need("javap")],
+});

@@ -1,0 +1,49 @@
+import { loadNodeConfig } from "../../src/config/node-config.ts";
+import { writeFileAtomically } from "../../src/platform/disk.ts";
+import { startNode } from "../../src/server/node.ts";
+import { SimWorld } from "../../src/simulator/sim-platform.ts";
+import { silentLogger, type Logger } from "../../src/telemetry/logger.ts";
+import { HOST, singleNodeSettings, type Surroundings } from "./surroundings.ts";
+
+export const CONTROLLER_PORT = 12_093;
+export const DATA_DIRECTORY = "/simulated-data";
+
+export interface SimulatedMoldauOptions {
+  /** With its listeners. The controller listens on {@link CONTROLLER_PORT}. */
+  readonly settings: Readonly<Record<string, string>>;
+  readonly logger?: Logger;
+  /** Content of files in the root directory of its disk, by path. */
+  readonly files?: Readonly<Record<string, string>>;
+}
+
+/** Runs `work` as a client on the host of a single node that is set up as the recorded Apache Kafka was. */
+export function withSimulatedMoldau<T>(
+  { settings, logger = silentLogger, files = {} }: SimulatedMoldauOptions,
+  work: (surroundings: Surroundings) => Promise<T>,
+): Promise<T> {
+  const world = new SimWorld({ seed: 1, network: { delayMs: [0, 0], splitProbability: 0 } });
+  const { platform } = world.host(HOST).start();
+  for (const [path, content] of Object.entries(files)) {
+    writeFileAtomically(platform.disk, path, Buffer.from(content));
+  }
+  const all = {
+    "process.roles": "broker,controller",
+    "node.id": "1",
+    "controller.listener.names": "CONTROLLER",
+    "controller.quorum.voters": `1@${HOST}:${CONTROLLER_PORT}`,
+    "log.dirs": DATA_DIRECTORY,
+    ...singleNodeSettings,
+    ...settings,
+  };
+  const set = Object.entries(all).map(([name, value]) => `${name}=${value}`);
+  const { config } = loadNodeConfig({ dataDirectory: "/default-directory", flags: { set } });
+  const whole = async (): Promise<T> => {
+    const node = await startNode({ platform, config, logger });
+    try {
+      return await work({ clock: world.clock, network: world.network.processOn(HOST) });
+    } finally {
+      await node.close();
+    }
+  };
+  return world.clock.wait(whole());
+}
