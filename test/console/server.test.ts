@@ -265,10 +265,11 @@ test("a group can be described, reset after a dry run, and deleted", async () =>
 });
 
 test("live figures follow the traffic within about a second", async () => {
+  await using fresh = await cluster.startConsole();
   const beganMs = cluster.clock.nowMs();
   await using producer = cluster.kafka.producer();
   await using _posting = cluster.repeat(10, () => producer.post("orders", { value: "x" }));
-  const samples = await console_.events<OverviewSample>(
+  const samples = await fresh.events<OverviewSample>(
     "/api/live",
     "overview",
     ({ inRecords }) => inRecords > 20,

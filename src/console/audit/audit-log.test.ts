@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { nodePlatform } from "../../platform/node/platform.ts";
+import { nodeDisk } from "../../platform/node/disk.ts";
+import { SimClock } from "../../simulator/sim-clock.ts";
 import type { AuditEntry } from "../shared/audit-api.ts";
 import { AuditLog } from "./audit-log.ts";
 import { describeChange } from "./recorded-changes.ts";
@@ -11,7 +12,8 @@ import { describeChange } from "./recorded-changes.ts";
 function logFor(t: TestContext, bytesMax?: number): AuditLog {
   const folder = mkdtempSync(join(tmpdir(), "audit-"));
   t.after(() => rmSync(folder, { recursive: true }));
-  const { disk, clock } = nodePlatform;
+  // The clock only times the wait for a lock of another process.
+  const [disk, clock] = [nodeDisk, new SimClock()];
   const path = join(folder, "new", "audit.jsonl");
   return new AuditLog({ disk, clock, path, ...(bytesMax === undefined ? {} : { bytesMax }) });
 }

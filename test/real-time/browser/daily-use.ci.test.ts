@@ -96,7 +96,7 @@ test("the flow begins with what moves", async () => {
   }
   await page.goto(`${address}/#/flow`);
   await page.getByText(/nothing has traffic now/).waitFor();
-  await producer.send("orders", { value: "x" });
+  quiet.repeat(200, () => producer.send("orders", { value: "x" }));
   await page.getByRole("button", { name: /^topic archive/ }).waitFor({ state: "detached" });
   await page.getByRole("button", { name: /^topic orders/ }).waitFor();
   await page.getByLabel("Hide idle").uncheck();
