@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, describe, test } from "node:test";
+import { describe, test } from "node:test";
 import { recordsOfImage } from "../metadata/image-writer.ts";
 import { MetadataDelta } from "../metadata/delta.ts";
 import { ConfigResourceType, MetadataImage } from "../metadata/image.ts";
@@ -13,13 +11,10 @@ import { readControlRecords, buildControlRecords } from "../raft/control-records
 import { decodeQuorumState, encodeQuorumState } from "../raft/quorum-state.ts";
 import { parseSnapshotFileName, readSnapshot, SnapshotBuilder } from "../raft/snapshot.ts";
 import { batchesIn } from "../records/record-batch.ts";
+import { sampleFiles } from "../storage/sample-archive.fixture.ts";
 
 const fixture = join(import.meta.dirname, "../../test/fixtures/data-directory");
-const folder = mkdtempSync(join(tmpdir(), "metadata-sample-"));
-after(() => rmSync(folder, { recursive: true }));
-const archive = join(fixture, "data-directory.tar.gz");
-const wanted = ["clean", "killed"].map((tree) => `${tree}/__cluster_metadata-0`);
-execFileSync("tar", ["xzf", archive, "-C", folder, ...wanted]);
+const files = sampleFiles();
 
 interface Batch {
   readonly baseOffset: number;
@@ -81,8 +76,9 @@ function assertTellsWhatAdminWasTold(image: MetadataImage, admin: Tree["admin"])
 }
 
 for (const [name, tree] of Object.entries(facts.trees)) {
-  const metadata = join(folder, name, "__cluster_metadata-0");
-  const log = readFileSync(join(metadata, "00000000000000000000.log"));
+  const metadata = `${name}/__cluster_metadata-0/`;
+  const read = (file: string): Buffer => files.get(metadata + file) ?? assert.fail(`no ${file}`);
+  const log = read("00000000000000000000.log");
 
   describe(`the metadata of the ${name} sample directory`, () => {
     test("every record of the log is written again byte for byte", () => {
@@ -142,10 +138,12 @@ for (const [name, tree] of Object.entries(facts.trees)) {
     });
 
     test("a snapshot is read, and written again byte for byte", () => {
-      const snapshots = readdirSync(metadata).filter((file) => file.endsWith(".checkpoint"));
+      const snapshots = [...files.keys()]
+        .filter((path) => path.startsWith(metadata) && path.endsWith(".checkpoint"))
+        .map((path) => path.slice(metadata.length));
       assert.deepEqual(snapshots.sort(), Object.keys(tree.metadataSnapshots).sort());
       for (const file of snapshots) {
-        const bytes = readFileSync(join(metadata, file));
+        const bytes = read(file);
         const snapshot = readSnapshot(bytes, parseSnapshotFileName(file)!, file);
         const timestamps = [...batchesIn(bytes)].map(({ maxTimestamp }) => maxTimestamp);
         const batches: Buffer[] = [];
@@ -164,7 +162,7 @@ for (const [name, tree] of Object.entries(facts.trees)) {
     test("the newest snapshot and the log up to it make the same image", () => {
       const file = Object.keys(tree.metadataSnapshots).sort().at(-1)!;
       const id = parseSnapshotFileName(file)!;
-      const snapshot = readSnapshot(readFileSync(join(metadata, file)), id, file);
+      const snapshot = readSnapshot(read(file), id, file);
       const fromSnapshot = new MetadataDelta(MetadataImage.empty);
       for (const value of snapshot.values) fromSnapshot.applyRecord(decodeClusterRecord(value));
       const fromLog = new MetadataDelta(MetadataImage.empty);
@@ -177,7 +175,7 @@ for (const [name, tree] of Object.entries(facts.trees)) {
     });
 
     test("quorum-state is read, and written again byte for byte", () => {
-      const bytes = readFileSync(join(metadata, "quorum-state"));
+      const bytes = read("quorum-state");
       assert.deepEqual(JSON.parse(bytes.toString()), tree.quorumState);
       const state = decodeQuorumState(bytes, "quorum-state");
       assert.deepEqual(encodeQuorumState(state, 0, [1]), bytes);
