@@ -23,7 +23,11 @@ import { batchOf } from "../../src/storage/storage.fixture.ts";
 export const BROKERS = [1, 2, 3];
 /** It is no broker, so that the loss of a broker does not concern the quorum. */
 const CONTROLLER = 9;
-const SHORT_SESSIONS = ["broker.heartbeat.interval.ms=500", "broker.session.timeout.ms=2000"];
+const SHORT_TIMEOUTS = [
+  "broker.heartbeat.interval.ms=500",
+  "broker.session.timeout.ms=2000",
+  "replica.socket.timeout.ms=2000",
+];
 
 /** The one partition of the topic `orders` in a {@link SimulatedCluster}. Broker 1 leads it first. */
 export class Orders {
@@ -38,7 +42,7 @@ export class Orders {
     work: (orders: Orders) => Promise<void>,
   ): Promise<void> {
     const quorum = { roles: "controller", voters: [CONTROLLER] };
-    const options = { ...quorum, seed, set: [...SHORT_SESSIONS, ...set] };
+    const options = { ...quorum, seed, set: [...SHORT_TIMEOUTS, ...set] };
     return SimulatedCluster.run(options, async (cluster) => {
       const orders = new Orders(cluster);
       await Promise.all(BROKERS.map((id) => orders.start(id)));

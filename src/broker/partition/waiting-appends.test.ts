@@ -34,6 +34,7 @@ for (const [behaviour, event, expected] of rows) {
     for (const [index, append] of all.entries()) {
       void append.then((errorCode) => (answers[index] = errorName(errorCode)));
     }
+    assert.equal(clock.waiting, 2, "an append without a timeout has a timer");
     await event(appends, clock);
     await clock.advance(0);
     assert.deepEqual(answers, expected);

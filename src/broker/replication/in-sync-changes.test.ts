@@ -42,7 +42,7 @@ class Setting extends ReplicaHost {
           );
         this.requests.push(request);
         this.sent.push(`${this.clock.monotonicMs()}: ${wanted.join(" ")}`);
-        return new Promise((resolve) => (this.#respond = resolve));
+        return new Promise<AlterPartitionResponse>((resolve) => (this.#respond = resolve));
       },
     } as ControllerChannel,
   });

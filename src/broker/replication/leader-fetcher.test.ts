@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { listOffsetsRequest, listOffsetsResponse } from "../../protocol/messages/list-offsets.ts";
 import { TOPIC_ID } from "../../storage/storage.fixture.ts";
+import type { BrokerAddress } from "../../wire/address.ts";
 import type { PartitionAnswer } from "../fetch/read.ts";
 import type { Partition } from "../partition/partition.ts";
 import {
@@ -265,13 +266,13 @@ test("failed connections are reported once in a row, and tried again after growi
 });
 
 test("a leader without an address is fetched from when it has one", async () => {
-  let address: { host: string; port: number } | undefined;
-  const { host, leader, follow } = await fetcherWith([], { addressOf: () => address });
+  const addresses = new Map<number, BrokerAddress>();
+  const { host, leader, follow } = await fetcherWith([], { addressOf: (id) => addresses.get(id) });
   follow();
   assert.equal(await leader.poll(), undefined);
   const line = "warn: follower of broker 2: cannot fetch: broker 2 has no address for brokers";
   assert.deepEqual(host.lines, [line]);
-  address = leader.server;
+  addresses.set(LEADER, leader.server);
   assert.deepEqual((await leader.next()).wanted, ["0@0"]);
 });
 

@@ -71,6 +71,9 @@ test("a copy takes the place of the log when it has everything, also the records
   // While the copy is flushed.
   await clock.advance(1.5);
   appendRecords(first.log, [6]);
+  await clock.advance(COPY_MS / 4);
+  const [move] = setting.moves.underWay();
+  assert.equal(move?.future.safeRecoveryPoint, 4, "the copy is on the disk, with its indexes");
   await clock.run({ stop: () => setting.moved.length > 0 });
   assert.ok(clock.monotonicMs() < 3 * COPY_MS);
   assert.deepEqual([epochsOf(first.log), first.highWatermark], [[3, 4, 5, 5, 6], 1]);
@@ -81,12 +84,17 @@ test("a copy takes the place of the log when it has everything, also the records
   assert.equal(setting.logs.logOf(first), first.log);
 });
 
-test("the copy is on the disk before it takes the place of the log", async () => {
+test("a move that begins just as the copying of a cancelled one ends waits for its folder", async () => {
   const setting = new Setting();
-  await setting.begin(setting.first);
-  const [{ future } = assert.fail("no move is under way")] = setting.moves.underWay();
+  const { clock, moves, first } = setting;
+  const second = setting.replica(following, { partition: 1, records: RECORDS });
+  clock.setTimer(COPY_MS, () => {
+    moves.remove(first);
+    void moves.begin(second, setting.directory("/b"));
+  });
+  await setting.begin(first);
   await setting.finish();
-  assert.equal(future.safeRecoveryPoint, RECORDS.length);
+  assert.deepEqual(setting.moved, ["/b/orders-1"]);
 });
 
 test("without a limit a move takes no time but that of its syncs", async () => {
