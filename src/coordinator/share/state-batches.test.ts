@@ -1,50 +1,115 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestRandom } from "../group/group-world.fixture.ts";
-import { mergeBatches, type StateBatch } from "./state-batches.ts";
+import fc from "fast-check";
+import { batchesOf, textOfBatches } from "./state-batches.fixture.ts";
+import { batchesWithin, mergeBatches, type StateBatch } from "./state-batches.ts";
 
-function batch(firstOffset: number, lastOffset: number, deliveryState: number): StateBatch {
-  return { firstOffset, lastOffset, deliveryState, deliveryCount: 1 };
+for (const [name, older, newer, startOffset, merged] of [
+  ["nothing stays nothing", "", "", 0, ""],
+  [
+    "a batch inside another one splits it",
+    "0-9 acknowledged, 12-15 available",
+    "3-4 archived",
+    0,
+    "0-2 acknowledged, 3-4 archived, 5-9 acknowledged, 12-15 available",
+  ],
+  ["equal neighbours are joined", "0-4 archived", "5-9 archived", 0, "0-9 archived"],
+  ["equal batches that overlap are joined", "0-6 archived", "4-9 archived", 0, "0-9 archived"],
+  ["a gap is kept", "0-4 archived", "6-9 archived", 0, "0-4 archived, 6-9 archived"],
+  [
+    "another state is not joined",
+    "0-4 available",
+    "5-9 archived",
+    0,
+    "0-4 available, 5-9 archived",
+  ],
+  [
+    "another delivery count is not joined",
+    "0-4 available",
+    "5-9 available x2",
+    0,
+    "0-4 available, 5-9 available x2",
+  ],
+  ["a batch before the start is dropped", "0-4 archived", "6-9 available", 5, "6-9 available"],
+  ["a batch that ends at the start keeps one record", "0-5 archived", "", 5, "5-5 archived"],
+  ["a later delivery counts", "0-4 available", "0-4 available x2", 0, "0-4 available x2"],
+  [
+    "a later delivery counts in any state",
+    "0-4 archived",
+    "0-4 available x2",
+    0,
+    "0-4 available x2",
+  ],
+  ["a later state of one delivery counts", "0-4 archiving", "0-4 archived", 0, "0-4 archived"],
+  [
+    "a delayed write of an earlier delivery does not undo an acknowledgement",
+    "0-4 acknowledged x2",
+    "2-6 available",
+    0,
+    "0-4 acknowledged x2, 5-6 available",
+  ],
+  [
+    "a delayed write of an earlier state changes nothing",
+    "0-4 archived",
+    "0-4 archiving",
+    0,
+    "0-4 archived",
+  ],
+  [
+    "the batches of one write may overlap and be in any order",
+    "0-9 available",
+    "6-8 acknowledged, 1-7 acknowledged, 3-3 archived",
+    0,
+    "0-0 available, 1-2 acknowledged, 3-3 archived, 4-8 acknowledged, 9-9 available",
+  ],
+  [
+    "a batch that ends before it begins is dropped",
+    "0-2 archived",
+    "5-4 archived",
+    0,
+    "0-2 archived",
+  ],
+] as const) {
+  test(`merging batches: ${name}`, () => {
+    const batches = mergeBatches(batchesOf(older), batchesOf(newer), startOffset);
+    assert.equal(textOfBatches(batches), merged);
+  });
 }
 
-/** The state of each offset. */
-function spread(batches: readonly StateBatch[]): Map<number, number> {
-  const states = new Map<number, number>();
-  for (const { firstOffset, lastOffset, deliveryState } of batches) {
-    for (let offset = firstOffset; offset <= lastOffset; offset++)
-      states.set(offset, deliveryState);
-  }
-  return states;
+test("merged batches have the latest delivery of every offset once, in order", () => {
+  const below = (max: number) => fc.nat(max - 1);
+  const anyBatch = fc
+    .tuple(below(30), below(6), below(5), below(3))
+    .map(([firstOffset, more, deliveryState, deliveryCount]): StateBatch => ({
+      firstOffset,
+      lastOffset: firstOffset + more,
+      deliveryState,
+      deliveryCount,
+    }));
+  const spread = (batches: readonly StateBatch[]): (readonly [offset: number, rank: number])[] =>
+    batches.flatMap(({ firstOffset, lastOffset, deliveryState, deliveryCount }) =>
+      Array.from(
+        { length: lastOffset - firstOffset + 1 },
+        (_, index) => [firstOffset + index, 10 * deliveryCount + deliveryState] as const,
+      ),
+    );
+  fc.assert(
+    fc.property(fc.array(anyBatch), fc.array(anyBatch), below(20), (older, newer, start) => {
+      const all = spread([...older, ...newer]).filter(([offset]) => offset >= start);
+      const latest = new Map(all.sort((a, b) => a[0] - b[0] || a[1] - b[1]));
+      assert.deepEqual(spread(mergeBatches(older, newer, start)), [...latest]);
+    }),
+  );
+});
+
+for (const [startOffset, endOffset, within] of [
+  [0, 10, "2-4 archived, 7-9 available"],
+  [3, 9, "3-4 archived, 7-8 available"],
+  [4, 8, "4-4 archived, 7-7 available"],
+  [5, 7, ""],
+] as const) {
+  test(`the batches from ${startOffset} to before ${endOffset} are [${within}]`, () => {
+    const batches = batchesOf("2-4 archived, 7-9 available");
+    assert.equal(textOfBatches(batchesWithin(batches, startOffset, endOffset)), within);
+  });
 }
-
-test("newer batches cover older ones, and equal neighbours are joined", () => {
-  const older = [batch(0, 9, 2), batch(12, 15, 0)];
-  assert.deepEqual(mergeBatches(older, [batch(3, 4, 4)], 0), [
-    batch(0, 2, 2),
-    batch(3, 4, 4),
-    batch(5, 9, 2),
-    batch(12, 15, 0),
-  ]);
-  assert.deepEqual(mergeBatches(older, [batch(10, 11, 2)], 6), [batch(6, 11, 2), batch(12, 15, 0)]);
-});
-
-test("merged batches have the newest state of every offset, in order", () => {
-  const random = new TestRandom(3);
-  const randomBatches = (): StateBatch[] => {
-    const batches: StateBatch[] = [];
-    for (let offset = random.below(4); offset < 30; offset += random.below(4)) {
-      const last = offset + random.below(5);
-      batches.push(batch(offset, last, 2 * random.below(3)));
-      offset = last + 1;
-    }
-    return batches;
-  };
-  for (let round = 0; round < 500; round++) {
-    const [older, newer, start] = [randomBatches(), randomBatches(), random.below(20)];
-    const merged = mergeBatches(older, newer, start);
-    const expected = new Map([...spread(older), ...spread(newer)]);
-    for (const offset of expected.keys()) if (offset < start) expected.delete(offset);
-    const sorted = new Map([...expected].sort(([a], [b]) => a - b));
-    assert.deepEqual([...spread(merged)], [...sorted]);
-  }
-});

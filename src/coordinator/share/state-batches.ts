@@ -23,40 +23,66 @@ export function batchesWithin(
 }
 
 /**
- * Puts newer batches over older ones. Drops what is below `startOffset`, and joins neighbours that are equal. Both lists are
- * in order and without overlaps.
+ * The state of each offset from `startOffset` on, in order, with equal neighbours joined. The given batches may overlap and
+ * be in any order.
  */
 export function mergeBatches(
   older: readonly StateBatch[],
   newer: readonly StateBatch[],
   startOffset: number,
 ): StateBatch[] {
-  const parts: StateBatch[] = [...newer];
-  let next = 0;
-  for (const batch of older) {
-    let { firstOffset } = batch;
-    while (next < newer.length && newer[next]!.lastOffset < firstOffset) next++;
-    for (let i = next; i < newer.length && newer[i]!.firstOffset <= batch.lastOffset; i++) {
-      const cover = newer[i]!;
-      if (cover.firstOffset > firstOffset) {
-        parts.push({ ...batch, firstOffset, lastOffset: cover.firstOffset - 1 });
-      }
-      firstOffset = cover.lastOffset + 1;
-    }
-    if (firstOffset <= batch.lastOffset) parts.push({ ...batch, firstOffset });
-  }
-  parts.sort((a, b) => a.firstOffset - b.firstOffset);
+  return combine(batchesWithin([...older, ...newer], startOffset, Infinity));
+}
+
+/**
+ * Of two states of a record, that of the later delivery counts, and within one delivery the later state. Otherwise a delayed
+ * write would undo an acknowledgement, and the record would be delivered again.
+ */
+function laterState(one: StateBatch, other: StateBatch): StateBatch {
+  const lead = one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState;
+  return lead > 0 ? one : other;
+}
+
+/** Works on halves, so that many overlapping batches take little time. */
+function combine(batches: StateBatch[]): StateBatch[] {
+  if (batches.length < 2) return batches;
+  const half = batches.length >> 1;
+  return overlay(combine(batches.slice(0, half)), combine(batches.slice(half)));
+}
+
+/** Stands for the end of a list. */
+const AFTER_ALL: StateBatch = {
+  firstOffset: Infinity,
+  lastOffset: Infinity,
+  deliveryState: 0,
+  deliveryCount: 0,
+};
+
+/** Merges two lists, each of which is in order and without overlaps. */
+function overlay(some: readonly StateBatch[], others: readonly StateBatch[]): StateBatch[] {
   const merged: StateBatch[] = [];
-  for (const part of parts) {
-    if (part.lastOffset < startOffset) continue;
-    const batch = { ...part, firstOffset: Math.max(part.firstOffset, startOffset) };
-    const last = merged.at(-1);
-    const continues =
-      last?.lastOffset === batch.firstOffset - 1 &&
-      last.deliveryState === batch.deliveryState &&
-      last.deliveryCount === batch.deliveryCount;
-    if (continues) merged[merged.length - 1] = { ...last, lastOffset: batch.lastOffset };
-    else merged.push(batch);
+  let doneTo = -Infinity;
+  for (let i = 0, j = 0; i < some.length || j < others.length;) {
+    const one = some[i] ?? AFTER_ALL;
+    const other = others[j] ?? AFTER_ALL;
+    const [first, second] = one.firstOffset < other.firstOffset ? [one, other] : [other, one];
+    const firstOffset = Math.max(doneTo + 1, first.firstOffset);
+    const isOverlap = second.firstOffset <= firstOffset;
+    doneTo = Math.min(first.lastOffset, isOverlap ? second.lastOffset : second.firstOffset - 1);
+    const { deliveryState, deliveryCount } = isOverlap ? laterState(first, second) : first;
+    append(merged, { firstOffset, lastOffset: doneTo, deliveryState, deliveryCount });
+    if (one.lastOffset === doneTo) i++;
+    if (other.lastOffset === doneTo) j++;
   }
   return merged;
+}
+
+function append(batches: StateBatch[], batch: StateBatch): void {
+  const last = batches.at(-1);
+  const continues =
+    last?.lastOffset === batch.firstOffset - 1 &&
+    last.deliveryState === batch.deliveryState &&
+    last.deliveryCount === batch.deliveryCount;
+  if (continues) batches[batches.length - 1] = { ...last, lastOffset: batch.lastOffset };
+  else batches.push(batch);
 }
