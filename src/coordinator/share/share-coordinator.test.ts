@@ -1,20 +1,39 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorName } from "../../protocol/error-code.ts";
+import { MetadataDelta } from "../../metadata/delta.ts";
+import { MetadataImage } from "../../metadata/image.ts";
+import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { silentLogger } from "../../telemetry/logger.ts";
-import { defaultGroupCoordinatorSettings } from "../group/group-coordinator-settings.ts";
 import { MemoryLog } from "../runtime/memory-log.fixture.ts";
-import { TestClock } from "../runtime/test-clock.fixture.ts";
-import { ShareCoordinator } from "./share-coordinator.ts";
+import { START_MS, TestClock } from "../runtime/test-clock.fixture.ts";
+import { ShareCoordinator, type WrittenState } from "./share-coordinator.ts";
+import { decodeShareStateRecord, type ShareStateRecord } from "./share-state-records.ts";
+import { batchesOf } from "./state-batches.fixture.ts";
 
 const key = { groupId: "g:1", topicId: "OOOOOOOOOOOOOOOOOOOOOA", partition: 0 };
-const batches = [{ firstOffset: 5, lastOffset: 6, deliveryState: 2, deliveryCount: 1 }];
-const change = { stateEpoch: 3, leaderEpoch: 1, startOffset: 4, deliveryCompleteCount: 2, batches };
+const other = { ...key, partition: 1 };
+const change: WrittenState = {
+  stateEpoch: 3,
+  leaderEpoch: 2,
+  startOffset: 4,
+  deliveryCompleteCount: 2,
+  batches: batchesOf("5-6 acknowledged"),
+};
+const noState = {
+  errorCode: ErrorCode.NONE,
+  stateEpoch: 0,
+  leaderEpoch: 0,
+  startOffset: -1,
+  deliveryCompleteCount: -1,
+  batches: [],
+};
 
+/** A coordinator that leads the one partition of its topic, and writes a snapshot after three updates. */
 class Scene {
   readonly clock = new TestClock();
   readonly log: MemoryLog;
   readonly coordinator: ShareCoordinator;
+  #seen = 0;
 
   constructor(log = new MemoryLog()) {
     this.log = log;
@@ -22,64 +41,296 @@ class Scene {
       clock: this.clock,
       logger: silentLogger,
       log,
-      settings: { ...defaultGroupCoordinatorSettings.shards, updatesPerSnapshot: 3 },
+      settings: {
+        compression: "none",
+        appendLingerMs: -1,
+        writeTimeoutMs: 5000,
+        loadBufferBytes: 1024 * 1024,
+        updatesPerSnapshot: 3,
+      },
     });
     this.coordinator.start(1);
     this.coordinator.onElected(0, 1);
     this.clock.advance();
   }
 
+  /** With a state in state epoch 3 from offset 0, which the leader of epoch 2 has read. That is its first update. */
+  static async begun(): Promise<Scene> {
+    const scene = new Scene();
+    await scene.initialize(3, 0);
+    await scene.read(2);
+    scene.written();
+    return scene;
+  }
+
   done<T>(promise: Promise<T>): Promise<T> {
     this.clock.advance();
     return promise;
   }
+
+  async initialize(stateEpoch: number, startOffset: number, of = key): Promise<string> {
+    return errorName(await this.done(this.coordinator.initialize(of, { stateEpoch, startOffset })));
+  }
+
+  async read(leaderEpoch: number): Promise<string> {
+    return errorName((await this.done(this.coordinator.read(key, leaderEpoch))).errorCode);
+  }
+
+  async write(changes: Partial<WrittenState> = {}): Promise<string> {
+    return errorName(await this.done(this.coordinator.write(key, { ...change, ...changes })));
+  }
+
+  async delete(): Promise<string> {
+    return errorName(await this.done(this.coordinator.delete(key)));
+  }
+
+  /** The state, which must be the same after a restart. */
+  async state(of = key) {
+    const state = await this.done(this.coordinator.summary(of));
+    const again = new Scene(this.log.copy());
+    assert.deepEqual(await again.done(again.coordinator.summary(of)), state);
+    return state;
+  }
+
+  /** The records since the last call. */
+  written(): ShareStateRecord[] {
+    const all = [...this.log.batches()].flatMap(({ batch }) => [...batch.records()]);
+    const records = all.slice(this.#seen);
+    this.#seen = all.length;
+    return records.map((record) => decodeShareStateRecord(record.key!, record.value)!);
+  }
 }
 
-test("the state of a share partition is kept, also after a restart", async () => {
-  const scene = new Scene();
-  const { coordinator, log } = scene;
-  assert.equal(
-    errorName((await scene.done(coordinator.read(key, 1))).errorCode),
-    "INVALID_REQUEST",
-  );
-  await scene.done(coordinator.initialize(key, { stateEpoch: 3, startOffset: -1 }));
-  const begun = await scene.done(coordinator.read(key, 1));
-  assert.deepEqual([begun.startOffset, begun.stateEpoch], [-1, 3]);
-  for (let i = 0; i < 5; i++) {
-    assert.equal(errorName(await scene.done(coordinator.write(key, change))), "NONE");
+type Request = (scene: Scene) => Promise<string>;
+
+const ofBegun: readonly (readonly [string, Request, error: string, records: string[]])[] = [
+  ["a read by the leader before", (s) => s.read(1), "FENCED_LEADER_EPOCH", []],
+  ["a read by the same leader", (s) => s.read(2), "NONE", []],
+  ["a read by the next leader", (s) => s.read(3), "NONE", ["update"]],
+  ["a write by the leader before", (s) => s.write({ leaderEpoch: 1 }), "FENCED_LEADER_EPOCH", []],
+  ["a write by the same leader", (s) => s.write(), "NONE", ["update"]],
+  ["a write by the next leader", (s) => s.write({ leaderEpoch: 3 }), "NONE", ["update"]],
+  [
+    "a write in the state epoch before",
+    (s) => s.write({ stateEpoch: 2 }),
+    "FENCED_STATE_EPOCH",
+    [],
+  ],
+  ["a write in the next state epoch", (s) => s.write({ stateEpoch: 4 }), "NONE", ["update"]],
+  [
+    "a write with two old epochs",
+    (s) => s.write({ leaderEpoch: 1, stateEpoch: 2 }),
+    "FENCED_LEADER_EPOCH",
+    [],
+  ],
+  ["a new start in the state epoch before", (s) => s.initialize(2, 9), "FENCED_STATE_EPOCH", []],
+  ["a new start in the same state epoch", (s) => s.initialize(3, 9), "NONE", ["snapshot"]],
+  ["a new start in the next state epoch", (s) => s.initialize(4, 9), "NONE", ["snapshot"]],
+  ["a deletion", (s) => s.delete(), "NONE", ["snapshot"]],
+];
+const ofUnknown: typeof ofBegun = [
+  ["a read", (s) => s.read(2), "INVALID_REQUEST", []],
+  ["a write", (s) => s.write(), "INVALID_REQUEST", []],
+  ["a deletion", (s) => s.delete(), "NONE", []],
+  ["a start", (s) => s.initialize(0, 0), "NONE", ["snapshot"]],
+];
+
+for (const [state, sceneOf, rows] of [
+  ["with a state", () => Scene.begun(), ofBegun],
+  ["without a state", () => Promise.resolve(new Scene()), ofUnknown],
+] as const) {
+  for (const [name, request, error, records] of rows) {
+    test(`${state}, ${name} gets ${error} and writes ${records[0] ?? "nothing"}`, async () => {
+      const scene = await sceneOf();
+      assert.equal(await request(scene), error);
+      assert.deepEqual(
+        scene.written().map(({ kind }) => kind),
+        records,
+      );
+    });
   }
-  const again = new Scene(log.copy());
-  const read = await again.done(again.coordinator.read(key, 1));
-  assert.equal(read.startOffset, 4);
-  assert.equal(read.deliveryCompleteCount, 2);
-  assert.deepEqual(read.batches, batches);
+}
+
+test("a partition without a state is described as not started", async () => {
+  assert.deepEqual(await new Scene().state(), noState);
 });
 
-test("a leader that was replaced, and one with old offsets, cannot write", async () => {
+for (const [startOffset, deliveryCompleteCount] of [
+  [-1, -1],
+  [0, 0],
+  [1, 0],
+] as const) {
+  test(`a state that starts at ${startOffset} has ${deliveryCompleteCount} complete records`, async () => {
+    const scene = new Scene();
+    await scene.initialize(3, startOffset);
+    const state = { stateEpoch: 3, leaderEpoch: 0, startOffset, deliveryCompleteCount };
+    const times = { createTimestamp: START_MS, writeTimestamp: START_MS };
+    assert.deepEqual(scene.written(), [
+      { kind: "snapshot", key, value: { ...state, ...times, snapshotEpoch: 0, stateBatches: [] } },
+    ]);
+    assert.deepEqual(await scene.state(), { ...noState, ...state });
+  });
+}
+
+test("a new start forgets the batches, may move back, and fences writes from before it", async () => {
+  const scene = await Scene.begun();
+  await scene.write();
+  scene.written();
+  await scene.initialize(4, 1);
+  assert.equal(scene.written()[0]?.value?.snapshotEpoch, 1);
+  const { stateEpoch, startOffset, batches } = await scene.state();
+  assert.deepEqual([stateEpoch, startOffset, batches], [4, 1, []]);
+  assert.equal(await scene.write(), "FENCED_STATE_EPOCH");
+  assert.equal(await scene.read(1), "FENCED_LEADER_EPOCH");
+});
+
+test("a read by a new leader returns the state, keeps it, and fences the leader before", async () => {
+  const scene = await Scene.begun();
+  await scene.write();
+  scene.written();
+  const read = await scene.done(scene.coordinator.read(key, 5));
+  assert.deepEqual({ ...read, leaderEpoch: 2 }, { ...change, errorCode: ErrorCode.NONE });
+  const kept = { leaderEpoch: 5, startOffset: 4, deliveryCompleteCount: 2 };
+  assert.deepEqual(scene.written(), [
+    { kind: "update", key, value: { ...kept, snapshotEpoch: 0, stateBatches: [] } },
+  ]);
+  assert.deepEqual(await scene.state(), { ...read, leaderEpoch: 5 });
+  assert.equal(await scene.write(), "FENCED_LEADER_EPOCH");
+});
+
+test("updates have the new batches alone, and a snapshot has those of all updates before it", async () => {
+  const scene = await Scene.begun();
+  const writes = ["5-6 acknowledged", "8-8 archived", "9-9 available", "11-11 acknowledged"];
+  for (const batches of writes) await scene.write({ batches: batchesOf(batches) });
+  const all = "5-6 acknowledged, 8-8 archived, 9-9 available";
+  assert.deepEqual(
+    scene.written().map(({ kind, value }) => [kind, value?.snapshotEpoch, value?.stateBatches]),
+    [
+      ["update", 0, batchesOf("5-6 acknowledged")],
+      ["update", 0, batchesOf("8-8 archived")],
+      ["snapshot", 1, batchesOf(all)],
+      ["update", 1, batchesOf("11-11 acknowledged")],
+    ],
+  );
+  const batches = batchesOf(`${all}, 11-11 acknowledged`);
+  assert.deepEqual(await scene.state(), { ...change, errorCode: ErrorCode.NONE, batches });
+});
+
+for (const [kind, before] of [
+  ["update", 1],
+  ["snapshot", 2],
+] as const) {
+  for (const [name, written, startOffset, batches] of [
+    ["a later start drops the batches before it", 6, 6, "6-6 acknowledged"],
+    ["an earlier start does not move the start back", 1, 4, "5-6 acknowledged"],
+    ["a start of -1 leaves the start", -1, 4, "5-6 acknowledged"],
+  ] as const) {
+    test(`in a record of the kind ${kind}, ${name}`, async () => {
+      const scene = await Scene.begun();
+      for (let count = 0; count < before; count++) await scene.write();
+      await scene.write({ startOffset: written, batches: [] });
+      const record = scene.written().at(-1);
+      assert.deepEqual([record?.kind, record?.value?.startOffset], [kind, startOffset]);
+      const state = await scene.state();
+      assert.deepEqual([state.startOffset, state.batches], [startOffset, batchesOf(batches)]);
+    });
+  }
+}
+
+test("a deletion removes the state of one partition, with its epochs", async () => {
+  const scene = await Scene.begun();
+  await scene.initialize(3, 8, other);
+  await scene.delete();
+  assert.deepEqual(await scene.state(), noState);
+  assert.equal((await scene.state(other)).startOffset, 8);
+  assert.equal(await scene.initialize(0, 0), "NONE");
+  assert.equal(await scene.read(0), "NONE");
+});
+
+test("the states of a deleted topic are deleted", async () => {
+  const scene = await Scene.begun();
+  const image = MetadataImage.empty;
+  const created = new MetadataDelta(image);
+  created.applyRecord({ kind: "TopicRecord", version: 0, value: { ...key, name: "jobs" } });
+  const removed = new MetadataDelta(created.apply(image.provenance));
+  removed.applyRecord({ kind: "RemoveTopicRecord", version: 0, value: { topicId: key.topicId } });
+  const elsewhere = { ...key, topicId: "PPPPPPPPPPPPPPPPPPPPPA" };
+  await scene.initialize(3, 8, elsewhere);
+  scene.written();
+  for (const [delta, records] of [
+    [created, []],
+    [removed, [{ kind: "snapshot", key, value: null }]],
+    [removed, []],
+  ] as const) {
+    scene.coordinator.onMetadata(image, delta);
+    scene.clock.advance();
+    assert.deepEqual(scene.written(), records);
+  }
+  assert.equal((await scene.state(elsewhere)).startOffset, 8);
+});
+
+for (const [name, happen, error] of [
+  ["has closed", (s: Scene) => s.coordinator.close(), "COORDINATOR_NOT_AVAILABLE"],
+  ["has resigned", (s: Scene) => s.coordinator.onResigned(0, 2), "NOT_COORDINATOR"],
+  [
+    "cannot append",
+    (s: Scene) => void (s.log.failNextAppend = ErrorCode.NOT_ENOUGH_REPLICAS),
+    "COORDINATOR_NOT_AVAILABLE",
+  ],
+] as const) {
+  test(`a write to a coordinator that ${name} gets ${error}`, async () => {
+    const scene = await Scene.begun();
+    happen(scene);
+    assert.equal(await scene.write(), error);
+    assert.deepEqual(scene.written(), []);
+  });
+}
+
+test("FindCoordinator's key names the partition that has the state", () => {
+  const { coordinator } = new Scene();
+  coordinator.close();
+  coordinator.start(50);
+  for (const { groupId, topicId, partition } of [key, other]) {
+    const found = coordinator.partitionForText(`${groupId}:${topicId}:${partition}`);
+    assert.equal(typeof found, "number");
+    assert.equal(found, coordinator.partitionFor({ groupId, topicId, partition }));
+  }
+});
+
+test("the log is needed from the oldest committed snapshot on", async () => {
   const scene = new Scene();
-  const { coordinator } = scene;
-  await scene.done(coordinator.initialize(key, { stateEpoch: 3, startOffset: 0 }));
-  await scene.done(coordinator.read(key, 2));
-  const errorOf = async (options: Partial<typeof change>): Promise<string> =>
-    errorName(await scene.done(coordinator.write(key, { ...change, leaderEpoch: 2, ...options })));
-  assert.equal(await errorOf({ leaderEpoch: 1 }), "FENCED_LEADER_EPOCH");
-  assert.equal(await errorOf({ stateEpoch: 2 }), "FENCED_STATE_EPOCH");
-  assert.equal(await errorOf({}), "NONE");
-  const older = await scene.done(coordinator.read(key, 1));
-  assert.equal(errorName(older.errorCode), "FENCED_LEADER_EPOCH");
+  const unneeded = () => [...scene.coordinator.unneeded()];
+  assert.deepEqual(unneeded(), []);
+  await scene.initialize(3, 0);
+  await scene.initialize(3, 0, other);
+  assert.deepEqual(unneeded(), [{ partition: 0, beforeOffset: 0 }]);
+  scene.log.commitAtOnce = false;
+  const initialized = scene.initialize(4, 0);
+  assert.deepEqual(unneeded(), [{ partition: 0, beforeOffset: 0 }]);
+  scene.log.commit(0);
+  await initialized;
+  assert.deepEqual(unneeded(), [{ partition: 0, beforeOffset: 1 }]);
+  scene.coordinator.onElected(0, 2);
+  assert.deepEqual(unneeded(), [], "nothing is deleted while the coordinator loads");
 });
 
 test("old snapshots are written again, so that the log can be shortened", async () => {
   const scene = new Scene();
   const { coordinator } = scene;
-  const idle = { ...key, partition: 1 };
-  await scene.done(coordinator.initialize(idle, { stateEpoch: 3, startOffset: 8 }));
-  await scene.done(coordinator.initialize(key, { stateEpoch: 3, startOffset: 0 }));
-  for (let i = 0; i < 1100; i++) await scene.done(coordinator.write(key, change));
+  await scene.initialize(3, 8, other);
+  await scene.done(coordinator.write(other, { ...change, startOffset: 5 }));
+  await scene.done(coordinator.write(other, { ...change, batches: batchesOf("9-9 archived") }));
+  const idle = await scene.state(other);
+  await scene.initialize(3, 0);
+  await scene.done(Promise.all(Array.from({ length: 1100 }, () => coordinator.write(key, change))));
   assert.equal([...coordinator.unneeded()][0]?.beforeOffset, 0);
+  scene.written();
   coordinator.refreshCold();
   scene.clock.advance();
+  assert.deepEqual(
+    scene.written().map((record) => [record.kind, record.key, record.value?.snapshotEpoch]),
+    [["snapshot", other, 1]],
+  );
   assert.ok([...coordinator.unneeded()][0]!.beforeOffset > 1000);
-  const again = new Scene(scene.log.copy());
-  assert.equal((await again.done(again.coordinator.read(idle, 1))).startOffset, 8);
+  assert.deepEqual(await scene.state(other), idle);
 });

@@ -56,7 +56,10 @@ export class ShareStateMachine implements CoordinatorMachine<ShareStateRecord> {
     return this.#states.get(stateKey(key));
   }
 
-  /** Offset of the oldest snapshot that is needed; `undefined` without any. */
+  /**
+   * Offset of the oldest snapshot that is needed; `undefined` without any. Only committed snapshots count: a newer one can
+   * still be truncated, and the state would be lost if the log before it were deleted.
+   */
   get oldestSnapshotOffset(): number | undefined {
     let oldest: number | undefined;
     for (const [, { snapshotOffset }] of this.#states.committedEntries()) {
@@ -67,9 +70,7 @@ export class ShareStateMachine implements CoordinatorMachine<ShareStateRecord> {
 
   /** States whose old snapshots keep many old records in the log. */
   coldStates(): ShareState[] {
-    const oldest = this.oldestSnapshotOffset;
     const keptMax = UNNEEDED_RECORDS_MAX + 2 * this.#states.size;
-    if (oldest === undefined || this.#endOffset - oldest <= keptMax) return [];
     const coldBefore = this.#endOffset - keptMax;
     return [...this.#states.values()].filter(({ snapshotOffset }) => snapshotOffset < coldBefore);
   }
