@@ -187,7 +187,9 @@ export class SharePartition {
     for (const { firstOffset, lastOffset, acknowledgeTypes } of batches) {
       if (lastOffset < this.#records.startOffset) continue;
       if (this.#records.isPastEnd(lastOffset)) return ErrorCode.INVALID_REQUEST;
-      for (let offset = firstOffset; offset <= lastOffset; offset++) {
+      // The start of the log may have passed some records while the member had them.
+      const from = Math.max(firstOffset, this.#records.startOffset);
+      for (let offset = from; offset <= lastOffset; offset++) {
         if (this.#records.lockOf(offset, memberId) === undefined) {
           return ErrorCode.INVALID_RECORD_STATE;
         }
