@@ -123,9 +123,14 @@ export class SharePartition {
     this.#records.dropBefore(log.logStartOffset);
     const upToOffset = isCommittedOnly ? lastStableOffset : highWatermark;
     const fromOffset = this.#records.nextOffset();
-    const { startOffset, endOffset } = this.#records;
-    const isFull = fromOffset === endOffset && endOffset - startOffset >= locksMax;
+    const isFull = this.#exceedsLocks(fromOffset, locksMax);
     return isFull || fromOffset >= upToOffset ? undefined : { fromOffset, upToOffset };
+  }
+
+  /** Whether the record would be a new one in a window that is full. The limit is passed by less than one batch. */
+  #exceedsLocks(offset: number, locksMax: number): boolean {
+    const { startOffset, endOffset } = this.#records;
+    return offset >= endOffset && endOffset - startOffset >= locksMax;
   }
 
   /** Reads records and locks them for a member. */
@@ -149,7 +154,7 @@ export class SharePartition {
     let end = 0;
     for (const batch of batchesIn(bytes)) {
       const { baseOffset, lastOffset } = batch;
-      if (count >= maxRecords) break;
+      if (count >= maxRecords || (count > 0 && this.#exceedsLocks(baseOffset, locksMax))) break;
       const isAfterGap = baseOffset > this.#records.nextOffset();
       if (isAfterGap && !this.#records.skipGap(baseOffset, windowMax)) break;
       end = batch.at + batch.sizeBytes;
