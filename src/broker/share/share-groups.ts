@@ -178,7 +178,7 @@ export class ShareGroups {
     const { clock, config } = this.#options;
     const reset = groupValue(config, this.#overrides(groupId), "share.auto.offset.reset");
     if (reset === "earliest") return partition.log.logStartOffset;
-    const agoMs = reset === "latest" ? undefined : durationMs(reset);
+    const agoMs = durationMs(reset);
     if (agoMs === undefined) return partition.highWatermark;
     const { found } = await partition.log.offsetForTimestamp(clock.nowMs() - agoMs);
     return found?.offset ?? partition.highWatermark;
@@ -206,9 +206,9 @@ const PART_MS: Readonly<Record<string, number>> = {
   S: 1000,
 };
 
-/** Milliseconds of `by_duration:P1DT2H`. */
+/** Milliseconds of `by_duration:P1DT2H`, whose letters may be small; `undefined` for `latest`. */
 function durationMs(reset: string): number | undefined {
-  const text = /^by_duration:P(.*)$/.exec(reset)?.[1];
+  const text = /^BY_DURATION:P(.*)/.exec(reset.toUpperCase())?.[1];
   if (text === undefined) return undefined;
   let sum = 0;
   for (const [, count, unit] of text.matchAll(/([\d.]+)([DHMS])/g)) {
