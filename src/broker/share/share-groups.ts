@@ -62,7 +62,7 @@ export class ShareGroups {
     if (partition === undefined) return replicas.missingReplicaError(topic, index);
     const error = partition.checkLeader(-1);
     if (error !== ErrorCode.NONE) return error;
-    const key = `${groupId}:${partitionKey(topicId, index)}`;
+    const key = groupPrefix(groupId) + partitionKey(topicId, index);
     const known = this.#partitions.get(key);
     if (known instanceof Promise) return known;
     if (known?.partition === partition && known.leaderEpoch === partition.leaderEpoch) return known;
@@ -80,7 +80,7 @@ export class ShareGroups {
   async endSession(session: ShareSession): Promise<void> {
     this.sessions.close(session);
     const { groupId, memberId } = session;
-    const prefix = `${groupId}:`;
+    const prefix = groupPrefix(groupId);
     const ofGroup = [...this.#partitions].filter(([key]) => key.startsWith(prefix));
     await Promise.all(
       ofGroup.map(async ([key, partition]) => {
@@ -166,7 +166,8 @@ export class ShareGroups {
         const isFenced =
           error === ErrorCode.FENCED_LEADER_EPOCH || error === ErrorCode.FENCED_STATE_EPOCH;
         // Another leader has the partition, or its offsets were changed: the state is read again.
-        if (isFenced) this.#drop(`${groupId}:${partitionKey(key.topicId, key.partition)}`, loaded);
+        if (isFenced)
+          this.#drop(groupPrefix(groupId) + partitionKey(key.topicId, key.partition), loaded);
         return error;
       },
     });
@@ -183,6 +184,11 @@ export class ShareGroups {
     const { found } = await partition.log.offsetForTimestamp(clock.nowMs() - agoMs);
     return found?.offset ?? partition.highWatermark;
   }
+}
+
+/** The keys of a group's partitions begin with this, and those of no other group do, whatever characters its id has. */
+function groupPrefix(groupId: string): string {
+  return `${groupId.length}/${groupId}`;
 }
 
 /** The errors of coordinators in the words of a leader. */
