@@ -45,8 +45,8 @@ const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
 /** The feature level of `share.version` with dead letter queues. */
 const DEAD_LETTER_LEVEL = 2;
 const ATTEMPTS_MAX = 5;
+/** The pause after the first failure. It doubles with each further one. */
 const RETRY_MS = 1000;
-const RETRY_MS_MAX = 30_000;
 const PRODUCE_MS = 5000;
 /** A batch is sent when it is larger. */
 const BATCH_BYTES = 512 * 1024;
@@ -71,14 +71,15 @@ export class DeadLetters {
   async write(groupId: string, source: Partition, letters: readonly DeadLetter[]): Promise<void> {
     const { clock, logger } = this.#options;
     let left = letters;
-    let retryMs = RETRY_MS;
-    for (let attempt = 1; left.length > 0; attempt++) {
+    let failures = 0;
+    while (left.length > 0) {
       const problem = await this.#writeSome(groupId, source, left);
       if (typeof problem === "number") {
         left = left.slice(problem);
         continue;
       }
-      if (attempt >= ATTEMPTS_MAX || !problem.isRetriable) {
+      failures++;
+      if (failures >= ATTEMPTS_MAX || !problem.isRetriable) {
         logger.warn(`dead letters are lost: ${problem.message}`, {
           groupId,
           topic: source.topic,
@@ -87,9 +88,8 @@ export class DeadLetters {
         });
         return;
       }
-      const waitMs = retryMs;
+      const waitMs = RETRY_MS * 2 ** (failures - 1);
       await new Promise<void>((resolve) => clock.setTimer(waitMs, resolve));
-      retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
     }
   }
 
