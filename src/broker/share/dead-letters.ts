@@ -48,7 +48,7 @@ const ATTEMPTS_MAX = 5;
 /** The pause after the first failure. It doubles with each further one. */
 const RETRY_MS = 1000;
 const PRODUCE_MS = 5000;
-/** A batch is sent when it is larger. */
+/** Half of the default of `max.message.bytes`. */
 const BATCH_BYTES = 512 * 1024;
 const ENABLED = "errors.deadletterqueue.group.enable";
 const CONTROLLER_DEFAULT = -1;
@@ -116,8 +116,9 @@ export class DeadLetters {
     const builder = new BatchBuilder();
     const nowMs = clock.nowMs();
     for (const letter of letters) {
-      if (builder.sizeBytes > BATCH_BYTES) break;
-      builder.append(this.#recordOf(groupId, source, letter, nowMs));
+      const record = this.#recordOf(groupId, source, letter, nowMs);
+      if (!hasRoom(builder, record)) break;
+      builder.append(record);
     }
     const { count } = builder;
     const partitionData = [{ index, records: builder.finish() }];
@@ -189,6 +190,11 @@ export class DeadLetters {
       ],
     };
   }
+}
+
+/** A large record gets a batch of its own: if the topic refused their batch as too large, all its letters would be lost. */
+function hasRoom({ count, sizeBytes }: BatchBuilder, { key, value }: NewRecord): boolean {
+  return count === 0 || sizeBytes + (key?.length ?? 0) + (value?.length ?? 0) <= BATCH_BYTES;
 }
 
 interface Problem {
