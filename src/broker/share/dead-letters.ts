@@ -157,7 +157,7 @@ export class DeadLetters {
         : undefined;
     }
     const overrides = metadata.image.configsOf(ConfigResourceType.TOPIC, name);
-    return overrides.get(ENABLED) === "true"
+    return overrides.get(ENABLED)?.trim().toLowerCase() === "true"
       ? undefined
       : problem(`${name} needs the setting ${ENABLED}=true`, false);
   }
