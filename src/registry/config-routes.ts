@@ -50,6 +50,7 @@ export function configRoutes(app: Hono, registry: SchemaRegistry): void {
       const deleted = await registry.log.change((state) => {
         const before = state.config(subject);
         if (before === undefined && subject !== null) throw subjectNotFound(subject);
+        checkWritable(state, subject ?? "");
         return { records: [{ key: { keytype: "CONFIG", subject }, value: null }], result: before };
       });
       return context.json(configJson(deleted ?? DEFAULT_CONFIG));
