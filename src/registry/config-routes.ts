@@ -86,7 +86,8 @@ function modeRoutes(app: Hono, registry: SchemaRegistry): void {
       await registry.log.change((state) => {
         const subjects = subject === null ? [...state.subjects()] : [subject];
         const isUsed = subjects.some((one) => state.versions(one).some(({ deleted }) => !deleted));
-        if (mode === "IMPORT" && isUsed && !isSet(context, "force")) {
+        const beginsImport = mode === "IMPORT" && state.modeFor(subject ?? "") !== "IMPORT";
+        if (beginsImport && isUsed && !isSet(context, "force")) {
           throw notPermitted("Cannot import since found existing subjects");
         }
         const value = { ...(subject === null ? {} : { subject }), mode };
