@@ -46,8 +46,8 @@ export class RegistryState {
       }
       case "CLEAR_SUBJECT":
         if (record.value === null) break;
-        for (const { version } of this.versions(key.subject)) {
-          this.#putSchema(key.subject, version, null);
+        for (const { version, deleted } of this.versions(key.subject)) {
+          if (deleted) this.#putSchema(key.subject, version, null);
         }
     }
   }
