@@ -7,7 +7,6 @@ import { contextOf, subjectIn } from "./subjects.ts";
 /** The schemas of a context by id, and the highest id. */
 interface Context {
   readonly schemas: Map<number, Set<StoredSchema>>;
-  readonly ids: Map<string, number>;
   idMax: number;
 }
 
@@ -16,7 +15,8 @@ export class RegistryState {
   /** Versions by subject, in ascending order. */
   readonly #subjects = new Map<string, Map<number, StoredSchema>>();
   readonly #contexts = new Map<string, Context>();
-  readonly #guids = new Map<string, StoredSchema>();
+  /** The versions with a GUID, in all contexts; the last one was written last. */
+  readonly #guids = new Map<string, Set<StoredSchema>>();
   readonly #configs = new Map<string | null, StoredConfig>();
   readonly #modes = new Map<string | null, Mode>();
 
@@ -68,27 +68,21 @@ export class RegistryState {
       ? versions
       : new Map([...versions].sort(([one], [other]) => one - other));
     this.#subjects.set(subject, ordered);
-    const same = context.schemas.get(schema.id) ?? new Set();
-    context.schemas.set(schema.id, same.add(schema));
-    context.ids.set(guidOf(schema), schema.id);
+    addTo(context.schemas, schema.id, schema);
+    addTo(this.#guids, guidOf(schema), schema);
     context.idMax = Math.max(context.idMax, schema.id);
-    this.#guids.set(guidOf(schema), schema);
   }
 
   #forget(context: Context, schema: StoredSchema): void {
-    const same = context.schemas.get(schema.id);
-    same?.delete(schema);
-    if (same === undefined || same.size > 0) return;
-    context.schemas.delete(schema.id);
-    context.ids.delete(guidOf(schema));
-    this.#guids.delete(guidOf(schema));
+    removeFrom(context.schemas, schema.id, schema);
+    removeFrom(this.#guids, guidOf(schema), schema);
   }
 
-  #contextFor(subject: string | undefined): Context {
+  #contextFor(subject: string): Context {
     const name = contextOf(subject);
     let context = this.#contexts.get(name);
     if (context === undefined) {
-      context = { schemas: new Map(), ids: new Map(), idMax: 0 };
+      context = { schemas: new Map(), idMax: 0 };
       this.#contexts.set(name, context);
     }
     return context;
@@ -110,18 +104,24 @@ export class RegistryState {
 
   /** The versions with an id, in the context of a subject. */
   withId(id: number, subject?: string): readonly StoredSchema[] {
-    return [...(this.#contextFor(subject).schemas.get(id) ?? [])];
+    return [...(this.#contexts.get(contextOf(subject))?.schemas.get(id) ?? [])];
   }
 
   withGuid(guid: string): StoredSchema | undefined {
-    return this.#guids.get(guid.toLowerCase());
+    return this.#withGuid(guid.toLowerCase()).at(-1);
   }
 
   /** The id that the same schema has in the context of the subject. */
   idOf(schema: Parameters<typeof guidOf>[0], subject: string): number | undefined {
-    return this.#contextFor(subject).ids.get(guidOf(schema));
+    const context = contextOf(subject);
+    return this.#withGuid(guidOf(schema)).findLast((one) => contextOf(one.subject) === context)?.id;
   }
 
+  #withGuid(guid: string): readonly StoredSchema[] {
+    return [...(this.#guids.get(guid) ?? [])];
+  }
+
+  /** Also the ids of removed schemas are not given again: old records with them would be read with another schema. */
   nextId(subject: string): number {
     return this.#contextFor(subject).idMax + 1;
   }
@@ -162,6 +162,16 @@ export class RegistryState {
     }
     return found;
   }
+}
+
+function addTo<K>(map: Map<K, Set<StoredSchema>>, key: K, schema: StoredSchema): void {
+  map.set(key, (map.get(key) ?? new Set<StoredSchema>()).add(schema));
+}
+
+function removeFrom<K>(map: Map<K, Set<StoredSchema>>, key: K, schema: StoredSchema): void {
+  const same = map.get(key);
+  same?.delete(schema);
+  if (same?.size === 0) map.delete(key);
 }
 
 function put<V>(map: Map<string | null, V>, subject: string | null, value: V | null): void {
