@@ -43,7 +43,10 @@ export function registryServer(logger: Logger, access: RegistryAccess): Registry
   const users = new Map<string, Promise<Served>>();
   const open = async (login: RegistryLogin | undefined): Promise<Served> => {
     const kafka = await access.connect(login);
-    const { clusterId } = await kafka.admin.describeCluster();
+    const { clusterId } = await kafka.admin.describeCluster().catch(async (thrown: unknown) => {
+      await kafka.close();
+      throw thrown;
+    });
     const registry = new SchemaRegistry(new RegistryLog(kafka));
     return { kafka, app: registryApp(registry, logger, clusterId ?? "") };
   };
