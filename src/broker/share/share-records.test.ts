@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { batchesOf } from "../../coordinator/share/state-batches.fixture.ts";
 import { addRange } from "./share-partition.ts";
 import { DeliveryState, ShareRecords, type AcquiredRange } from "./share-records.ts";
 
@@ -109,4 +110,58 @@ test("batches of the log are joined until a range has the size that the member w
   assert.deepEqual(rangesOf(1), ["0-3", "4-7", "8-11", "12-15", "16-19"]);
   assert.deepEqual(rangesOf(5), ["0-7", "8-15", "16-19"]);
   assert.deepEqual(rangesOf(500), ["0-15", "16-19"]);
+});
+
+for (const [limit, stored, together] of [
+  [2, "0-15 available", undefined],
+  [3, "0-15 available", undefined],
+  [3, "0-15 available x2", 1],
+  [4, "0-15 available x2", 8],
+  [10, "0-15 available x4", undefined],
+  [10, "0-15 available x5", 8],
+  [10, "0-15 available x6", 4],
+  [25, "0-15 available x20", 1],
+  [10, "0-0 available x6, 15-15 available x5", 4],
+  [10, "0-0 available x5, 15-15 available x6", 4],
+  [10, "1-15 acknowledged x6", undefined],
+  [10, "16-16 available x6", undefined],
+] as const) {
+  test(`with a limit of ${limit} deliveries and ${stored}, ${together ?? "all"} of 0 to 15 are delivered together`, () => {
+    assert.equal(new ShareRecords(0, batchesOf(stored), () => limit).togetherMax(0, 15), together);
+  });
+}
+
+test("the start of a loaded state moves past the records that are done", () => {
+  const stored = batchesOf("0-1 acknowledged, 2-2 archived, 3-3 archiving, 4-4 archived");
+  const records = new ShareRecords(0, stored, () => 5);
+  assert.deepEqual([records.startOffset, records.endOffset, records.archiving()], [3, 5, [3]]);
+});
+
+test("the start moves past records that are done behind the new start of the log, and never back", () => {
+  const records = new ShareRecords(0, batchesOf("2-3 acknowledged, 5-5 available"), () => 5);
+  const starts = [0, 2, 1, 9].map((offset) => {
+    records.dropBefore(offset);
+    return [records.startOffset, records.endOffset];
+  });
+  assert.deepEqual(starts, [
+    [0, 6],
+    [4, 6],
+    [4, 6],
+    [9, 9],
+  ]);
+});
+
+test("a record that a member holds is not archived with the records around it", () => {
+  const records = new ShareRecords(0, batchesOf("0-2 available"), () => 5);
+  records.acquire(1, 1, lock, Infinity);
+  records.archive(0, 3);
+  assert.deepEqual([records.startOffset, records.nextOffset()], [1, 4]);
+  assert.deepEqual(records.held({ lock }), [1]);
+});
+
+test("changes are stored in the order of their offsets", () => {
+  const records = recordsFrom(0);
+  records.acquire(0, 3, lock, Infinity);
+  const changes = [3, 1, 2].map((offset) => ({ offset, state: ACKNOWLEDGED }));
+  assert.deepEqual(records.describe(changes).batches, batchesOf("1-3 acknowledged"));
 });

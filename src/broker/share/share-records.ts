@@ -142,7 +142,7 @@ export class ShareRecords {
       const { deliveryCount } = record;
       if (!isFree(record) || deliveryCount < from) continue;
       const size = lastOffset - firstOffset + 1;
-      const isLast = deliveryCount === limit - 1 && limit > 2;
+      const isLast = deliveryCount === limit - 1;
       const own = isLast ? 1 : Math.max(1, size >> (deliveryCount - from + 1));
       together = Math.min(together ?? Infinity, own);
     }
@@ -242,14 +242,12 @@ export class ShareRecords {
       if (isDone && startOffset === offset) startOffset++;
       else if (isDone) deliveryCompleteCount++;
     }
-    const single = [...changed]
-      .sort(([a], [b]) => a - b)
-      .map(([offset, deliveryState]) => ({
-        firstOffset: offset,
-        lastOffset: offset,
-        deliveryState,
-        deliveryCount: this.#records[offset - this.#startOffset]?.deliveryCount ?? 0,
-      }));
+    const single = [...changed].map(([offset, deliveryState]) => ({
+      firstOffset: offset,
+      lastOffset: offset,
+      deliveryState,
+      deliveryCount: this.deliveryCountOf(offset),
+    }));
     return { startOffset, deliveryCompleteCount, batches: mergeBatches([], single, startOffset) };
   }
 
@@ -286,6 +284,7 @@ export class ShareRecords {
   }
 }
 
+/** A record whose next state is being stored goes to no other member: the write may fail, and two members would have it. */
 function isFree({ state, isChanging }: ShareRecord): boolean {
   return state === DeliveryState.AVAILABLE && !isChanging;
 }
