@@ -8,6 +8,7 @@ import {
   ResourceType,
 } from "../../protocol/constants.ts";
 import type { Acl } from "./acl.ts";
+import { auditLogInto } from "./rights.fixture.ts";
 import { StandardAuthorizer, type Action, type Requester } from "./standard-authorizer.ts";
 
 const { ALLOW, DENY } = AclPermissionType;
@@ -15,12 +16,7 @@ const { LITERAL, PREFIXED } = PatternType;
 const { TOPIC, GROUP } = ResourceType;
 const { ALL, READ, WRITE, DESCRIBE, ALTER_CONFIGS, DESCRIBE_CONFIGS } = AclOperation;
 
-const silent = {
-  isEnabled: () => false,
-  info: () => undefined,
-  debug: () => undefined,
-  trace: () => undefined,
-};
+const silent = auditLogInto();
 
 function authorizer(options: { superUsers?: string[]; allowEveryone?: boolean } = {}) {
   const made = new StandardAuthorizer({
@@ -166,6 +162,27 @@ test("a right to some topic takes an ALLOW that no DENY covers", () => {
   assert.equal(mayWrite({ resourceName: "*" }, denied), true);
   assert.equal(mayWrite({}, { ...denied, resourceName: "*" }), false);
   assert.equal(mayWrite({ host: "10.9.9.9" }), false);
+  assert.equal(mayWrite({ host: "10.0.0.1" }), true);
+  assert.equal(mayWrite({ host: "10.0.0.0/24" }), true);
+  assert.equal(mayWrite({ host: "10.0.1.0/24" }), false);
+  assert.equal(mayWrite({ operation: ALL }), true);
+  assert.equal(mayWrite({ principal: "User:*" }), true);
+  assert.equal(mayWrite({ principal: "User:bob" }), false);
+  assert.equal(mayWrite({ resourceType: GROUP }), false);
+  assert.equal(mayWrite({}, { ...denied, operation: READ }), true);
+  assert.equal(mayWrite({}, { ...denied, operation: ALL }), false);
+  assert.equal(mayWrite({}, { ...denied, resourceName: "ord" }), true);
+  assert.equal(mayWrite({}, { ...denied, patternType: PREFIXED }), false);
+  assert.equal(mayWrite({}, { ...denied, resourceName: "o", patternType: PREFIXED }), false);
+  assert.equal(mayWrite({}, { ...denied, resourceName: "orders-", patternType: PREFIXED }), true);
+  assert.equal(mayWrite({}, { resourceName: "other" }, denied), true);
+  const wildcard = { resourceName: "*" };
+  const deniedPrefix = (resourceName: string) => ({
+    ...denied,
+    resourceName,
+    patternType: PREFIXED,
+  });
+  assert.equal(mayWrite(wildcard, deniedPrefix("hard"), deniedPrefix("*")), true);
 });
 
 test("refusals are logged as Kafka logs them, grants only at debug", () => {
@@ -193,4 +210,113 @@ test("refusals are logged as Kafka logs them, grants only at debug", () => {
     "info Principal = User:bob is Denied operation = READ from host = 10.0.0.1 on resource = Topic:LITERAL:orders " +
       "for request = Produce with resourceRefCount = 1 based on rule DefaultDeny",
   ]);
+});
+
+test("a right to some topic follows from being a super user, or from the setting for resources without ACLs", () => {
+  for (const tested of [
+    authorizer({ superUsers: ["User:ada"] }),
+    authorizer({ allowEveryone: true }),
+  ]) {
+    assert.equal(tested.authorizeByResourceType(by("ada"), WRITE, TOPIC), true);
+  }
+});
+
+test("a right to some topic ends with its ACL, and leaves the other ACLs of the user", () => {
+  const tested = authorizer();
+  const mayWrite = () => tested.authorizeByResourceType(by("ada"), WRITE, TOPIC);
+  for (const id of ["1", "2"]) tested.setAcl(id, acl({ operation: WRITE, resourceName: id }));
+  tested.removeAcl("1");
+  assert.equal(mayWrite(), true);
+  tested.removeAcl("2");
+  assert.equal(mayWrite(), false);
+});
+
+const operations = Object.keys(AclOperation).filter(
+  (name) => !["UNKNOWN", "ANY", "ALL"].includes(name),
+) as (keyof typeof AclOperation)[];
+const alsoAllowed: Partial<Record<keyof typeof AclOperation, string>> = {
+  READ: "DESCRIBE",
+  WRITE: "DESCRIBE",
+  DELETE: "DESCRIBE",
+  ALTER: "DESCRIBE",
+  ALTER_CONFIGS: "DESCRIBE_CONFIGS",
+};
+
+for (const name of operations) {
+  const included = operations.filter((one) => one === name || one === alsoAllowed[name]);
+  test(`allowing ${name} allows ${included.join(" and ")}; denying it denies nothing else`, () => {
+    const tested = authorizer();
+    const mayDo = (one: keyof typeof AclOperation) =>
+      tested.authorize(by("ada"), on(AclOperation[one], "orders"));
+    tested.setAcl("1", acl({ operation: AclOperation[name] }));
+    assert.deepEqual(operations.filter(mayDo), included);
+    tested.setAcl("1", acl({ operation: ALL }));
+    tested.setAcl("2", acl({ operation: AclOperation[name], permissionType: DENY }));
+    assert.deepEqual(
+      operations.filter((one) => !mayDo(one)),
+      [name],
+    );
+  });
+}
+
+for (const [name, given, address, isAllowed] of [
+  ["another address", { host: "10.0.0.2" }, "10.0.0.1", false],
+  ["an IPv6 address in its long form", { host: "0:0:0:0:0:0:0:1" }, "::1", true],
+  ["a text with a colon that is no address", { host: "a:b:x" }, "a:b:x", true],
+  ["another such text", { host: "a:b:x" }, "a:b:y", false],
+  ["a range, and a client without an address", { host: "0.0.0.0/0" }, "pipe", false],
+  ["a slash alone", { host: "/" }, "10.0.0.1", false],
+  ["a host with a line break", { host: "*\nUser:ada", principal: "x" }, "10.0.0.1", false],
+  ["the same name of another type", { principal: "Group:ada" }, "10.0.0.1", false],
+  ["everybody of another type", { principal: "Group:*" }, "10.0.0.1", false],
+] as const) {
+  test(`an ACL for ${name} counts: ${isAllowed}`, () => {
+    const tested = authorizer();
+    tested.setAcl("1", acl(given));
+    assert.equal(tested.authorize(by("ada", address), on(READ, "orders")), isAllowed);
+    assert.equal(tested.authorizeByResourceType(by("ada", address), READ, TOPIC), isAllowed);
+  });
+}
+
+test("a line break in the name of a user does not give it the ACL of another one", () => {
+  const tested = authorizer();
+  tested.setAcl("1", acl({ host: "*\nUser:eve" }));
+  assert.equal(tested.authorize(by("eve\nUser:ada"), on(READ, "orders")), false);
+});
+
+test("a DENY for a range of hosts counts before an ALLOW for everybody", () => {
+  const tested = authorizer();
+  tested.setAcl("1", acl({ host: "10.0.0.0/8", permissionType: DENY }));
+  tested.setAcl("2", acl({ principal: "User:*" }));
+  const from = (address: string) => tested.authorize(by("ada", address), on(READ, "orders"));
+  assert.deepEqual(["10.0.0.1", "11.0.0.1"].map(from), [false, true]);
+});
+
+test("removing an ACL leaves the prefixes of the same length", () => {
+  const tested = authorizer();
+  for (const id of ["ord", "inv"])
+    tested.setAcl(id, acl({ resourceName: id, patternType: PREFIXED }));
+  tested.setAcl("literal", acl({ resourceName: "abc" }));
+  const mayRead = (name: string) => tested.authorize(by("ada"), on(READ, name));
+  for (const id of ["literal", "inv", "unknown"]) tested.removeAcl(id);
+  assert.deepEqual(["orders", "ord", "or", "invoices"].map(mayRead), [true, true, false, false]);
+});
+
+test("answers are counted, and the audit log names the rule of each", () => {
+  const lines: string[] = [];
+  const tested = new StandardAuthorizer({
+    superUsers: new Set(["User:root"]),
+    allowEveryoneIfNoAclFound: true,
+    auditLog: auditLogInto(lines),
+  });
+  tested.completeInitialLoad();
+  tested.setAcl("1", acl({}));
+  tested.authorize(by("root"), on(READ, "orders"));
+  tested.authorize(by("bob"), { ...on(READ, "invoices"), logIfAllowed: false });
+  tested.authorize(by("bob"), { ...on(READ, "orders"), logIfAllowed: false });
+  assert.deepEqual(
+    lines.map((line) => line.replace(/ .* /, " ")),
+    ["debug SuperUser", "trace DefaultAllow", "info DefaultDeny"],
+  );
+  assert.deepEqual([tested.allowedCount, tested.deniedCount], [2, 1]);
 });
