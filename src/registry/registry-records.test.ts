@@ -47,3 +47,24 @@ test("a topic of Confluent's registry is read, and keys are written in its form"
     ["FULL", "READONLY", "READWRITE"],
   );
 });
+
+for (const [name, key, value, isRead] of [
+  ["no key", null, "{}", false],
+  ["a key that is no object", "7", "{}", false],
+  ["the key null", "null", "{}", false],
+  ["an unknown type of key", '{"keytype":"CONTEXT"}', "{}", false],
+  ["a value that is no JSON", '{"keytype":"MODE"}', "{", false],
+  ["a value that is no object", '{"keytype":"MODE"}', "7", false],
+  ["the text null as its value", '{"keytype":"MODE"}', "null", false],
+  ["no value", '{"keytype":"MODE"}', null, true],
+  ["the type CLEAR_SUBJECT", '{"keytype":"CLEAR_SUBJECT"}', "{}", true],
+] as const) {
+  test(`a record with ${name} is ${isRead ? "read" : "ignored"}`, () => {
+    const bytesOf = (text: string | null) => (text === null ? null : Buffer.from(text));
+    assert.equal(decodeRecord(bytesOf(key), bytesOf(value)) !== undefined, isRead);
+  });
+}
+
+test("a deletion is written as a tombstone, so that compaction removes the key", () => {
+  assert.equal(encodeRecord({ key: { keytype: "MODE", subject: "a" }, value: null }).value, null);
+});
