@@ -89,7 +89,10 @@ test("a handler that checks rights itself finds them in its context", () => {
 });
 
 test("a rule for a response is a mistake of the program", () => {
-  const noRequest = { ...voteResponse, traits: {} };
+  const noRequest = {
+    ...voteResponse,
+    traits: { ...voteResponse.traits, apiKey: undefined as never },
+  };
   assert.throws(
     () => rule(noRequest, voteResponse, () => undefined),
     /a message that is no request/,
