@@ -218,6 +218,12 @@ export function runProducers(
             transactionStartOffset === null ? undefined : "yellow",
           right: true,
         },
+        {
+          title: "coordinator epoch",
+          field: "coordinatorEpoch",
+          of: ({ coordinatorEpoch }) => coordinatorEpoch,
+          programsOnly: true,
+        },
       ],
     });
     return ExitCode.ok;

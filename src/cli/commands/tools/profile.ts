@@ -230,8 +230,8 @@ export async function runEdit(
 ): Promise<ExitCode> {
   const store = new ProfileStore(terminal);
   const profile = store.read(nameOrInUse(terminal, store, name));
-  const editor = terminal.env["VISUAL"] ?? terminal.env["EDITOR"];
-  if (editor === undefined || editor === "") {
+  const editor = [terminal.env["VISUAL"], terminal.env["EDITOR"]].find((one) => (one ?? "") !== "");
+  if (editor === undefined) {
     throw usageProblem("$EDITOR is not set", `set it, or edit ${profile.path} yourself`);
   }
   const draft = `${profile.path}.draft`;
