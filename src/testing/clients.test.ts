@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Kafka } from "../client/kafka.ts";
 import { topic } from "../client/topics/topic.ts";
+import { eventually } from "../simulator/eventually.fixture.ts";
 import { testBroker, type TestBroker, type TestBrokerOptions } from "./test-broker.ts";
 
 const orders = topic("orders", { key: "string", value: "json", partitions: 1 });
@@ -25,13 +26,13 @@ function sendMany(kafka: Kafka, count: number): Promise<unknown> {
   return Promise.all(sends);
 }
 
-test("a virtual clock does not wait for a producer's linger time", async (t) => {
+test("a virtual clock jumps over a producer's linger time", async (t) => {
   const broker = await started(t);
   await broker.topic(orders).create();
   const producer = (await broker.connect()).producer({ lingerMs: HOUR_MS / 60 });
-  const began = performance.now();
+  const beganMs = broker.clock.nowMs();
   await producer.send(orders, { key: "a", value: 1 });
-  assert.ok(performance.now() - began < 5000);
+  assert.ok(broker.clock.nowMs() - beganMs >= HOUR_MS / 60);
   assert.deepEqual(await valuesIn(broker), [1]);
 });
 
@@ -98,12 +99,11 @@ test("when the session of a disconnected member ends, its partitions go to the o
     for await (const { value } of consumer) if (value !== null) seen[index]?.push(value);
   });
   const [one, two] = consumers;
-  while (one?.assignment.length !== 2 || two?.assignment.length !== 2) {
-    await broker.clock.advance(100);
-  }
+  const isShared = (): boolean => [one, two].every((each) => each?.assignment.length === 2);
+  await eventually(broker.platform().clock, "each member has two partitions", isShared);
   broker.faults.cut({ client: "one" });
   await broker.clock.advance(20_000);
-  assert.equal(two.assignment.length, 4);
+  assert.equal(two?.assignment.length, 4);
   await broker
     .topic(shared)
     .produce(...[0, 1, 2, 3].map((partition) => ({ value: partition, partition })));
@@ -130,19 +130,4 @@ test("the next member continues at committed offsets", async (t) => {
     if (value === 3) break;
   }
   assert.deepEqual(seen, [2, 3]);
-});
-
-test("with a virtual clock, an application can wait for something other than the broker", async (t) => {
-  const broker = await started(t);
-  await broker.topic(orders).create();
-  await broker.topic(orders).produce({ value: 1 }, { value: 2 });
-  const began = broker.clock.nowMs();
-  const seen: unknown[] = [];
-  const kafka = await broker.connect();
-  for await (const { value } of kafka.consume(orders, { group: "billing", until: "end" })) {
-    await new Promise((resolve) => setTimeout(resolve, 60));
-    seen.push(value);
-  }
-  assert.deepEqual(seen, [1, 2]);
-  assert.ok(broker.clock.nowMs() - began < HOUR_MS / 12);
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Kafka } from "../client/kafka.ts";
 import { topic } from "../client/topics/topic.ts";
+import { eventually } from "../simulator/eventually.fixture.ts";
 import { testBroker, type TestBroker, type TestBrokerOptions } from "./test-broker.ts";
 
 const orders = topic("orders", { value: "json", partitions: 1 });
@@ -9,13 +10,9 @@ const synced = topic("synced", { value: "json", config: { "flush.messages": 1 } 
 const disks = ["memory", "directory"] as const;
 
 async function started(t: TestContext, options: TestBrokerOptions = {}): Promise<TestBroker> {
-  const broker = await testBroker(options);
+  const broker = await testBroker({ clock: "virtual", ...options });
   t.after(() => broker.close());
   return broker;
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 1));
 }
 
 /** Asks for something that the broker answers at once; gives how long that took by its clock. */
@@ -89,7 +86,7 @@ for (const disk of disks) {
       .topic(synced)
       .produce({ value: 1 })
       .catch(() => undefined);
-    await until(() => !broker.isRunning);
+    await eventually(broker.platform().clock, "the broker has ended", () => !broker.isRunning);
     broker.faults.heal();
     await broker.faults.start();
     assert.ok(broker.isRunning);

@@ -41,15 +41,3 @@ test("a broker that is cut off from the others leads nothing until the network w
   await kafka.producer().send("orders", { value: "after" });
   assert.throws(() => broker.faults.cut({ broker: 4 }), /there is no broker 4/);
 });
-
-test("clients of other makers reach several brokers, each at a port of its own", async () => {
-  await using broker = await testBroker({ brokers: 2, network: "tcp" });
-  const ports = broker.bootstrap.split(",").map((address) => Number(address.split(":")[1]));
-  assert.equal(new Set(ports).size, 2);
-  const kafka = await broker.connect();
-  const { brokers } = await kafka.admin.describeCluster();
-  assert.deepEqual(
-    brokers.map(({ port }) => port),
-    ports,
-  );
-});

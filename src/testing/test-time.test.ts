@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
+import { promisesSettled } from "../simulator/sim-clock.ts";
 import { RealTime } from "./real-time.ts";
 import { VirtualTime } from "./virtual-time.ts";
 
@@ -15,12 +16,15 @@ function after(time: VirtualTime | RealTime, delayMs: number): Promise<number> {
   return new Promise((resolve) => time.setTimer(delayMs, () => resolve(time.monotonicMs())));
 }
 
+/** Many more turns of the event loop than a clock needs to notice that nothing is in progress. */
+async function turns(): Promise<void> {
+  for (let turn = 0; turn < 50; turn++) await promisesSettled();
+}
+
 test("virtual time advances when nothing else can happen", async () => {
   const time = virtual(true);
-  const began = performance.now();
   assert.equal(await after(time, HOUR_MS), HOUR_MS);
   assert.equal(time.nowMs(), START_MS + HOUR_MS);
-  assert.ok(performance.now() - began < 1000);
   time.close();
 });
 
@@ -59,7 +63,7 @@ test("manual time moves only by advance(), and timers on the way fire", async ()
   };
   time.setTimer(100, tick);
   await time.settle();
-  await new Promise((resolve) => setTimeout(resolve, 5));
+  await turns();
   assert.deepEqual(seen, []);
   await time.advance(250);
   assert.deepEqual([seen, time.monotonicMs()], [[100, 200], 250]);
@@ -97,7 +101,7 @@ test("settling waits for running work, but not for timers", async () => {
     const settled = time.settle().then(() => {
       isSettled = true;
     });
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await turns();
     assert.equal(isSettled, false);
     done();
     await settled;
@@ -135,7 +139,8 @@ test("a closed clock fires no timers", async () => {
     time.close();
     time.setTimer(0, () => assert.fail("fired"));
     await time.settle();
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    // Timers of the machine fire in the order of their times.
+    await after(new RealTime(), 10);
   }
 });
 

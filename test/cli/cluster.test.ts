@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { Session, until } from "./session.fixture.ts";
+import { Session } from "./session.fixture.ts";
 
 let moldau: Session;
 let topic: string;
@@ -26,7 +26,10 @@ test("cluster describe shows the cluster at a glance", async () => {
     words,
     /^cluster \S{22} {2}\d+ topics?, \d+ partitions, .*metadata\.version Kafka 4\.4-IV2\n/,
   );
-  assert.match(words, /BROKER +ADDRESS +RACK +CONTROLLER\n +1 +127\.0\.0\.1:\d+ +- +active\n/);
+  assert.match(
+    words,
+    new RegExp(`BROKER +ADDRESS +RACK +CONTROLLER\n +1 +${moldau.target.bootstrap} +- +active\n`),
+  );
 });
 
 test("cluster health shows every check, also for scripts", async () => {
@@ -69,7 +72,7 @@ test("broker list and describe", async () => {
   assert.ok((described["directories"] as unknown[]).length >= 1);
   assert.match(
     await moldau.ok(["broker", "describe", "1", "-o", "table"]),
-    /^broker 1 {2}127\.0\.0\.1:\d+ {2}leads \d+ partitions/,
+    new RegExp(`^broker 1 {2}${moldau.target.bootstrap} {2}leads \\d+ partitions`),
   );
   assert.match(await moldau.fails(["broker", "describe", "9"], 3), /there is no broker 9/);
   await moldau.fails(["broker", "describe", "one"], 2);
@@ -129,7 +132,10 @@ test("transactions, users and quotas", async () => {
   assert.equal((await moldau.lines(quota))[0]?.["result"], "done");
   const list = ["quota", "list", `user=${user}`];
   // The controller answers before each broker has the change.
-  await until(async () => (await moldau.lines(list)).length === 1, "the broker has the quota");
+  await moldau.eventually(
+    "the broker has the quota",
+    async () => (await moldau.lines(list)).length === 1,
+  );
   assert.equal((await moldau.lines(quota))[0]?.["result"], "unchanged");
   const [listed] = await moldau.lines(list);
   assert.deepEqual(listed, {

@@ -1,7 +1,4 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import * as fs from "node:fs";
-import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { scratchFolder } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";
@@ -88,51 +85,9 @@ test("profiles are completed by name", async () => {
   assert.equal(lines, "production\t\n");
 });
 
-test("the script for bash works in bash", async (t) => {
-  if (spawnSync("bash", ["-c", "true"]).status !== 0) return t.skip("there is no bash");
-  const script = await moldau.ok(["completion", "bash"]);
-  const bin = join(scratch.path, "bin");
-  fs.mkdirSync(bin);
-  const root = join(import.meta.dirname, "..", "..");
-  const program = `#!/bin/sh\nexec ${process.execPath} ${join(root, "src", "cli", "bin.ts")} "$@"\n`;
-  fs.writeFileSync(join(bin, "moldau"), program, { mode: 0o755 });
-  fs.writeFileSync(join(scratch.path, "completion.bash"), script);
-  const complete = (...words: string[]): string[] => {
-    const quoted = words.map((word) => `'${word}'`).join(" ");
-    const body = `source ${join(scratch.path, "completion.bash")}
-COMP_WORDS=(${quoted}); COMP_CWORD=${words.length - 1}; _moldau; printf '%s\\n' "\${COMPREPLY[@]}"`;
-    const { stdout } = spawnSync("bash", ["--norc", "-c", body], {
-      env: {
-        ...process.env,
-        PATH: `${bin}:${process.env["PATH"]}`,
-        MOLDAU_BOOTSTRAP: moldau.target.bootstrap,
-      },
-      encoding: "utf8",
-    });
-    return stdout.split("\n").slice(0, -1);
-  };
-  assert.deepEqual(complete("moldau", "top"), ["topic"]);
-  assert.deepEqual(complete("moldau", "topic", "de"), ["describe", "delete"]);
-  const [file] = complete("moldau", "start", join(root, "package.js"));
-  assert.equal(file, join(root, "package.json"));
-});
-
 test("there are scripts for three shells only", async () => {
   for (const shell of ["bash", "zsh", "fish"]) {
     assert.match(await moldau.ok(["completion", shell]), /__complete --/);
   }
   assert.match(await moldau.fails(["completion", "tcsh"], 2), /bash, zsh, fish/);
-});
-
-test("zsh and fish accept their scripts, if they are installed", async (t) => {
-  for (const [shell, flag] of [
-    ["zsh", "-n"],
-    ["fish", "--no-execute"],
-  ] as const) {
-    const path = join(scratch.path, `completion.${shell}`);
-    fs.writeFileSync(path, await moldau.ok(["completion", shell]));
-    const { error, status, stderr } = spawnSync(shell, [flag, path], { encoding: "utf8" });
-    if (error !== undefined) t.diagnostic(`there is no ${shell}`);
-    else assert.equal(status, 0, stderr);
-  }
 });

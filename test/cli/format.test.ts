@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { scratchFolder } from "./moldau.fixture.ts";
-import { moldau, startBroker } from "../real-time/cli/process.fixture.ts";
+import { jsonLines, moldauHere, scratchFolder } from "./moldau.fixture.ts";
+import { testBroker } from "../../src/testing/test-broker.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());
@@ -15,28 +15,66 @@ test("a folder of kafka-storage format can be started", async () => {
     file,
     [
       "process.roles=broker,controller",
-      "node.id=4",
+      "node.id=1",
       "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
       "controller.listener.names=CONTROLLER",
-      "controller.quorum.voters=4@127.0.0.1:9093",
+      "controller.quorum.voters=1@127.0.0.1:9093",
       `log.dirs=${data}`,
     ].join("\n"),
   );
-  const { stdout: uuid } = await moldau(["kafka-storage", "random-uuid"]);
+  const { stdout: uuid } = await moldauHere(["kafka-storage", "random-uuid"]);
   assert.match(uuid, /^[\w-]{22}\n$/);
   const args = ["kafka-storage", "format", "-t", uuid.trim(), "-c", file];
-  const formatted = await moldau(args);
+  const formatted = await moldauHere(args);
   assert.equal(formatted.code, 0, formatted.stderr);
   assert.match(
     formatted.stdout,
     /^Formatting data directory .*formatted with metadata\.version 4\.4/,
   );
-  const again = await moldau(args);
+  const again = await moldauHere(args);
   assert.equal(again.code, 1);
   assert.match(again.stderr, /MLD1011/);
-  const ignored = await moldau([...args, "--ignore-formatted"]);
+  const ignored = await moldauHere([...args, "--ignore-formatted"]);
   assert.equal(ignored.stdout, "All of the log directories are already formatted.\n");
-  const started = await startBroker(["start", file], { folder: scratch.path });
-  assert.equal(started.ready.clusterId, uuid.trim());
-  assert.equal((await started.stop()).code, 0);
+  await using started = await testBroker({ clock: "virtual", disk: "directory", path: data });
+  assert.equal(started.clusterId, uuid.trim());
+});
+
+test("all wrong settings are reported at once, with value and remedy", async () => {
+  const args = ["--set", "num.partitions=0", "--set", "log.segment.bytes=ten"];
+  const { code, stderr } = await moldauHere([
+    "start",
+    "--data",
+    join(scratch.path, "four"),
+    ...args,
+  ]);
+  assert.equal(code, 1);
+  const problems = jsonLines(stderr);
+  assert.deepEqual(
+    problems.map((problem) => problem["code"]),
+    ["MLD1001", "MLD1001"],
+  );
+  assert.match(String(problems[0]?.["error"]), /num\.partitions=0 \(from --set\)/);
+  assert.match(String(problems[0]?.["remedy"]), /at least 1/);
+  assert.equal(fs.existsSync(join(scratch.path, "four")), false);
+});
+
+test("a new node of several is not formatted without the id of their cluster", async () => {
+  const voters = "controller.quorum.voters=1@localhost:9093,2@localhost:9094";
+  const args = ["--set", voters, "--data", `${scratch.path}/unformatted`];
+  const { code, stderr } = await moldauHere(["format", ...args]);
+  assert.equal(code, 1);
+  assert.match(stderr, /MLD1012/);
+  assert.match(stderr, /CLUSTER_ID=[\w-]{22}\b/);
+});
+
+test("moldau secure refuses a user name that is no file name", async () => {
+  const { code, stderr } = await moldauHere([
+    "secure",
+    "../ada",
+    "--data",
+    join(scratch.path, "data"),
+  ]);
+  assert.equal(code, 2);
+  assert.match(stderr, /is not a user name/);
 });

@@ -2,12 +2,11 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { connect } from "../../src/client/connect.ts";
 import { configureShareGroup } from "../client/share-group.ts";
 import { StreamsMember } from "../client/streams-member.ts";
 import { uniqueName } from "../client/target.ts";
 import { scratchFolder } from "./moldau.fixture.ts";
-import { differencesIn, Session, until } from "./session.fixture.ts";
+import { differencesIn, Session } from "./session.fixture.ts";
 
 const scratch = scratchFolder();
 let moldau: Session;
@@ -71,7 +70,7 @@ test("group list: filters and formats", async () => {
 test("group describe: offsets, members, state", async () => {
   const topic = await moldau.topic(2, THREE);
   const group = uniqueName("described");
-  await using kafka = await connect(moldau.target.bootstrap, { clientId: "reader" });
+  await using kafka = await moldau.target.connect({ clientId: "reader" });
   const consumer = kafka.consume(topic, { group });
   await consumer.poll(10_000);
   await consumer.commit();
@@ -80,12 +79,12 @@ test("group describe: offsets, members, state", async () => {
     words,
     new RegExp(`^${group} {2}Stable, 1 member, no lag {2}\\w+ group, .*coordinator `),
   );
-  assert.match(words, new RegExp(`\n${topic} +0 +3 +3 +0 +reader +127\\.0\\.0\\.1\n`));
+  assert.match(words, new RegExp(`\n${topic} +0 +3 +3 +0 +reader +${moldau.clientHost}\n`));
   const members = await moldau.ok(["group", "describe", group, "--members", "-o", "table"]);
   assert.match(
     members,
     new RegExp(
-      `CLIENT +HOST +INSTANCE +PARTITIONS +READS\nreader +127\\.0\\.0\\.1 +- +2 +${topic}:0,1\n`,
+      `CLIENT +HOST +INSTANCE +PARTITIONS +READS\nreader +${moldau.clientHost} +- +2 +${topic}:0,1\n`,
     ),
   );
   const state = await moldau.ok(["group", "describe", group, "--state", "-o", "table"]);
@@ -109,30 +108,30 @@ test("group describe: offsets, members, state", async () => {
 test("a share group has members and offsets, which can be reset", async () => {
   const topic = await moldau.topic(2, THREE);
   const group = uniqueName("shared");
-  await using kafka = await connect(moldau.target.bootstrap, { clientId: "mailer" });
+  await using kafka = await moldau.target.connect({ clientId: "mailer" });
   await configureShareGroup(kafka, group);
   const members = [1, 2].map(() => kafka.share(topic, { group }));
   const seen: string[] = [];
   const working = members.map((member) =>
     member.forEach(({ value, partition }) => seen.push(`${partition} ${String(value)}`)),
   );
-  await until(
-    async () => (await moldau.lines(["group", "list", group])).length > 0,
+  await moldau.eventually(
     "the group is created",
+    async () => (await moldau.lines(["group", "list", group])).length > 0,
   );
   let words = "";
-  await until(async () => {
+  await moldau.eventually("both members have joined, and all records are accepted", async () => {
     words = await moldau.ok(["group", "describe", group, "-o", "table"]);
     return (
       seen.length === 3 &&
       words.startsWith(`${group}  Stable, 2 members, no lag  share group, simple,`) &&
       new RegExp(`\n${topic} +0 +\\d +0 +[12] +mailer\n`).test(words)
     );
-  }, "both members have joined, and all records are accepted");
+  });
   assert.match(words, /\nTOPIC +PARTITION +START +LAG +MEMBERS +CLIENTS\n/);
   assert.match(
     await moldau.ok(["group", "describe", group, "--members", "-o", "table"]),
-    new RegExp(`\nmailer +127\\.0\\.0\\.1 +- +[12] +${topic}:`),
+    new RegExp(`\nmailer +${moldau.clientHost} +- +[12] +${topic}:`),
   );
   const [row] = await moldau.lines(["lag", group, "--by", "topic"]);
   assert.deepEqual([row?.["members"], row?.["lag"]], [2, 0]);
@@ -144,12 +143,12 @@ test("a share group has members and offsets, which can be reset", async () => {
     const [json] = await moldau.lines(["group", "describe", group, "-t", `${topic}:0`]);
     return partitionsIn(json)[0]?.committed;
   };
-  await until(async () => (await at()) === 1, "it is set");
+  await moldau.eventually("it is set", async () => (await at()) === 1);
   await moldau.ok(["group", "reset", group, "--to", "earliest", "-y"]);
-  await until(async () => (await at()) === 0, "it is reset");
+  await moldau.eventually("it is reset", async () => (await at()) === 0);
   await moldau.fails(["group", "delete-offsets", group, `${topic}:0`, "-y"], 2);
   await moldau.ok(["group", "delete-offsets", group, topic, "-y"]);
-  await until(async () => (await at()) === undefined, "the topic is forgotten");
+  await moldau.eventually("the topic is forgotten", async () => (await at()) === undefined);
   await moldau.ok(["group", "delete", group, "-y"]);
 });
 
@@ -290,7 +289,7 @@ test("a stopped member leaves its group", async () => {
   const consuming = moldau.run(["consume", topic, "-g", group, "-o", "raw"]);
   const isStable = async (): Promise<boolean> =>
     (await moldau.lines(["group", "list", group]))[0]?.["lag"] === 0;
-  await until(isStable, "the group has read all");
+  await moldau.eventually("the group has read all", isStable);
   process.emit("SIGINT");
   const { code, stdout } = await consuming;
   assert.deepEqual([code, stdout], [0, "1\n2\n3\n"]);
@@ -302,7 +301,7 @@ test("a streams group is shown with its topology and tasks", async () => {
   const topic = await moldau.topic(2, THREE);
   const group = uniqueName("app");
   await moldau.ok(["config", "set", "group", group, "streams.initial.rebalance.delay.ms=0"]);
-  const kafka = await connect(moldau.target.bootstrap);
+  const kafka = await moldau.target.connect();
   const member = await StreamsMember.join(kafka, group, topic);
   try {
     const [described] = await moldau.lines(["group", "describe", group]);
@@ -329,16 +328,16 @@ test("moldau streams resets and deletes a program with its internal topics", asy
   const group = uniqueName("program");
   const changelog = `${group}-counts-changelog`;
   await moldau.ok(["config", "set", "group", group, "streams.initial.rebalance.delay.ms=0"]);
-  const kafka = await connect(moldau.target.bootstrap);
+  const kafka = await moldau.target.connect();
   const topics = async (): Promise<unknown[]> =>
     (await moldau.lines(["topic", "list", changelog])).map(({ topic: name }) => name);
   // The coordinator of an Apache Kafka may not know yet that the topic was deleted, and creates it for a later member.
-  const run = (): Promise<void> =>
-    until(async () => {
+  const run = (): Promise<boolean> =>
+    moldau.eventually("the program has its internal topic", async () => {
       const member = await StreamsMember.join(kafka, group, topic, undefined, [changelog]);
       await member.leave();
       return (await topics()).length === 1;
-    }, "the program has its internal topic");
+    });
   try {
     await run();
     const listed = await moldau.lines(["streams", "list", group]);

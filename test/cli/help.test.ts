@@ -1,18 +1,19 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
-import { after, before, test } from "node:test";
+import { test } from "node:test";
 import { allCommands, catalog } from "../../src/cli/command-line/catalog.ts";
-import { Session } from "./session.fixture.ts";
+import { moldauHere } from "./moldau.fixture.ts";
 
-let moldau: Session;
-before(async () => {
-  moldau = await Session.open();
-});
-after(() => moldau.close());
+/** The output of a command that succeeds without a network. */
+async function printed(args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await moldauHere(args);
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
 
 test("moldau without arguments lists all commands", async () => {
-  const text = await moldau.ok([]);
-  assert.equal(text, await moldau.ok(["--help"]));
+  const text = await printed([]);
+  assert.equal(text, await printed(["--help"]));
   for (const { word, section } of catalog) {
     if (section !== undefined) assert.match(text, new RegExp(`^ {2}${word} `, "m"));
   }
@@ -24,7 +25,7 @@ test("every command has help with usage, options and examples, in short lines", 
   for (const spec of await allCommands()) {
     // Without a verb it has the help of the noun.
     if (spec.name === "cluster") continue;
-    const text = await moldau.ok([...spec.name.split(" "), "--help"]);
+    const text = await printed([...spec.name.split(" "), "--help"]);
     assert.match(text, new RegExp(`Usage\n {2}moldau ${spec.name}\\b`), spec.name);
     for (const { flags, hidden } of spec.options) {
       if (hidden !== true) assert.ok(text.includes(flags), `${spec.name} ${flags}`);
@@ -51,14 +52,11 @@ test("every noun has help with its verbs", async () => {
     "token",
     "profile",
   ]) {
-    assert.match(
-      await moldau.ok([noun, "--help"]),
-      new RegExp(`^Usage\n {2}moldau ${noun} <verb>`),
-    );
+    assert.match(await printed([noun, "--help"]), new RegExp(`^Usage\n {2}moldau ${noun} <verb>`));
   }
-  assert.match(await moldau.ok(["help", "connection"]), /MOLDAU_BOOTSTRAP/);
-  assert.match(await moldau.ok(["help", "output"]), /124 +timed out/);
-  assert.match(await moldau.ok(["help", "template"]), /%\{header:name\}/);
+  assert.match(await printed(["help", "connection"]), /MOLDAU_BOOTSTRAP/);
+  assert.match(await printed(["help", "output"]), /124 +timed out/);
+  assert.match(await printed(["help", "template"]), /%\{header:name\}/);
 });
 
 test("--schema prints the fields of every command without a cluster", async () => {
@@ -66,14 +64,9 @@ test("--schema prints the fields of every command without a cluster", async () =
   for (const spec of await allCommands()) {
     if (spec.shape === undefined) continue;
     count++;
-    const env = { MOLDAU_BOOTSTRAP: "127.0.0.1:1" };
     const words = spec.name.split(" ");
-    assert.match(
-      await moldau.ok([...words, "--schema"], { env }),
-      /^\/\/ .*\ninterface \w+ \{\n/,
-      spec.name,
-    );
-    const schema = JSON.parse(await moldau.ok([...words, "--schema", "-o", "json"], { env })) as {
+    assert.match(await printed([...words, "--schema"]), /^\/\/ .*\ninterface \w+ \{\n/, spec.name);
+    const schema = JSON.parse(await printed([...words, "--schema", "-o", "json"])) as {
       title: string;
     };
     assert.match(schema.title, /^[A-Z]\w+$/, spec.name);

@@ -1,80 +1,76 @@
+/** Imports and replays that are interrupted by the user, or by a broker that dies. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { moldauHere, scratchFolder } from "./moldau.fixture.ts";
-import { bin, startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
-import { until } from "./session.fixture.ts";
-
-// Imports that are interrupted by the user, by an invalid record, or by a broker that dies.
+import { startVirtualTarget } from "../client/target.ts";
+import { scratchFolder, type CommandOutcome } from "./moldau.fixture.ts";
+import { Session } from "./session.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());
 
-const LINES = 20_000;
+const LINES = 5000;
 /** Records per second: slow enough that the import can be interrupted in the middle. */
-const RATE = "500";
+const RATE = "50";
 
-function start(folder: string): Promise<BrokerProcess> {
-  const data = join(folder, "data");
-  return startBroker(["start", "--port", "0", "--data", data, "--console", "off"], { folder });
+async function countIn(moldau: Session, topic: string): Promise<number> {
+  return Number(await moldau.ok(["topic", "offsets", topic, "--template", "%{endOffset}"]));
 }
 
-/** Runs an import until some records are written, then calls `end`; resolves with the output. */
+/** Runs a command until it has written some records to a topic, then calls `end`; resolves with its outcome. */
 async function cutOff(
-  broker: BrokerProcess,
+  moldau: Session,
+  topic: string,
   args: readonly string[],
-  end: (signal: (name: NodeJS.Signals) => void) => void,
-): Promise<{ code: number | null; printed: string }> {
-  const before = await countIn(broker);
-  const env = { ...process.env, MOLDAU_BOOTSTRAP: broker.ready.bootstrap };
-  const child = spawn(process.execPath, [bin, "replay", "--from-file", ...args], { env });
-  let printed = "";
-  child.stderr.on("data", (text: Buffer) => (printed += text.toString()));
-  const closed = new Promise<number | null>((resolve) => child.on("close", resolve));
-  await until(async () => (await countIn(broker)) > before, "a record is written");
-  end((name) => child.kill(name));
-  return { code: await closed, printed };
+  end: () => unknown,
+): Promise<CommandOutcome> {
+  const before = await countIn(moldau, topic);
+  const running = moldau.run(args);
+  await moldau.eventually(
+    "a record is written",
+    async () => (await countIn(moldau, topic)) > before,
+  );
+  await end();
+  return running;
 }
 
-async function run(broker: BrokerProcess, args: readonly string[]): Promise<string> {
-  const env = { MOLDAU_BOOTSTRAP: broker.ready.bootstrap, XDG_CONFIG_HOME: "/nonexistent" };
-  const { code, stdout, stderr } = await moldauHere(args, { env });
-  assert.equal(code, 0, stderr);
-  return stdout;
-}
-
-async function countIn(broker: BrokerProcess): Promise<number> {
-  return Number(await run(broker, ["topic", "offsets", "t", "--template", "%{endOffset}"]));
-}
+const pressCtrlC = (): boolean => process.emit("SIGINT");
 
 test("an interrupted import reports what is written and how to continue", async () => {
+  await using moldau = new Session(await startVirtualTarget());
+  const { faults } = moldau.target.broker!;
   const path = join(scratch.path, "records.ndjson");
   const lines = Array.from({ length: LINES }, (_, index) => `{"value":"${index}"}\n`);
   fs.writeFileSync(path, lines.join(""));
-  let broker = await start(scratch.path);
-  await run(broker, ["topic", "create", "t", "-p", "1"]);
-  const args = [path, "t", "--rate", RATE, "--timeout", "1s"];
+  const topic = await moldau.topic();
+  const args = ["replay", "--from-file", path, topic, "--rate", RATE, "--timeout", "1s"];
 
-  const byPerson = await cutOff(broker, args, (signal) => signal("SIGINT"));
-  const first = await countIn(broker);
-  assert.equal(byPerson.code, 5, byPerson.printed);
-  assert.match(byPerson.printed, new RegExp(`stopped; ${first} records? (is|are) written\n`));
-  assert.match(byPerson.printed, new RegExp(`--from-line ${first + 1}\n`));
+  const byPerson = await cutOff(moldau, topic, args, pressCtrlC);
+  const first = await countIn(moldau, topic);
+  assert.equal(byPerson.code, 5, byPerson.stderr);
+  assert.match(byPerson.stderr, new RegExp(`stopped; ${first} records? (is|are) written\n`));
+  assert.match(byPerson.stderr, new RegExp(`--from-line ${first + 1}\n`));
 
   const rest = [...args, "--from-line", String(first + 1)];
-  const byBroker = await cutOff(broker, rest, () => broker.kill("SIGKILL"));
-  await broker.ended;
-  assert.equal(byBroker.code, 5, byBroker.printed);
+  const byBroker = await cutOff(moldau, topic, rest, () => faults.kill());
+  assert.equal(byBroker.code, 5, byBroker.stderr);
   const [, written = "", next = ""] =
     /; (\d+) records? (?:is|are) written, \d+ failed\n.*--from-line (\d+)\n/.exec(
-      byBroker.printed,
+      byBroker.stderr,
     ) ?? [];
-  assert.equal(Number(next), first + Number(written) + 1, byBroker.printed);
+  assert.equal(Number(next), first + Number(written) + 1, byBroker.stderr);
 
-  broker = await start(scratch.path);
+  await faults.start();
   // Records in flight when the broker died may be written without an acknowledgement.
-  assert.ok((await countIn(broker)) >= first + Number(written));
-  await broker.stop();
+  assert.ok((await countIn(moldau, topic)) >= first + Number(written));
+});
+
+test("Ctrl-C ends a slow replay without waiting for the other records", async () => {
+  await using moldau = new Session(await startVirtualTarget());
+  const values = Array.from({ length: 100 }, (_, index) => `${index}`);
+  const [source, target] = [await moldau.topic(1, values), await moldau.topic()];
+  const replay = ["replay", source, target, "--rate", "1"];
+  assert.equal((await cutOff(moldau, target, replay, pressCtrlC)).code, 0);
+  assert.ok((await countIn(moldau, target)) < 50);
 });

@@ -219,9 +219,10 @@ test("kafka-get-offsets and kafka-delete-records", async () => {
 
 test("the tools that health checks run work", async () => {
   const versions = await kafka("kafka-broker-api-versions");
+  assert.ok(versions.startsWith(`${moldau.target.bootstrap} `));
   assert.match(
     versions,
-    /^127\.0\.0\.1:\d+ \(id: 1 rack: null isFenced: false\) -> \(\n\tProduce\(0\): 0 to 13 \[usable: 13\],/,
+    /^\S+ \(id: 1 rack: null isFenced: false\) -> \(\n\tProduce\(0\): 0 to 13 \[usable: 13\],/,
   );
   assert.match(await kafka("kafka-cluster cluster-id"), /^Cluster ID: [\w-]{22}\n$/);
   assert.match(await kafka("kafka-cluster list-endpoints"), /^ID +HOST +PORT +RACK +STATE/);

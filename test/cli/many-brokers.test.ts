@@ -1,22 +1,38 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { after, test } from "node:test";
-import { javaTool } from "../interop/java.ts";
+import { after, before, test } from "node:test";
+import { testBroker } from "../../src/testing/test-broker.ts";
 import { readClusterTarget } from "../client/cluster-target.ts";
-import { jsonLines, moldauHere, scratchFolder } from "./moldau.fixture.ts";
-import { until } from "./session.fixture.ts";
+import { realTarget, Target } from "../client/target.ts";
+import { jsonLines, scratchFolder } from "./moldau.fixture.ts";
+import { Session } from "./session.fixture.ts";
 
-const cluster = readClusterTarget();
-const options = { skip: cluster === undefined && "runs in npm run interop -- cli" };
 const scratch = scratchFolder();
-after(() => scratch.remove());
+let moldau: Session;
+/** The broker that the last test kills. Commands only know the addresses of the other two. */
+let third: { readonly bootstrap: string; kill(): unknown };
 
-/** Runs a command against the first two brokers, which keep running. */
+before(async () => {
+  const nodes = readClusterTarget()?.nodes;
+  if (nodes !== undefined) {
+    moldau = new Session(realTarget(`${nodes[0]!.bootstrap},${nodes[1]!.bootstrap}`));
+    third = { ...nodes[2]!, kill: () => process.kill(nodes[2]!.pid, "SIGKILL") };
+    return;
+  }
+  const broker = await testBroker({ brokers: 3, clock: "virtual", seed: 1 });
+  const addresses = broker.bootstrap.split(",");
+  const parts = { broker, newPlatform: () => broker.platform(), close: () => broker.close() };
+  moldau = new Session(new Target({ ...parts, bootstrap: addresses.slice(0, 2).join() }));
+  third = { bootstrap: addresses[2]!, kill: () => broker.faults.kill({ broker: 3 }) };
+});
+after(async () => {
+  await moldau.close();
+  scratch.remove();
+});
+
 async function run(line: string, code = 0): Promise<string> {
-  const bootstrap = cluster?.nodes.slice(0, 2).map((node) => node.bootstrap) ?? [];
-  const env = { MOLDAU_BOOTSTRAP: bootstrap.join(","), XDG_CONFIG_HOME: scratch.path };
-  const outcome = await moldauHere(line.split(" "), { env });
+  const outcome = await moldau.run(line.split(" "));
   assert.equal(outcome.code, code, `${line}\n${outcome.stdout}${outcome.stderr}`);
   return outcome.stdout;
 }
@@ -26,7 +42,7 @@ const statuses = async (code: number): Promise<Record<string, unknown>> => {
   return Object.fromEntries(items.map(({ check, status }) => [check, status]));
 };
 
-test("replicas are assigned and moved, and preferred leaders elected", options, async () => {
+test("replicas are assigned and moved, and preferred leaders elected", async () => {
   await run("topic create spread --assign 1,2,3/2,3,1/3,1,2 -c min.insync.replicas=3");
   const [topic] = jsonLines(await run("topic describe spread"));
   const partitions = topic?.["partitions"] as { replicas: number[] }[];
@@ -38,21 +54,20 @@ test("replicas are assigned and moved, and preferred leaders elected", options, 
       [3, 1, 2],
     ],
   );
-  await until(async () => {
+  await moldau.eventually("replicas are in sync", async () => {
     const listed = jsonLines(await run("topic list spread"));
     return listed[0]?.["underReplicated"] === 0;
-  }, "replicas are in sync");
+  });
   assert.equal((await statuses(0))["replicas"], "ok");
 
-  const server = `--bootstrap-server ${cluster?.nodes[0]?.bootstrap}`;
+  const server = `--bootstrap-server ${moldau.target.bootstrap}`;
   const move = join(scratch.path, "move.json");
   const swapped = [{ topic: "spread", partition: 0, replicas: [3, 2, 1] }];
   fs.writeFileSync(move, JSON.stringify({ version: 1, partitions: swapped }));
   const reassign = `kafka-reassign-partitions ${server} --reassignment-json-file ${move}`;
   assert.match(await run(`${reassign} --execute`), /Successfully started .* for spread-0/);
-  await until(
-    async () => /spread-0 is completed/.test(await run(`${reassign} --verify`)),
-    "the replicas have moved",
+  await moldau.eventually("the replicas have moved", async () =>
+    /spread-0 is completed/.test(await run(`${reassign} --verify`)),
   );
   assert.equal((await statuses(0))["balance"], "warning");
   const elect = `kafka-leader-election ${server} --election-type preferred --topic spread --partition 0`;
@@ -61,28 +76,12 @@ test("replicas are assigned and moved, and preferred leaders elected", options, 
   assert.equal((await statuses(0))["balance"], undefined);
 });
 
-test("kafka-metadata-quorum describes a dynamic quorum like Kafka's tool", options, async () => {
-  const server = ["--bootstrap-server", cluster?.nodes[0]?.bootstrap ?? ""];
-  const status = ["describe", "--status"];
-  const nodes = (text: string): string[] =>
-    text.split("\n").filter((line) => /^(ClusterId|LeaderId|CurrentVoters)/.test(line));
-  const own = nodes(await run(["kafka-metadata-quorum", ...server, ...status].join(" ")));
-  const original = await javaTool("org.apache.kafka.tools.MetadataQuorumCommand", [
-    ...server,
-    ...status,
-  ]);
-  assert.deepEqual(own, nodes(original.stdout));
-  assert.match(own.join("\n"), /"directoryId": "/);
-});
-
-test("every command reports a lost broker", options, async () => {
-  const gone = cluster?.nodes[2];
-  assert.ok(gone !== undefined);
-  process.kill(gone.pid, "SIGKILL");
-  await until(async () => {
+test("every command reports a lost broker", async () => {
+  await third.kill();
+  await moldau.eventually("the broker is fenced", async () => {
     const brokers = jsonLines(await run("broker list"));
-    return brokers.some(({ id, fenced }) => id === gone.id && fenced === true);
-  }, "the broker is fenced");
+    return brokers.some(({ id, fenced }) => id === 3 && fenced === true);
+  });
   const health = await statuses(1);
   assert.deepEqual(
     ["brokers", "leaders", "replicas", "writes", "quorum"].map((check) => health[check]),
@@ -97,7 +96,7 @@ test("every command reports a lost broker", options, async () => {
   const unhealthy = jsonLines(await run("topic list --unhealthy spread"));
   assert.equal(unhealthy[0]?.["underReplicated"], 3);
   assert.match(await run("broker describe 3 -o table"), /fenced\n\nIt is not in service/);
-  const doctor = await run(`doctor -b ${gone.bootstrap} -o table`, 1);
+  const doctor = await run(`doctor -b ${third.bootstrap} -o table`, 1);
   assert.match(doctor, /no process listens at/);
 
   // Partitions below min.insync.replicas refuse records; the others continue.

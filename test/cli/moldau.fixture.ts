@@ -3,8 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable, Writable } from "node:stream";
 import { main } from "../../src/cli/main.ts";
+import { offlinePlatform } from "../../src/cli/terminal/terminal.fixture.ts";
 import type { HostPlatform } from "../../src/platform/host-platform.ts";
-import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
+import type { ClientPlatform } from "../../src/client/cluster/cluster.ts";
+import { simHostPlatform, type SimHostPlatform } from "../../src/simulator/sim-host-platform.ts";
+import type { SimHttp } from "../../src/simulator/sim-http.ts";
 
 export interface CommandOutcome {
   readonly code: number;
@@ -39,7 +42,7 @@ export async function moldauHere(
   const code = await main(
     { stdin, stdout, stderr, env },
     args,
-    options.platform ?? nodeHostPlatform,
+    options.platform ?? offlinePlatform,
   );
   return { code, stdout: stdout.text, stderr: stderr.text };
 }
@@ -70,4 +73,9 @@ export function jsonLines(text: string): Record<string, unknown>[] {
     .split("\n")
     .filter((line) => line !== "")
     .map((line) => JSON.parse(line) as Record<string, unknown>);
+}
+
+/** The platform of a command: a client's clock, network and random numbers, the machine's files, and HTTP in memory. */
+export function commandPlatform(client: ClientPlatform, http?: SimHttp): SimHostPlatform {
+  return simHostPlatform({ ...client, disk: offlinePlatform.disk }, http);
 }

@@ -2,17 +2,18 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { testBroker, type TestBroker } from "../../src/testing/index.ts";
-import { jsonLines, moldauHere } from "./moldau.fixture.ts";
+import { commandPlatform, jsonLines, moldauHere } from "./moldau.fixture.ts";
 
 let cluster: TestBroker;
 before(async () => {
-  cluster = await testBroker({ brokers: 4, network: "tcp" });
+  cluster = await testBroker({ brokers: 4, clock: "virtual", seed: 1 });
 });
 after(() => cluster.close());
 
 async function moldau(...args: string[]): Promise<Record<string, unknown>[]> {
   const env = { MOLDAU_BOOTSTRAP: cluster.bootstrap, XDG_CONFIG_HOME: "/nonexistent" };
-  const { code, stdout, stderr } = await moldauHere([...args, "-o", "ndjson"], { env });
+  const platform = commandPlatform(cluster.platform());
+  const { code, stdout, stderr } = await moldauHere([...args, "-o", "ndjson"], { env, platform });
   assert.equal(code, 0, `moldau ${args.join(" ")}\n${stdout}${stderr}`);
   return jsonLines(stdout);
 }

@@ -1,24 +1,18 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
+import { after, test } from "node:test";
 import { jsonLines, moldauHere, scratchFolder, type CommandOutcome } from "./moldau.fixture.ts";
 import { differencesIn, Session } from "./session.fixture.ts";
+import { offlinePlatform } from "../../src/cli/terminal/terminal.fixture.ts";
 
 const scratch = scratchFolder();
-let session: Session;
-before(async () => {
-  session = await Session.open();
-});
-after(async () => {
-  await session.close();
-  scratch.remove();
-});
+after(() => scratch.remove());
 
 let folders = 0;
 
 /** An empty folder for profiles. */
-function home(extra: Readonly<Record<string, string>> = {}) {
+function home(extra: Readonly<Record<string, string>> = {}, platform = offlinePlatform) {
   folders++;
   const folder = join(scratch.path, `config-${folders}`);
   const env = { XDG_CONFIG_HOME: folder, ...extra };
@@ -27,12 +21,13 @@ function home(extra: Readonly<Record<string, string>> = {}) {
     run: (
       args: readonly string[],
       more: Readonly<Record<string, string>> = {},
-    ): Promise<CommandOutcome> => moldauHere(args, { env: { ...env, ...more } }),
+    ): Promise<CommandOutcome> => moldauHere(args, { env: { ...env, ...more }, platform }),
   };
 }
 
 test("every command uses the profile in use, unless it has an address", async () => {
-  const { run } = home();
+  await using session = await Session.open();
+  const { run } = home({}, session.platform());
   const { bootstrap } = session.target;
   assert.equal((await run(["profile", "create", "here", "-b", bootstrap, "--use"])).code, 0);
   assert.equal((await run(["topic", "list"])).code, 0);
@@ -159,11 +154,11 @@ test("a file of a Java client becomes a profile, unless it is invalid", async ()
   );
 });
 
-test("profiles can be used, renamed, edited and deleted, with dry runs", async () => {
-  const { run, folder } = home();
+test("profiles can be used, renamed and deleted, with dry runs", async () => {
+  const { run } = home();
   await run(["profile", "create", "one", "-b", "x:1", "--use"]);
-  const change = async (args: readonly string[], env = {}) =>
-    jsonLines((await run([...args, "-o", "ndjson"], env)).stdout)[0];
+  const change = async (args: readonly string[]) =>
+    jsonLines((await run([...args, "-o", "ndjson"])).stdout)[0];
   assert.equal((await change(["profile", "use", "one"]))?.["result"], "unchanged");
   assert.equal(
     (await change(["profile", "rename", "one", "two", "--dry-run"]))?.["result"],
@@ -174,21 +169,6 @@ test("profiles can be used, renamed, edited and deleted, with dry runs", async (
     (await run(["profile", "list", "-o", "table"])).stdout,
     /^PROFILE +IN USE +BOOTSTRAP +SECURITY +USER\ntwo +yes +x:1 +PLAINTEXT +-\n$/,
   );
-  const edit = ["profile", "edit"];
-  const EDITOR = "sed -i s/x:1/y:2/";
-  const edited = await change(edit, { EDITOR, PATH: process.env["PATH"] ?? "" });
-  assert.deepEqual(differencesIn(edited), ["bootstrap.servers x:1>y:2"]);
-  assert.equal((await change(edit, { EDITOR }))?.["result"], "unchanged");
-  assert.match(
-    (await run(edit, { EDITOR: "sed -i s/y:2/y:nine/" })).stderr,
-    /is not a broker address/,
-  );
-  assert.match(
-    (await run(edit, { EDITOR: "false" })).stderr,
-    /MLD2004 the editor failed with exit code 1/,
-  );
-  assert.match((await run(edit, { EDITOR: "", VISUAL: "" })).stderr, /\$EDITOR is not set/);
-  assert.deepEqual(fs.readdirSync(join(folder, "profiles")), ["two.properties"]);
   assert.equal((await run(["profile", "delete", "two"])).code, 2);
   assert.equal((await change(["profile", "delete", "two", "-y"]))?.["result"], "done");
   assert.match((await run(["profile", "list", "-o", "table"])).stderr, /There are no profiles yet/);

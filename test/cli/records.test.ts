@@ -423,7 +423,10 @@ test("replay reads files like produce, and does not overwrite files without --ye
 
 test("tail -n prints the last records of all partitions, and stops", async () => {
   const topic = await moldau.topic(3);
-  for (const value of ["1", "2", "3", "4", "5"]) await moldau.ok(["produce", topic, value]);
+  for (const value of ["1", "2", "3", "4", "5"]) {
+    const place = ["-p", String(Number(value) % 3), "--timestamp", `2026-01-31T12:0${value}Z`];
+    await moldau.ok(["produce", topic, value, ...place]);
+  }
   assert.equal(await moldau.ok(["tail", topic, "-n", "2", "-o", "raw"]), "4\n5\n");
   assert.equal(await moldau.ok(["tail", topic, "-n", "9", "-o", "raw"]), "1\n2\n3\n4\n5\n");
 });

@@ -1,28 +1,52 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { uniqueName, type Target } from "../client/target.ts";
-import { startRealTarget } from "../real-time/client/real-target.fixture.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import type { SimHostPlatform } from "../../src/simulator/sim-host-platform.ts";
+import { SimHttp } from "../../src/simulator/sim-http.ts";
+import { startTarget, uniqueName, type Target } from "../client/target.ts";
 import {
+  commandPlatform,
   jsonLines,
   moldauHere,
   type CommandOptions,
   type CommandOutcome,
 } from "./moldau.fixture.ts";
 
-/** Runs commands against one cluster: Moldau in this process, or a given Apache Kafka. */
-export class Session {
+/** Runs commands in this process against one cluster: by default the test kit on virtual time, or a given Apache Kafka. */
+export class Session implements AsyncDisposable {
   readonly target: Target;
+  /** The HTTP servers that commands can reach. */
+  readonly http: SimHttp;
 
-  private constructor(target: Target) {
+  constructor(target: Target) {
     this.target = target;
+    this.http = new SimHttp(target.clock);
   }
 
   static async open(settings: readonly string[] = []): Promise<Session> {
-    return new Session(await startRealTarget(settings));
+    return new Session(await startTarget(settings));
   }
 
   close(): Promise<void> {
     return this.target.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** The platform of one more command, or of a server that commands reach. */
+  platform(): SimHostPlatform {
+    return commandPlatform(this.target.platform(), this.http);
+  }
+
+  /** A pattern for the host from which the broker sees commands and clients connect. */
+  get clientHost(): string {
+    return this.target.broker === undefined ? "127\\.0\\.0\\.1" : "test";
+  }
+
+  /** Waits on the clock of the cluster until a condition holds. */
+  eventually<T>(what: string, ask: () => T | Promise<T>): Promise<NonNullable<T>> {
+    return eventually(this.target.clock, what, ask);
   }
 
   /** Runs `moldau …` to its end. */
@@ -32,7 +56,7 @@ export class Session {
       XDG_CONFIG_HOME: "/nonexistent",
       ...options.env,
     };
-    return moldauHere(args, { ...options, env });
+    return moldauHere(args, { platform: this.platform(), ...options, env });
   }
 
   /** Runs a command that must succeed; resolves with its output. */
@@ -84,18 +108,6 @@ export class Session {
     return name;
   }
 }
-
-/** Waits until a condition holds. */
-export async function until(isSo: () => Promise<boolean>, what: string): Promise<void> {
-  const endMs = performance.now() + UNTIL_MAX_MS;
-  while (!(await isSo())) {
-    if (performance.now() > endMs) throw new Error(`not so in time: ${what}`);
-    await once(AbortSignal.timeout(LOOK_EVERY_MS), "abort");
-  }
-}
-
-const UNTIL_MAX_MS = 30_000;
-const LOOK_EVERY_MS = 50;
 
 /** The differences of a change, as `field before>after`. */
 export function differencesIn(change: Record<string, unknown> | undefined): string[] {

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { onKafka } from "../client/target.ts";
 import { jsonLines } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";
 
@@ -71,6 +70,9 @@ function typeOf(value: unknown): string {
 test("the output of commands matches --schema, and CSV has a column for each field", async () => {
   const topic = await moldau.topic(2, ["a", "b"]);
   const group = await moldau.group(topic);
+  await moldau.ok(["produce", topic, "in one", "--transactional-id", "shapes"]);
+  await moldau.ok(["user", "set", "ada", "--new-password-file", "-"], { input: "secret\n" });
+  await moldau.ok(["quota", "set", "user=ada", "producer_byte_rate=1MiB"]);
   const commands: readonly (readonly [
     words: string,
     args: readonly string[],
@@ -106,14 +108,10 @@ test("the output of commands matches --schema, and CSV has a column for each fie
     ["log-dirs", ["--by", "topic"]],
     ["log-dirs", ["--by", "replica"]],
     ["doctor", []],
-    ...(onKafka
-      ? ([
-          ["txn list", []],
-          ["txn producers", [topic]],
-          ["user list", []],
-          ["quota list", []],
-        ] as const)
-      : []),
+    ["txn list", []],
+    ["txn producers", [topic]],
+    ["user list", []],
+    ["quota list", []],
   ];
   for (const [words, args, exitCode = 0] of commands) {
     const command = `moldau ${words} ${args.join(" ")}`;
@@ -126,7 +124,7 @@ test("the output of commands matches --schema, and CSV has a column for each fie
       await moldau.ok([...words.split(" "), "--schema", "-o", "json"]),
     ) as Schema;
     const items = jsonLines(await print("ndjson"));
-    assert.ok(items.length > 0 || onKafka, `${command} prints something`);
+    assert.ok(items.length > 0, `${command} prints something`);
     assert.deepEqual(
       items.flatMap((item) => mistakes(schema, item, words)),
       [],

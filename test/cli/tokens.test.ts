@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { jsonLines, moldauHere, scratchFolder } from "./moldau.fixture.ts";
-import { startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
+import { jsonLines, moldauHere } from "./moldau.fixture.ts";
+import { startMachine } from "./simulated-node.fixture.ts";
 
 const PASSWORD = "ada's secret";
-const scratch = scratchFolder();
-let broker: BrokerProcess;
+let machine: Awaited<ReturnType<typeof startMachine>>;
 
 before(async () => {
   const settings = [
@@ -16,18 +15,17 @@ before(async () => {
     "delegation.token.secret.key=hush hush",
     `listener.name.clients.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_ada="${PASSWORD}";`,
   ];
-  const args = settings.flatMap((setting) => ["--set", setting]);
-  broker = await startBroker(["start", "--console", "off", ...args], { folder: scratch.path });
+  machine = await startMachine(settings);
 });
 after(async () => {
-  const { stdout, stderr } = await broker.stop();
-  scratch.remove();
-  for (const secret of [PASSWORD, "hush hush"]) assert.ok(!(stdout + stderr).includes(secret));
+  await machine[Symbol.asyncDispose]();
+  for (const secret of [PASSWORD, "hush hush"]) assert.ok(!machine.log.join("").includes(secret));
 });
 
 const run = (args: readonly string[], login: readonly string[]) =>
   moldauHere([...args, ...login], {
-    env: { MOLDAU_BOOTSTRAP: broker.ready.bootstrap, XDG_CONFIG_HOME: scratch.path },
+    env: { MOLDAU_BOOTSTRAP: `127.0.0.1:${machine.node.port}`, XDG_CONFIG_HOME: "/nonexistent" },
+    platform: machine.platform,
   });
 
 const asAda = ["--user", "ada", "--sasl-mechanism", "PLAIN", "-X", `sasl.password=${PASSWORD}`];

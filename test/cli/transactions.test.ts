@@ -2,8 +2,6 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { apiCall } from "../../src/wire/api-call.ts";
 import { Cluster } from "../../src/client/cluster/cluster.ts";
-import { connect } from "../../src/index.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../src/records/build.ts";
@@ -22,7 +20,7 @@ async function whileOpen(
 ): Promise<string> {
   const topic = await moldau.topic(1);
   const id = uniqueName("txn");
-  const kafka = await connect(moldau.target.bootstrap);
+  const kafka = await moldau.target.connect();
   try {
     const transaction = await kafka.transactionalProducer(id).begin();
     await transaction.send(topic, { value: "not yet" });
@@ -173,15 +171,18 @@ async function writeUnseen(topic: string): Promise<void> {
   const id = uniqueName("unseen");
   await moldau.ok(["produce", await moldau.topic(1), "--transactional-id", id, "x"]);
   const [known] = await moldau.lines(["txn", "describe", id]);
-  const records = buildBatch([{ timestamp: Date.now(), key: null, value: Buffer.from("unseen") }], {
-    producerId: Number(known?.["producerId"]),
-    producerEpoch: Number(known?.["producerEpoch"]),
-    baseSequence: 0,
-    isTransactional: true,
-  });
+  const records = buildBatch(
+    [{ timestamp: moldau.target.clock.nowMs() - 1000, key: null, value: Buffer.from("unseen") }],
+    {
+      producerId: Number(known?.["producerId"]),
+      producerEpoch: Number(known?.["producerEpoch"]),
+      baseSequence: 0,
+      isTransactional: true,
+    },
+  );
   const call = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse, 11);
   const cluster = await Cluster.connect({
-    platform: nodePlatform,
+    platform: moldau.target.platform(),
     bootstrap: [moldau.target.bootstrap],
   });
   try {

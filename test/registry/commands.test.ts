@@ -12,7 +12,7 @@ let registry: TestRegistry;
 let env: Record<string, string>;
 before(async () => {
   moldau = await Session.open();
-  registry = await startTestRegistry(moldau.target.bootstrap);
+  registry = await startTestRegistry(moldau.target.bootstrap, moldau.platform());
   env = { MOLDAU_REGISTRY: registry.url };
 });
 after(async () => {

@@ -1,56 +1,40 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
+import { test } from "node:test";
 import { consoleAccess } from "../../src/host/console/console-access.ts";
 import { addressesOfNode } from "../../src/host/console/node-addresses.ts";
-import { loadNodeConfig } from "../../src/config/node-config.ts";
-import { isWrongLogin } from "../../src/console/sessions/wrong-login.ts";
-import { nodePlatform } from "../../src/platform/node/platform.ts";
-import { startNode, type RunningNode } from "../../src/server/node.ts";
+import { hostRegistry } from "../../src/host/registry-host.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
-import { scratchFolder } from "../cli/moldau.fixture.ts";
-import { startTestRegistry, type TestRegistry } from "./registry.fixture.ts";
+import { startMachine } from "../cli/simulated-node.fixture.ts";
 
-const scratch = scratchFolder();
-let node: RunningNode;
-let registry: TestRegistry;
-before(async () => {
-  const login = "org.apache.kafka.common.security.plain.PlainLoginModule required";
-  const { config } = loadNodeConfig({
-    dataDirectory: scratch.path,
-    flags: {
-      set: [
-        "listeners=SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
-        "sasl.enabled.mechanisms=PLAIN",
-        "sasl.mechanism.inter.broker.protocol=PLAIN",
-        `listener.name.sasl_plaintext.plain.sasl.jaas.config=${login} username="ada" password="secret" user_ada="secret" user_eve="hidden";`,
-        "connection.failed.authentication.delay.ms=0",
-        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        "super.users=User:ada;User:ANONYMOUS",
-      ],
-    },
-  });
-  node = await startNode({ platform: nodePlatform, config, logger: silentLogger });
-  const source = { platform: nodeHostPlatform, config, addressesOf: addressesOfNode(node, config) };
-  const decision = consoleAccess(source, "127.0.0.1");
-  assert.ok("access" in decision && decision.access.logIn !== undefined);
-  const { logIn } = decision.access;
-  registry = await startTestRegistry("", {
-    needsLogin: true,
-    isWrongLogin,
-    connect: async (user) => (await logIn(user!)).kafka,
-  });
-});
-after(async () => {
-  await registry.close();
-  await node.close();
-  scratch.remove();
-});
+const module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+const settings = [
+  "listeners=SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
+  "sasl.enabled.mechanisms=PLAIN",
+  "sasl.mechanism.inter.broker.protocol=PLAIN",
+  `listener.name.sasl_plaintext.plain.sasl.jaas.config=${module} username="ada" password="secret" user_ada="secret" user_eve="hidden";`,
+  "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users=User:ada;User:ANONYMOUS",
+];
 
 test("a broker's users log in to the registry, with their rights on its topic", async () => {
+  await using machine = await startMachine(settings);
+  const { node, config, platform } = machine;
+  const host = "127.0.0.1";
+  const decision = consoleAccess(
+    { platform, config, addressesOf: addressesOfNode(node, config) },
+    host,
+  );
+  assert.ok("access" in decision);
+  const registry = await hostRegistry({
+    platform,
+    host,
+    port: 0,
+    logger: silentLogger,
+    ...decision.access,
+  });
   const ask = async (login: string | undefined, method = "GET"): Promise<number> => {
     const authorization = `Basic ${Buffer.from(login ?? "").toString("base64")}`;
-    const response = await fetch(
+    const response = await platform.http.fetch(
       `${registry.url}/subjects${method === "POST" ? "/a/versions" : ""}`,
       {
         method,
@@ -61,9 +45,14 @@ test("a broker's users log in to the registry, with their rights on its topic", 
     await response.text();
     return response.status;
   };
-  assert.equal(await ask(undefined), 401);
-  assert.equal(await ask("ada:wrong"), 401);
-  assert.equal(await ask("ada:secret", "POST"), 200);
-  assert.equal(await ask("ada:secret"), 200);
-  assert.equal(await ask("eve:hidden"), 403);
+  try {
+    assert.equal(registry.needsLogin, true);
+    assert.equal(await ask(undefined), 401);
+    assert.equal(await ask("ada:wrong"), 401);
+    assert.equal(await ask("ada:secret", "POST"), 200);
+    assert.equal(await ask("ada:secret"), 200);
+    assert.equal(await ask("eve:hidden"), 403);
+  } finally {
+    await registry.close();
+  }
 });

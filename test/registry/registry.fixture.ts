@@ -1,10 +1,13 @@
-import { createAdaptorServer } from "@hono/node-server";
-import { once } from "node:events";
-import type { Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { ClientPlatform } from "../../src/client/cluster/cluster.ts";
 import { connect } from "../../src/client/connect.ts";
-import { registryServer, type RegistryAccess } from "../../src/registry/registry-server.ts";
+import { hostRegistry } from "../../src/host/registry-host.ts";
+import type { HostPlatform } from "../../src/platform/host-platform.ts";
+import type { HttpCall } from "../../src/platform/http.ts";
 import { silentLogger } from "../../src/telemetry/logger.ts";
+import { machineHostPlatform } from "../real-time/registry/machine.fixture.ts";
+
+const TIMEOUT_MS = 120_000;
+const ANSWER_BYTES_MAX = 1024 * 1024;
 
 /** A response: its status and the JSON in its body. */
 export type Answer = readonly [status: number, body: unknown];
@@ -12,42 +15,36 @@ export type Answer = readonly [status: number, body: unknown];
 /** A schema registry of a cluster, at any free port. */
 export interface TestRegistry {
   readonly url: string;
-  call(method: string, path: string, body?: unknown): Promise<Answer>;
+  readonly call: (method: HttpCall["method"], path: string, body?: unknown) => Promise<Answer>;
   close(): Promise<void>;
 }
 
+/** Hosts a registry. Its client and {@link TestRegistry.call} use the same platform, by default the machine's. */
 export async function startTestRegistry(
   bootstrap: string,
-  access: Partial<RegistryAccess> = {},
+  platform: ClientPlatform & Pick<HostPlatform, "http" | "httpServer"> = machineHostPlatform,
 ): Promise<TestRegistry> {
-  const served = registryServer(silentLogger, {
-    needsLogin: false,
-    isWrongLogin: () => false,
-    connect: () => connect(bootstrap),
-    ...access,
+  const host = await hostRegistry({
+    platform,
+    host: "127.0.0.1",
+    port: 0,
+    logger: silentLogger,
+    connect: () => connect(bootstrap, { platform }),
   });
-  const server = createAdaptorServer({
-    fetch: served.fetch,
-    overrideGlobalObjects: false,
-  }) as Server;
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   return {
-    url,
+    url: host.url,
     async call(method, path, body) {
-      const response = await fetch(`${url}${path}`, {
+      const answer = await platform.http.call({
         method,
+        url: new URL(`${host.url}${path}`),
         headers: { "content-type": "application/vnd.schemaregistry.v1+json" },
-        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+        body: body === undefined ? undefined : JSON.stringify(body),
+        timeoutMs: TIMEOUT_MS,
+        answerBytesMax: ANSWER_BYTES_MAX,
       });
-      return [response.status, await response.json()];
+      return [answer.status, JSON.parse(answer.body.toString())];
     },
-    async close() {
-      server.close();
-      server.closeAllConnections();
-      await served.close();
-    },
+    close: () => host.close(),
   };
 }
 

@@ -1,15 +1,16 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { after, before, test } from "node:test";
-import type { Target } from "../client/target.ts";
-import { startRealTarget } from "../real-time/client/real-target.fixture.ts";
+import type { HttpCall } from "../../src/platform/http.ts";
+import { startTarget, type Target } from "../client/target.ts";
 import { avroRecord, startTestRegistry, type TestRegistry } from "./registry.fixture.ts";
+import { commandPlatform } from "../cli/moldau.fixture.ts";
 
 let target: Target;
 let registry: TestRegistry;
 before(async () => {
-  target = await startRealTarget();
-  registry = await startTestRegistry(target.bootstrap);
+  target = await startTarget();
+  registry = await startTestRegistry(target.bootstrap, commandPlatform(target.platform()));
 });
 after(async () => {
   await registry.close();
@@ -213,7 +214,11 @@ test("the order of attributes makes no other schema", async () => {
 
 test("invalid requests get the codes of Confluent's registry", async () => {
   const { call } = registry;
-  const code = async (method: string, path: string, body?: unknown): Promise<unknown> => {
+  const code = async (
+    method: HttpCall["method"],
+    path: string,
+    body?: unknown,
+  ): Promise<unknown> => {
     const [status, answer] = await call(method, path, body);
     return [status, (answer as { error_code: number }).error_code];
   };
@@ -240,7 +245,7 @@ test("invalid requests get the codes of Confluent's registry", async () => {
 });
 
 test("registries of several nodes register at the same time without losing a schema", async () => {
-  const other = await startTestRegistry(target.bootstrap);
+  const other = await startTestRegistry(target.bootstrap, commandPlatform(target.platform()));
   try {
     const ids = await Promise.all(
       Array.from({ length: 20 }, async (_, index) => {
@@ -266,7 +271,7 @@ test("registries of several nodes register at the same time without losing a sch
 
 test("a change is visible at every node once it is answered", async () => {
   // Apache Kafka answers a commit before consumers see it, in about every seventh of these.
-  const other = await startTestRegistry(target.bootstrap);
+  const other = await startTestRegistry(target.bootstrap, commandPlatform(target.platform()));
   try {
     for (let round = 0; round < 20; round++) {
       const compatibilityLevel = round % 2 === 0 ? "FULL" : "NONE";

@@ -1,5 +1,5 @@
 import type { OutputOptions } from "../specs/common.ts";
-import { OUTPUT_FORMATS } from "../parsing/choices.ts";
+import type { OUTPUT_FORMATS } from "../parsing/choices.ts";
 import { renderCsv, renderTable, type Column } from "./table.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 

@@ -97,7 +97,7 @@ test("numbers keep all their digits, and missing values are left out", () => {
 });
 
 const pieces = [
-  ..." #:-?,[]{}&*!|>'\"%@`\\\n\t=~.01eyn_",
+  ..." #:-?,[]{}&*!|>'\"%@`\\\n\t=~.01eyn_".split(""),
   "<<",
   "\u007f",
   "\u0085",

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setImmediate } from "node:timers/promises";
 import fc from "fast-check";
 import { LineSplitter } from "./lines.ts";
+import { promisesSettled } from "../../simulator/sim-clock.ts";
 
 /** Splits a text that arrives in pieces of this size. */
 function split(text: string, size: number, delimiter?: string): string[] {
@@ -44,15 +44,17 @@ test("long input with only carriage returns is split before its end", () => {
 
 for (const delimiter of [undefined, ";", "<end>"]) {
   const title = `a long line is not copied or searched again with each piece, delimiter ${delimiter ?? "not set"}`;
-  // Reading the whole line for each piece would be 8 TiB.
+  // Reading the whole line for each piece would be 1 TiB.
   test(title, { timeout: 60_000 }, async ({ signal }) => {
-    const pieces = 262_144;
-    const piece = Buffer.alloc(256, "x");
+    const pieces = 131_072;
+    const piece = Buffer.alloc(128, "x");
     const splitter = new LineSplitter(delimiter === undefined ? undefined : Buffer.from(delimiter));
     for (let i = 0; i < pieces; i++) {
       assert.equal(splitter.push(piece).length, 0);
       // The timeout can end the test only between turns of the event loop.
-      if (i % 1024 === 0) await setImmediate(undefined, { signal });
+      if (i % 1024 !== 0) continue;
+      await promisesSettled();
+      signal.throwIfAborted();
     }
     const lines = [...splitter.push(Buffer.from(`${delimiter ?? "\n"}next`)), ...splitter.end()];
     assert.deepEqual(

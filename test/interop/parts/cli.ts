@@ -8,18 +8,20 @@ import type { PartWithOwnBrokers } from "../part.ts";
 const name = "cli";
 /** Those that have a cluster to work on; the others are about nodes, or about no cluster at all. */
 const files = [
-  "topics",
-  "records",
-  "groups",
-  "configs",
-  "cluster",
-  "transactions",
-  "processes",
-  "kafka-commands",
-  "kafka-same",
-  "kcat",
-].map((file) => join("test", "cli", `${file}.test.ts`));
+  "cli/topics",
+  "cli/records",
+  "cli/groups",
+  "cli/configs",
+  "cli/cluster",
+  "cli/transactions",
+  "cli/exit-codes",
+  "cli/kafka-commands",
+  "cli/kafka-same.interop",
+  "real-time/cli/processes.ci",
+  "real-time/cli/kcat.ci",
+].map((file) => join("test", `${file}.test.ts`));
 
+const wholeQuorum = [join("test", "cli", "many-brokers.interop.test.ts")];
 /** One of the brokers ends in the course of them. */
 const manyBrokers = [join("test", "cli", "many-brokers.test.ts")];
 
@@ -41,7 +43,7 @@ export const cliPart: PartWithOwnBrokers = {
       },
     });
     try {
-      const env = { MOLDAU_TEST_KAFKA: broker.bootstrap, MOLDAU_TEST_JAVA_TOOLS: "1" };
+      const env = { MOLDAU_TEST_KAFKA: broker.bootstrap };
       await runNodeTests(report, name, { files, env, timeoutMs: 600_000 });
     } finally {
       await broker.stop();
@@ -49,6 +51,7 @@ export const cliPart: PartWithOwnBrokers = {
     const { brokers, targetFile } = await startCluster(join(scratch, "cluster"));
     try {
       const env = { MOLDAU_TEST_KAFKA_CLUSTER: targetFile };
+      await runNodeTests(report, name, { files: wholeQuorum, env, timeoutMs: 300_000 });
       await runNodeTests(report, name, { files: manyBrokers, env, timeoutMs: 300_000 });
     } finally {
       for (const one of brokers.reverse()) if (one.process.alive) await one.stop();

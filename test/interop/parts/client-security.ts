@@ -9,7 +9,7 @@ const files = [
   join("test", "real-time", "client", "security.test.ts"),
   join("test", "real-time", "client", "sessions.test.ts"),
   join("test", "real-time", "client", "admin-security.test.ts"),
-  join("test", "cli", "security.test.ts"),
+  join("test", "real-time", "cli", "security.test.ts"),
 ];
 const onlyAtKafka = join("test", "real-time", "client", "security.interop.test.ts");
 

@@ -2,8 +2,14 @@ import { spawn, type ChildProcess } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { eventually } from "../../../src/simulator/eventually.fixture.ts";
-import { environment, type CommandOptions, type CommandOutcome } from "../../cli/moldau.fixture.ts";
+import {
+  environment,
+  moldauHere,
+  type CommandOptions,
+  type CommandOutcome,
+} from "../../cli/moldau.fixture.ts";
 
 export const root = join(import.meta.dirname, "..", "..", "..");
 /** The command line: `npm test` names its bundle, which starts in a third of the time. */
@@ -31,6 +37,14 @@ export function moldau(
   return outcomeOf(child);
 }
 
+/** Runs the command line within this process, with the machine's clock and network. */
+export function moldauOnMachine(
+  args: readonly string[],
+  options: CommandOptions = {},
+): Promise<CommandOutcome> {
+  return moldauHere(args, { platform: nodeHostPlatform, ...options });
+}
+
 /** What a process prints, and its exit code: -1 after a signal. */
 export function outcomeOf(child: ChildProcess): Promise<CommandOutcome> {
   const out: Buffer[] = [];
@@ -56,6 +70,7 @@ export interface Ready {
   readonly dataDirectories: readonly string[];
   /** Address of the console. */
   readonly console?: string;
+  readonly schemaRegistry?: string;
   /** With `--brokers`. */
   readonly nodes?: readonly { readonly id: number; readonly pid: number }[];
 }

@@ -351,7 +351,7 @@ function fixedParts(
     return [entry.slice(0, equals), entry.slice(equals + 1)] as const;
   });
   return {
-    key: key === undefined ? undefined : (encodeKey ?? Buffer.from)(key),
+    key: key === undefined ? undefined : (encodeKey?.(key) ?? Buffer.from(key)),
     headers,
     partition: options.partition,
     timestamp: timestampOf(options.timestamp),

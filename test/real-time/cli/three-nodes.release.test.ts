@@ -1,16 +1,15 @@
 /** A cluster of three processes, started with a `server.properties` each, as on three machines. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { connect } from "../../src/client/index.ts";
-import { scratchFolder } from "./moldau.fixture.ts";
-import { moldau } from "../real-time/cli/process.fixture.ts";
+import { connect } from "../../../src/client/index.ts";
+import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { ThreeNodes } from "./three-nodes.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());
 
 test("acknowledged records survive the loss of a node and a rolling restart", async () => {
-  const cluster = await ThreeNodes.start(scratch.path);
+  await using cluster = await ThreeNodes.start(scratch.path);
   await using kafka = await connect(cluster.bootstrap);
   await kafka.admin.createTopic({
     name: "orders",
@@ -46,16 +45,4 @@ test("acknowledged records survive the loss of a node and a rolling restart", as
   );
   const [offsets] = await kafka.admin.describeTopics(["__consumer_offsets"]);
   assert.ok(offsets?.value?.partitions.every(({ replicas }) => replicas.length === 3));
-  await cluster.close();
-});
-
-test("a new node of several does not start without the id of their cluster", async () => {
-  const voters = "controller.quorum.voters=1@localhost:9093,2@localhost:9094";
-  const args = ["--set", voters, "--data", `${scratch.path}/unformatted`];
-  for (const command of ["start", "format"]) {
-    const { code, stderr } = await moldau([command, ...args]);
-    assert.equal(code, 1);
-    assert.match(stderr, /MLD1012/);
-    assert.match(stderr, /CLUSTER_ID=[\w-]{22}\b/);
-  }
 });

@@ -2,20 +2,20 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { uniqueName } from "../client/target.ts";
-import { which } from "../interop/cache.ts";
-import { run } from "../interop/processes.ts";
-import { scratchFolder } from "./moldau.fixture.ts";
-import { Session } from "./session.fixture.ts";
+import { uniqueName } from "../../client/target.ts";
+import { which } from "../../interop/cache.ts";
+import { run } from "../../interop/processes.ts";
+import { scratchFolder } from "../../cli/moldau.fixture.ts";
+import { Session } from "../../cli/session.fixture.ts";
+import { startRealTarget } from "../client/real-target.fixture.ts";
 
 // Compares each row of the table in docs/command-line.md with kcat.
 
-const kcat = which("kcat") ?? which("kafkacat");
-const options = { skip: kcat === undefined && "there is no kcat" };
+const kcat = which("kcat") ?? which("kafkacat") ?? assert.fail("these tests need kcat");
 const scratch = scratchFolder();
 let moldau: Session;
 before(async () => {
-  moldau = await Session.open();
+  moldau = new Session(await startRealTarget());
 });
 after(async () => {
   await moldau.close();
@@ -24,7 +24,7 @@ after(async () => {
 
 async function runKcat(args: readonly string[], input = ""): Promise<string> {
   const all = ["-b", moldau.target.bootstrap, "-q", ...args];
-  const outcome = await run(kcat ?? "kcat", all, { input, timeoutMs: 30_000 });
+  const outcome = await run(kcat, all, { input, timeoutMs: 120_000 });
   assert.equal(outcome.code, 0, `kcat ${args.join(" ")}\n${outcome.stdout}${outcome.stderr}`);
   return outcome.stdout;
 }
@@ -61,7 +61,7 @@ const sendings: readonly Sending[] = [
   { kcat: ["-X", "linger.ms=1"], moldau: ["-X", "linger.ms=1"], input: "1\n" },
 ];
 
-test("-P: produce", options, async () => {
+test("-P: produce", async () => {
   for (const { kcat: theirs, moldau: ours, input = "" } of sendings) {
     const theirTopic = await moldau.topic(2);
     const ourTopic = await moldau.topic(2);
@@ -89,7 +89,7 @@ async function contentOf(topic: string, withPartition: boolean): Promise<unknown
     .sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
 }
 
-test("-P -X transactional.id: produce --transactional-id", options, async () => {
+test("-P -X transactional.id: produce --transactional-id", async () => {
   const topic = await moldau.topic(1);
   const id = uniqueName("kcat");
   await runKcat(["-P", "-t", topic, "-X", `transactional.id=${id}`], "1\n2\n");
@@ -154,7 +154,7 @@ const readings: readonly (readonly [kcat: readonly string[], moldau: readonly st
   ],
 ];
 
-test("-C: consume", options, async () => {
+test("-C: consume", async () => {
   const topic = await moldau.topic(1);
   const records = [
     { key: "a", value: "one", timestamp: 1000, headers: [{ key: "h", value: "1" }] },
@@ -186,7 +186,7 @@ test("-C: consume", options, async () => {
   );
 });
 
-test("-s: consume --decode", options, async () => {
+test("-s: consume --decode", async () => {
   const topic = await moldau.topic(1);
   const input = `{"keyBase64":"AAAAKg==","valueBase64":"//////////4="}\n`;
   await moldau.ok(["produce", topic, "-f", "ndjson"], { input });
@@ -211,7 +211,7 @@ test("-s: consume --decode", options, async () => {
   }
 });
 
-test("-Q: topic offsets", options, async () => {
+test("-Q: topic offsets", async () => {
   const topic = await moldau.topic(2);
   const input = [1000, 2000, 3000].map((timestamp) => JSON.stringify({ value: "v", timestamp }));
   await moldau.ok(["produce", topic, "-f", "ndjson", "-p", "0"], { input: input.join("\n") });
@@ -222,7 +222,7 @@ test("-Q: topic offsets", options, async () => {
   }
 });
 
-test("-L: cluster describe, topic list, topic describe", options, async () => {
+test("-L: cluster describe, topic list, topic describe", async () => {
   const topic = await moldau.topic(3);
   const theirs = JSON.parse(await runKcat(["-L", "-J", "-t", topic])) as {
     brokers: { id: number; name: string }[];
@@ -242,7 +242,7 @@ test("-L: cluster describe, topic list, topic describe", options, async () => {
   );
 });
 
-test("-G: consume --group", options, async () => {
+test("-G: consume --group", async () => {
   const topic = await moldau.topic(1, ["1", "2"]);
   const group = uniqueName("kcat");
   const start = ["-X", "auto.offset.reset=earliest"];

@@ -3,30 +3,22 @@ import * as fs from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { after, test } from "node:test";
-import {
-  passwords,
-  readSecuredTarget,
-  type SecuredListener,
-  type SecuredTarget,
-  tokenFor,
-} from "../client/secured-target.ts";
-import { uniqueName } from "../client/target.ts";
-import { jsonLines, moldauHere, scratchFolder } from "./moldau.fixture.ts";
+import { after, before, test } from "node:test";
+import { passwords, type SecuredListener, tokenFor } from "../../client/secured-target.ts";
+import { uniqueName } from "../../client/target.ts";
+import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
+import { startSecuredBroker, type SecuredBroker } from "../client/secured-broker.fixture.ts";
+import { moldauOnMachine } from "./process.fixture.ts";
 
-const secured = readSecuredTarget();
 const scratch = scratchFolder();
-const options = {
-  skip: secured === undefined && "runs in npm run interop -- client-security",
-};
-
-after(() => scratch.remove());
-
-/** Facts about the test cluster. Throws if the tests are skipped. */
-function target(): SecuredTarget {
-  if (secured === undefined) throw new Error("no secured Kafka is named");
-  return secured;
-}
+let secured: SecuredBroker;
+before(async () => {
+  secured = await startSecuredBroker();
+});
+after(async () => {
+  await secured.close();
+  scratch.remove();
+});
 
 function file(name: string, content: string | Buffer): string {
   const path = join(scratch.path, name);
@@ -34,7 +26,7 @@ function file(name: string, content: string | Buffer): string {
   return path;
 }
 
-const ca = (): string => file("ca.pem", target().ca);
+const ca = (): string => file("ca.pem", secured.ca);
 
 /** Runs a command against one of the listeners. */
 function at(
@@ -43,8 +35,8 @@ function at(
   env: Record<string, string> = {},
   input?: string,
 ) {
-  const base = { XDG_CONFIG_HOME: scratch.path, MOLDAU_BOOTSTRAP: target().bootstrap[listener] };
-  return moldauHere(args, {
+  const base = { XDG_CONFIG_HOME: scratch.path, MOLDAU_BOOTSTRAP: secured.bootstrap[listener] };
+  return moldauOnMachine(args, {
     env: { ...base, ...env },
     ...(input === undefined ? {} : { input }),
   });
@@ -55,7 +47,7 @@ const words = (line: string): string[] => line.split(" ");
 
 const asAlice = { MOLDAU_USER: "alice", MOLDAU_PASSWORD: passwords.alice };
 
-test("every login works, with options, environment, file and properties", options, async () => {
+test("every login works, with options, environment, file and properties", async () => {
   const list = ["topic", "list"];
   for (const mechanism of ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]) {
     const { code, stderr } = await at("sasl", [...list, "--sasl-mechanism", mechanism], asAlice);
@@ -77,14 +69,14 @@ test("every login works, with options, environment, file and properties", option
     ].join("\n"),
   );
   assert.equal((await at("saslTls", [...list, "--command-config", properties])).code, 0);
-  const { bootstrap } = target();
+  const { bootstrap } = secured;
   const kafka = ["kafka-topics", "--list", "--bootstrap-server", bootstrap.saslTls];
-  assert.equal((await moldauHere([...kafka, "--command-config", properties])).code, 0);
+  assert.equal((await moldauOnMachine([...kafka, "--command-config", properties])).code, 0);
 });
 
-test("tokens can be given directly, in a file, or by an endpoint", options, async () => {
+test("tokens can be given directly, in a file, or by an endpoint", async () => {
   const list = ["topic", "list", "--sasl-mechanism", "OAUTHBEARER"];
-  const token = tokenFor(target(), "alice", 600);
+  const token = tokenFor(secured, "alice", 600);
   const asIs = ["-X", `sasl.oauthbearer.token=${token}`];
   assert.equal((await at("sasl", [...list, ...asIs])).code, 0);
   const endpoint = (url: string): string[] => ["-X", `sasl.oauthbearer.token.endpoint.url=${url}`];
@@ -121,8 +113,8 @@ test("tokens can be given directly, in a file, or by an endpoint", options, asyn
   assert.match((await at("sasl", list)).stderr, /MLD2001 OAUTHBEARER needs a token/);
 });
 
-test("broker and client can have certificates", options, async () => {
-  const { alice, untrusted } = target().clients;
+test("broker and client can have certificates", async () => {
+  const { alice, untrusted } = secured.clients;
   const list = ["topic", "list", "--ca", ca()];
   const cert = ["--cert", file("alice.crt", alice.cert)];
   assert.equal((await at("tls", list)).code, 0);
@@ -133,7 +125,7 @@ test("broker and client can have certificates", options, async () => {
   const both = file("both.pem", alice.key + alice.cert);
   const store = ["-X", `ssl.keystore.location=${both}`];
   assert.equal((await at("mutualOld", [...list, ...store])).code, 0);
-  const { pkcs12 } = target();
+  const { pkcs12 } = secured;
   if (pkcs12 !== undefined) {
     const p12 = file("alice.p12", Buffer.from(pkcs12.content, "base64"));
     const args = [...list, "-X", `ssl.keystore.location=${p12}`, "-X"];
@@ -147,11 +139,11 @@ test("broker and client can have certificates", options, async () => {
   const strange = ["--cert", cert2, "--cert-key", file("untrusted.key", untrusted.key)];
   const refused = await at("mutual", [...list, ...strange]);
   assert.notEqual(refused.code, 0);
-  if (target().lacks.includes("alerts about client certificates")) return;
+  if (secured.lacks.includes("alerts about client certificates")) return;
   assert.deepEqual([refused.code, refused.stderr.slice(0, 7)], [4, "MLD3008"]);
 });
 
-test("mistakes in security options are reported with a remedy", options, async () => {
+test("mistakes in security options are reported with a remedy", async () => {
   const cases: readonly [SecuredListener, readonly string[], Record<string, string>, RegExp][] = [
     ["tls", [], {}, /MLD3008 .* speaks TLS, and this client does not\n {2}fix: add --tls/],
     ["tls", ["--tls"], {}, /MLD3008 .* no trusted authority .*\n {2}fix: .*--ca ca\.pem/],
@@ -173,12 +165,15 @@ test("mistakes in security options are reported with a remedy", options, async (
     const secrets = [passwords.alice, "PRIVATE KEY"];
     for (const secret of secrets) assert.ok(!`${stderr}${doctor.stdout}`.includes(secret));
   }
+  const plain = await at("plaintext", ["doctor", "--tls", "-o", "ndjson"]);
+  assert.equal(plain.code, 1);
+  assert.match(String(jsonLines(plain.stdout)[0]?.["problem"]), /does not use TLS/);
   const good = await at("saslTls", ["doctor", "-o", "table", "--ca", ca()], asAlice);
   assert.match(good.stdout, /SASL_SSL\n[^]*All addresses can be reached/);
 });
 
-test("a profile contains the credentials, but never prints them", options, async () => {
-  const { bootstrap } = target();
+test("a profile contains the credentials, but never prints them", async () => {
+  const { bootstrap } = secured;
   const password = file("password", `${passwords.alice}\n`);
   const made = await at(
     "plaintext",
@@ -195,35 +190,31 @@ test("a profile contains the credentials, but never prints them", options, async
   assert.ok(!shown.stdout.includes(passwords.alice));
 });
 
-test(
-  "SCRAM users can be created, log in, get a new password, and be deleted",
-  options,
-  async () => {
-    const name = uniqueName("user");
-    const first = file("first", "first-Secret-1\n");
-    const both = "--mechanism SCRAM-SHA-256 --mechanism SCRAM-SHA-512";
-    const made = await at(
-      "plaintext",
-      words(`user set ${name} --new-password-file ${first} -o table ${both}`),
-    );
-    assert.equal(made.code, 0, made.stderr);
-    assert.ok(!`${made.stdout}${made.stderr}`.includes("first-Secret-1"));
-    const login = (password: string, mechanism: string) =>
-      at("sasl", ["topic", "list", "--user", name, "--sasl-mechanism", mechanism], {
-        MOLDAU_PASSWORD: password,
-      });
-    assert.equal((await login("first-Secret-1", "SCRAM-SHA-256")).code, 0);
-    const change = ["user", "set", name, "--new-password-file", "-", "--yes"];
-    assert.equal((await at("plaintext", change, {}, "second-Secret-2\n")).code, 0);
-    assert.equal((await login("first-Secret-1", "SCRAM-SHA-512")).code, 4);
-    assert.equal((await login("second-Secret-2", "SCRAM-SHA-512")).code, 0);
-    assert.equal((await at("plaintext", ["user", "delete", name, "--yes"])).code, 0);
-    assert.equal((await login("second-Secret-2", "SCRAM-SHA-512")).code, 4);
-    assert.equal((await at("plaintext", ["user", "delete", name, "--yes"])).code, 3);
-  },
-);
+test("SCRAM users can be created, log in, get a new password, and be deleted", async () => {
+  const name = uniqueName("user");
+  const first = file("first", "first-Secret-1\n");
+  const both = "--mechanism SCRAM-SHA-256 --mechanism SCRAM-SHA-512";
+  const made = await at(
+    "plaintext",
+    words(`user set ${name} --new-password-file ${first} -o table ${both}`),
+  );
+  assert.equal(made.code, 0, made.stderr);
+  assert.ok(!`${made.stdout}${made.stderr}`.includes("first-Secret-1"));
+  const login = (password: string, mechanism: string) =>
+    at("sasl", ["topic", "list", "--user", name, "--sasl-mechanism", mechanism], {
+      MOLDAU_PASSWORD: password,
+    });
+  assert.equal((await login("first-Secret-1", "SCRAM-SHA-256")).code, 0);
+  const change = ["user", "set", name, "--new-password-file", "-", "--yes"];
+  assert.equal((await at("plaintext", change, {}, "second-Secret-2\n")).code, 0);
+  assert.equal((await login("first-Secret-1", "SCRAM-SHA-512")).code, 4);
+  assert.equal((await login("second-Secret-2", "SCRAM-SHA-512")).code, 0);
+  assert.equal((await at("plaintext", ["user", "delete", name, "--yes"])).code, 0);
+  assert.equal((await login("second-Secret-2", "SCRAM-SHA-512")).code, 4);
+  assert.equal((await at("plaintext", ["user", "delete", name, "--yes"])).code, 3);
+});
 
-test("ACLs allow and deny access", options, async () => {
+test("ACLs allow and deny access", async () => {
   const user = uniqueName("carol");
   const topic = uniqueName("acl");
   await at("plaintext", ["topic", "create", topic]);
@@ -267,8 +258,8 @@ test("ACLs allow and deny access", options, async () => {
   ]);
   await allow(user, "read", `topic:${topic}`, "--deny");
   assert.equal((await consume()).code, 4);
-  const kafka = ["kafka-acls", "--bootstrap-server", target().bootstrap.plaintext, "--list"];
-  const text = await moldauHere([...kafka, "--principal", `User:${user}`]);
+  const kafka = ["kafka-acls", "--bootstrap-server", secured.bootstrap.plaintext, "--list"];
+  const text = await moldauOnMachine([...kafka, "--principal", `User:${user}`]);
   assert.match(text.stdout, /\(principal=User:carol.*, operation=READ, permissionType=DENY\)/);
 
   const gone = await at("plaintext", ["acl", "delete", "--principal", user, "--yes"]);

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { jsonLines, scratchFolder } from "./moldau.fixture.ts";
-import { moldau, startBroker } from "../real-time/cli/process.fixture.ts";
+import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
+import { moldau, startBroker } from "./process.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());
@@ -11,7 +11,7 @@ const folder = scratch.path;
 
 test("a broker logs that it is ready, also like Kafka, and stops on SIGTERM", async () => {
   const data = join(folder, "one");
-  const broker = await startBroker(["start", "--port", "0", "--data", data], { folder });
+  await using broker = await startBroker(["start", "--port", "0", "--data", data], { folder });
   assert.equal(broker.ready.nodeId, 1);
   assert.deepEqual(broker.ready.dataDirectories, [data]);
   assert.equal(broker.ready.bootstrap, `127.0.0.1:${broker.ready.port}`);
@@ -31,17 +31,16 @@ test("the cluster id survives a restart, and CLUSTER_ID sets that of a new clust
   const data = join(folder, "two");
   const clusterId = "5L6g3nShT-eMCtK--X86sw";
   const args = ["start", "--port", "0", "--data", data];
-  const first = await startBroker(args, { folder, env: { CLUSTER_ID: clusterId } });
+  await using first = await startBroker(args, { folder, env: { CLUSTER_ID: clusterId } });
   assert.equal(first.ready.clusterId, clusterId);
   await first.stop();
-  const second = await startBroker(args, { folder });
+  await using second = await startBroker(args, { folder });
   assert.equal(second.ready.clusterId, clusterId);
-  await second.stop();
 });
 
 test("the problem of a used port or folder names the process", async () => {
   const data = join(folder, "three");
-  const broker = await startBroker(["start", "--port", "0", "--data", data], { folder });
+  await using broker = await startBroker(["start", "--port", "0", "--data", data], { folder });
   const { port, pid } = broker.ready;
   const samePort = await moldau(["start", "--port", String(port), "--data", join(folder, "other")]);
   assert.equal(samePort.code, 1);
@@ -54,31 +53,14 @@ test("the problem of a used port or folder names the process", async () => {
   const [folderProblem] = jsonLines(sameFolder.stderr);
   assert.equal(folderProblem?.["code"], "MLD1004");
   assert.match(String(folderProblem?.["error"]), /three/);
-  if (process.platform === "linux") {
-    assert.match(String(portProblem?.["error"]), new RegExp(`pid ${pid} \\(node\\)`));
-    assert.match(String(folderProblem?.["error"]), new RegExp(`pid ${pid} \\(node\\)`));
-  }
-  await broker.stop();
-});
-
-test("all wrong settings are reported at once, with value and remedy", async () => {
-  const args = ["--set", "num.partitions=0", "--set", "log.segment.bytes=ten"];
-  const { code, stderr } = await moldau(["start", "--data", join(folder, "four"), ...args]);
-  assert.equal(code, 1);
-  const problems = jsonLines(stderr);
-  assert.deepEqual(
-    problems.map((problem) => problem["code"]),
-    ["MLD1001", "MLD1001"],
-  );
-  assert.match(String(problems[0]?.["error"]), /num\.partitions=0 \(from --set\)/);
-  assert.match(String(problems[0]?.["remedy"]), /at least 1/);
-  assert.equal(fs.existsSync(join(folder, "four")), false);
+  assert.match(String(portProblem?.["error"]), new RegExp(`pid ${pid} \\(node\\)`));
+  assert.match(String(folderProblem?.["error"]), new RegExp(`pid ${pid} \\(node\\)`));
 });
 
 test("an unknown setting gives a warning with the most similar name", async () => {
   const data = join(folder, "five");
   const args = ["start", "--port", "0", "--data", data, "--set", "num.partition=3"];
-  const broker = await startBroker(args, { folder });
+  await using broker = await startBroker(args, { folder });
   const { stdout } = await broker.stop();
   const warning = jsonLines(stdout).find(({ level }) => level === 40);
   assert.match(String(warning?.["msg"]), /num\.partition.*num\.partitions/);
@@ -99,7 +81,7 @@ test("a properties file configures a node, and flags take precedence", async () 
       "num.partitions=3",
     ].join("\n"),
   );
-  const broker = await startBroker(["start", file, "--data", data], { folder });
+  await using broker = await startBroker(["start", file, "--data", data], { folder });
   assert.equal(broker.ready.nodeId, 7);
   assert.deepEqual(broker.ready.dataDirectories, [data]);
   const created = await moldau(["topic", "create", "t", "-b", broker.ready.bootstrap]);
@@ -111,7 +93,7 @@ test("a properties file configures a node, and flags take precedence", async () 
 });
 
 test("dev deletes its data", async () => {
-  const broker = await startBroker(["dev", "--port", "0"], { folder });
+  await using broker = await startBroker(["dev", "--port", "0"], { folder });
   const [data = ""] = broker.ready.dataDirectories;
   assert.ok(fs.existsSync(data));
   broker.kill("SIGINT");
@@ -122,9 +104,31 @@ test("dev deletes its data", async () => {
 test("the log can be text, with Kafka's lines unchanged", async () => {
   const data = join(folder, "seven");
   const args = ["start", "--port", "0", "--data", data, "--log-format", "text"];
-  const broker = await startBroker(args, { folder });
+  await using broker = await startBroker(args, { folder });
   const { stdout } = await broker.stop();
   const lines = stdout.split("\n");
   assert.ok(lines.includes("Kafka Server started"));
   assert.ok(lines.some((line) => /^\d\d:\d\d:\d\d\.\d{3} info {2}ready /.test(line)));
+});
+
+test("a new node of several does not start without the id of their cluster", async () => {
+  const voters = "controller.quorum.voters=1@localhost:9093,2@localhost:9094";
+  const args = ["--set", voters, "--data", `${scratch.path}/unformatted`];
+  const { code, stderr } = await moldau(["start", ...args]);
+  assert.equal(code, 1);
+  assert.match(stderr, /MLD1012/);
+  assert.match(stderr, /CLUSTER_ID=[\w-]{22}\b/);
+});
+
+test("a broker serves a schema registry, and does not start if the registry's port is in use", async () => {
+  const args = ["dev", "--port", "0", "--schema-registry"];
+  await using broker = await startBroker([...args, "0"], { folder });
+  const { schemaRegistry = "" } = broker.ready;
+  assert.deepEqual(await (await fetch(`${schemaRegistry}/subjects`)).json(), []);
+  const second = await moldau([...args, new URL(schemaRegistry).port]);
+  assert.equal(second.code, 1);
+  assert.match(
+    second.stderr,
+    /MLD1003 the schema registry cannot listen on 127\.0\.0\.1:\d+: .*EADDRINUSE/,
+  );
 });

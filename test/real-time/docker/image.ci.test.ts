@@ -5,18 +5,21 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
-import { test } from "node:test";
+import { after, test } from "node:test";
 
-import { readEnvironment, settingOfVariable } from "../src/config/environment.ts";
-import { nodeListeners } from "../src/config/listeners.ts";
-import { loadNodeConfig } from "../src/config/node-config.ts";
-import { parseProperties } from "../src/config/properties.ts";
+import { readEnvironment, settingOfVariable } from "../../../src/config/environment.ts";
+import { nodeListeners } from "../../../src/config/listeners.ts";
+import { loadNodeConfig } from "../../../src/config/node-config.ts";
+import { parseProperties } from "../../../src/config/properties.ts";
 import {
   type Call,
   Image,
+  removeImages,
   testcontainersStarters,
   testcontainersVariables,
-} from "./scratch-image.ts";
+} from "./image.fixture.ts";
+
+after(removeImages);
 
 /** The configuration that `moldau start FILE` reads in a call. */
 function configOf(call: Call) {

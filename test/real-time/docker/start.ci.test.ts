@@ -3,19 +3,22 @@ import assert from "node:assert/strict";
 import { type ChildProcess } from "node:child_process";
 import * as fs from "node:fs";
 import { once } from "node:events";
-import { test } from "node:test";
+import { afterEach, test } from "node:test";
 
-import { freePorts } from "../test/real-time/free-ports.fixture.ts";
-import { connect } from "../src/client/index.ts";
+import { freePorts } from "../free-ports.fixture.ts";
+import { connect } from "../../../src/client/index.ts";
 import {
   Image,
+  removeImages,
   testcontainersStarters,
   testcontainersVariables,
   type Variables,
-} from "./scratch-image.ts";
+} from "./image.fixture.ts";
+
+afterEach(removeImages);
 
 /** Resolves when a log line matches; rejects if the process ends first. */
-async function waitFor(child: ChildProcess, ready: RegExp): Promise<void> {
+async function logLine(child: ChildProcess, ready: RegExp): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let output = "";
   child.stdout?.setEncoding("utf8").on("data", (text: string) => {
@@ -38,27 +41,28 @@ async function roundTrip(port: number): Promise<void> {
   assert.deepEqual(values, ["v"]);
 }
 
-const commands = new Image(true).output("opt/kafka/bin/kafka-storage", ["random-uuid"]);
-const withoutStorage = /unknown command/.test(commands) && "moldau has no kafka-storage";
+test("the image has kafka-storage, which the script of Testcontainers for Go runs", () => {
+  const printed = new Image(true).output("opt/kafka/bin/kafka-storage", ["random-uuid"]);
+  assert.match(printed, /^[\w-]{22}\n$/);
+});
 
 for (const index of testcontainersStarters(0).keys()) {
   const name = testcontainersStarters(0)[index]?.name ?? "";
-  const skip = name.includes(" Go,") && withoutStorage;
-  test(`${name}: starts and serves`, { skip }, async () => {
+  test(`${name}: starts and serves`, async () => {
     const port = await freePorts(3);
     const starter = testcontainersStarters(port)[index];
     assert.ok(starter);
     const image = new Image(true);
     image.write("tmp/testcontainers_start.sh", starter.script);
     const child = image.start("tmp/testcontainers_start.sh", testcontainersVariables(port));
-    await waitFor(child, starter.ready);
+    await logLine(child, starter.ready);
     await roundTrip(port);
   });
 }
 
 /** The variables of a node in compose.yaml, whose hosts become ports of this machine. */
 function composeVariables(node: number, portOf: (node: number, port: number) => number): Variables {
-  const text = fs.readFileSync(new URL("compose.yaml", import.meta.url), "utf8");
+  const text = fs.readFileSync(new URL("../../../docker/compose.yaml", import.meta.url), "utf8");
   const variables: Record<string, string> = {};
   const sections = [/^x-settings:[^]*?\n\n/m, new RegExp(`^ {2}kafka-${node}:[^]*?\\n\\n`, "m")];
   for (const section of sections) {
@@ -79,7 +83,7 @@ test("the nodes of compose.yaml form a cluster", async () => {
   const nodes = [1, 2, 3].map((node) =>
     new Image(true).start("etc/kafka/docker/run", composeVariables(node, portOf)),
   );
-  await Promise.all(nodes.map((node) => waitFor(node, /Kafka Server started/)));
+  await Promise.all(nodes.map((node) => logLine(node, /Kafka Server started/)));
   await using kafka = await connect(`127.0.0.1:${portOf(2, 9092)}`);
   await kafka.admin.createTopic({ name: "orders" });
   const [topic] = await kafka.admin.describeTopics(["orders"]);
@@ -95,7 +99,7 @@ test("the image's command becomes one process, which a signal stops cleanly", as
     ...advertised,
     KAFKA_INTER_BROKER_LISTENER_NAME: "PLAINTEXT",
   });
-  await waitFor(child, /Kafka Server started/);
+  await logLine(child, /Kafka Server started/);
   const ended = once(child, "exit");
   child.kill("SIGTERM");
   const [code] = await ended;

@@ -1,13 +1,13 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "../real-time/free-ports.fixture.ts";
-import { startBroker, type BrokerProcess } from "../real-time/cli/process.fixture.ts";
+import { freePorts } from "../free-ports.fixture.ts";
+import { startBroker, type BrokerProcess } from "./process.fixture.ts";
 
 const CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw";
 const IDS = [1, 2, 3] as const;
 
 /** Three processes with Kafka's settings for one cluster, each of them broker and controller. */
-export class ThreeNodes {
+export class ThreeNodes implements AsyncDisposable {
   readonly #folder: string;
   readonly #port: number;
   readonly #nodes = new Map<number, BrokerProcess>();
@@ -20,7 +20,12 @@ export class ThreeNodes {
   static async start(folder: string): Promise<ThreeNodes> {
     const cluster = new ThreeNodes(folder, await freePorts(2 * IDS.length));
     for (const id of IDS) fs.writeFileSync(cluster.fileOf(id), cluster.#settingsOf(id));
-    await Promise.all(IDS.map((id) => cluster.start(id)));
+    const started = await Promise.allSettled(IDS.map((id) => cluster.start(id)));
+    const failed = started.find((one) => one.status === "rejected");
+    if (failed !== undefined) {
+      await cluster[Symbol.asyncDispose]();
+      throw failed.reason;
+    }
     return cluster;
   }
 
@@ -65,7 +70,7 @@ export class ThreeNodes {
     await node.ended;
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([...this.#nodes.values()].map((node) => node.stop()));
   }
 

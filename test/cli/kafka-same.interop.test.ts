@@ -2,15 +2,14 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { connect, type Kafka } from "../../src/index.ts";
+import type { Kafka } from "../../src/index.ts";
 import { onKafka, uniqueName } from "../client/target.ts";
 import { javaTool } from "../interop/java.ts";
 import { scratchFolder } from "./moldau.fixture.ts";
-import { Session, until } from "./session.fixture.ts";
+import { Session } from "./session.fixture.ts";
 
-// Kafka's own tools take a second each, so they only run with npm run interop -- cli.
-const wanted = onKafka && (process.env["MOLDAU_TEST_JAVA_TOOLS"] ?? "") !== "";
-const options = { skip: !wanted && "runs in npm run interop -- cli", timeout: 300_000 };
+// Compares kafka-* with Kafka's own tools, against the Apache Kafka of npm run interop -- cli.
+const options = { timeout: 300_000 };
 
 const scratch = scratchFolder();
 let moldau: Session;
@@ -18,9 +17,9 @@ let kafka: Kafka;
 let topic: string;
 
 before(async () => {
-  if (!wanted) return;
+  assert.ok(onKafka, "these tests run in npm run interop -- cli");
   moldau = await Session.open();
-  kafka = await connect(moldau.target.bootstrap);
+  kafka = await moldau.target.connect();
   topic = uniqueName("same");
   await kafka.admin.createTopics([
     {
@@ -48,7 +47,6 @@ before(async () => {
 
 after(async () => {
   scratch.remove();
-  if (!wanted) return;
   await kafka.admin.deleteTopics([topic]);
   await kafka.close();
   await moldau.close();
@@ -210,7 +208,9 @@ for (const protocol of ["classic", "consumer"] as const) {
       "offsets --verbose",
     ];
     try {
-      await until(async () => /\s4\s+0\s|\s3\s+3\s+0\s/.test(await describe()), "it has read all");
+      await moldau.eventually("it has read all", async () =>
+        /\s4\s+0\s|\s3\s+3\s+0\s/.test(await describe()),
+      );
       await groups(`--describe --group ${group}`);
       for (const place of places) await groups(`--describe --group ${group} --${place}`);
     } finally {

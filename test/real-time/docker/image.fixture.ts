@@ -4,20 +4,22 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { after } from "node:test";
-import { fileURLToPath } from "node:url";
+import { once } from "node:events";
+import { bin as realProgram, root as project } from "../cli/process.fixture.ts";
 
 export type Variables = Readonly<Record<string, string>>;
 
-const project = dirname(dirname(fileURLToPath(import.meta.url)));
 const scratch: string[] = [];
 const running = new Set<ChildProcess>();
 
-after(() => {
+/** Ends the processes of all images, and removes their folders. */
+export async function removeImages(): Promise<void> {
+  const ended = [...running].map((child) => once(child, "close"));
   // The whole process group, with the children of the start script.
   for (const { pid } of running) if (pid !== undefined) process.kill(-pid, "SIGKILL");
-  for (const folder of scratch) fs.rmSync(folder, { recursive: true, force: true });
-});
+  await Promise.all(ended);
+  for (const folder of scratch.splice(0)) fs.rmSync(folder, { recursive: true, force: true });
+}
 
 /** A call of `moldau`: arguments and environment. */
 export interface Call {
@@ -41,7 +43,7 @@ export class Image {
     const bin = join(this.root, "usr", "local", "bin");
     fs.mkdirSync(bin, { recursive: true });
     fs.mkdirSync(join(this.root, "tmp"));
-    const program = real ? join(project, "src/cli/bin.ts") : join(bin, "recorder.mjs");
+    const program = real ? realProgram : join(bin, "recorder.mjs");
     if (!real) fs.writeFileSync(program, RECORDER);
     const command = `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`;
     fs.writeFileSync(join(bin, "moldau"), command, { mode: 0o755 });

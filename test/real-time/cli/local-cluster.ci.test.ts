@@ -3,11 +3,13 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { freePorts } from "../real-time/free-ports.fixture.ts";
-import { connect } from "../../src/client/index.ts";
-import { makeAuthority } from "../../src/platform/node/certificates.fixture.ts";
-import { jsonLines, scratchFolder } from "./moldau.fixture.ts";
-import { startBroker, type BrokerProcess, type Ready } from "../real-time/cli/process.fixture.ts";
+import { freePorts } from "../free-ports.fixture.ts";
+import { connect } from "../../../src/client/index.ts";
+import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
+import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
+import { startBroker, type BrokerProcess, type Ready } from "./process.fixture.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());
@@ -33,7 +35,7 @@ async function stop(cluster: BrokerProcess): Promise<string[]> {
 }
 
 test("three brokers start and stop with one command, and one that is killed comes back", async () => {
-  const cluster = await startBroker(["dev", "--brokers", "3", "--port", "0"], { folder });
+  await using cluster = await startBroker(["dev", "--brokers", "3", "--port", "0"], { folder });
   const { bootstrap, nodes = [] } = cluster.ready;
   assert.equal(bootstrap.split(",").length, 3);
   await using kafka = await connect(bootstrap);
@@ -43,11 +45,16 @@ test("three brokers start and stop with one command, and one that is killed come
   for (let count = 0; count < 10; count++) await producer.send("orders", { value: String(count) });
   // All three replicas are in sync again, and the ready file names the new process.
   const nodesNow = () => (JSON.parse(readFileSync(cluster.readyFile, "utf8")) as Ready).nodes ?? [];
-  for (;;) {
-    const [topic] = await kafka.admin.describeTopics(["orders"]);
-    const areInSync = topic?.value?.partitions.every(({ isr }) => isr.length === 3) === true;
-    if (areInSync && nodesNow()[1]?.pid !== nodes[1]!.pid) break;
-  }
+  await eventually(
+    nodeClock,
+    "node 2 is back and in sync",
+    async () => {
+      const [topic] = await kafka.admin.describeTopics(["orders"]);
+      const areInSync = topic?.value?.partitions.every(({ isr }) => isr.length === 3) === true;
+      return areInSync && nodesNow()[1]?.pid !== nodes[1]!.pid;
+    },
+    { everyMs: 250 },
+  );
   assert.deepEqual([nodesNow()[0], nodesNow()[2]], [nodes[0], nodes[2]]);
   const messages = await stop(cluster);
   assert.ok(messages.includes("node 2 was ended by SIGKILL; it starts again"));
@@ -75,7 +82,7 @@ listener.name.clients.plain.sasl.jaas.config=${login} user_ada="secret";
 `,
   );
   const data = join(folder, "secured");
-  const cluster = await startBroker(["start", settings, "--brokers", "3", "--data", data], {
+  await using cluster = await startBroker(["start", settings, "--brokers", "3", "--data", data], {
     folder,
   });
   const { bootstrap } = cluster.ready;
@@ -95,14 +102,14 @@ listener.name.clients.plain.sasl.jaas.config=${login} user_ada="secret";
 
 test("the data of a single node stays where it is when brokers join it", async () => {
   const args = ["start", "--port", "0", "--data", join(folder, "data")];
-  const single = await startBroker(args, { folder });
+  await using single = await startBroker(args, { folder });
   {
     await using kafka = await connect(single.ready.bootstrap);
     await kafka.admin.createTopic({ name: "old" });
     await kafka.producer().send("old", { value: "kept" });
   }
   await single.stop();
-  const cluster = await startBroker([...args, "--brokers", "2"], { folder });
+  await using cluster = await startBroker([...args, "--brokers", "2"], { folder });
   assert.deepEqual(cluster.ready.dataDirectories, [
     join(folder, "data"),
     join(folder, "data-node-2"),

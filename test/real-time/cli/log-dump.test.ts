@@ -4,10 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { after, before, test } from "node:test";
-import { jsonLines, moldauHere, scratchFolder } from "./moldau.fixture.ts";
+import { jsonLines, moldauHere, scratchFolder } from "../../cli/moldau.fixture.ts";
 
 /** A data folder written by Apache Kafka 4.4, with its contents. */
-const fixture = fileURLToPath(new URL("../fixtures/data-directory/", import.meta.url));
+const fixture = fileURLToPath(new URL("../../fixtures/data-directory/", import.meta.url));
 
 interface Batch {
   readonly position: number;

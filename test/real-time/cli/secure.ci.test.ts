@@ -1,0 +1,64 @@
+/** `moldau secure`, and nodes that start with what it makes. */
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { freePorts } from "../free-ports.fixture.ts";
+import { scratchFolder } from "../../cli/moldau.fixture.ts";
+import { moldauOnMachine, startBroker, type BrokerProcess } from "./process.fixture.ts";
+
+const scratch = scratchFolder();
+const running: BrokerProcess[] = [];
+after(async () => {
+  await Promise.all(running.map((one) => one.stop()));
+  scratch.remove();
+});
+
+const data = join(scratch.path, "data");
+const secure = `${data}-secure`;
+
+function certificate(): X509Certificate {
+  return new X509Certificate(readFileSync(join(secure, "node.pem")));
+}
+
+async function topicsOf(user: string): Promise<{ code: number; stderr: string }> {
+  return moldauOnMachine(["topic", "list", "--command-config", join(secure, `${user}.properties`)]);
+}
+
+test("moldau secure makes TLS and logins for a node and for a cluster, and keeps users", async () => {
+  const port = await freePorts(3);
+  const made = await moldauOnMachine(["secure", "--data", data, "--port", String(port)]);
+  assert.equal(made.code, 0, made.stderr);
+  for (const name of readdirSync(secure)) {
+    const mode = name === "authority.pem" ? 0o644 : 0o600;
+    assert.equal(statSync(join(secure, name)).mode & 0o777, mode, name);
+  }
+  const first = certificate();
+  const authority = new X509Certificate(readFileSync(join(secure, "authority.pem")));
+  assert.ok(first.verify(authority.publicKey));
+
+  const node = await startBroker(["start", "--data", data], { folder: scratch.path });
+  running.push(node);
+  assert.equal(node.ready.bootstrap, `127.0.0.1:${port}`);
+  // The next command that it prints.
+  const command = /moldau (topic list .*)/.exec(made.stdout)?.[1]?.split(" ") ?? [];
+  const listed = await moldauOnMachine(command);
+  assert.equal(listed.code, 0, listed.stderr);
+  const refused = await moldauOnMachine(["topic", "list", "-b", node.ready.bootstrap]);
+  assert.notEqual(refused.code, 0, "without TLS and login");
+  await node.stop();
+
+  const password = readFileSync(join(secure, "admin.properties"), "utf8");
+  const again = await moldauOnMachine(["secure", "ada", "--data", data]);
+  assert.equal(again.code, 0, again.stderr);
+  assert.equal(readFileSync(join(secure, "admin.properties"), "utf8"), password);
+  assert.notEqual(certificate().serialNumber, first.serialNumber);
+  assert.ok(certificate().verify(authority.publicKey), "clients trust the renewed certificate");
+
+  const args = ["start", "--data", data, "--brokers", "3"];
+  const cluster = await startBroker(args, { folder: scratch.path });
+  running.push(cluster);
+  assert.equal(cluster.ready.bootstrap.split(",").length, 3);
+  for (const user of ["admin", "ada"]) assert.equal((await topicsOf(user)).code, 0, user);
+});

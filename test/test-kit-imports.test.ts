@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { importsOf } from "../scripts/check-layers.ts";
+import { root } from "../scripts/lib.ts";
+
+test("the test kit starts its nodes with the host, without loading the console or the registry", () => {
+  const reached = new Set(["src/testing/index.ts"]);
+  for (const path of reached) {
+    const text = readFileSync(join(root, path), "utf8");
+    for (const { target } of importsOf({ path, text })) reached.add(target);
+  }
+  assert.ok(reached.has("src/host/hosted-node.ts"));
+  assert.deepEqual(
+    [...reached].filter((path) => /^src\/(?:cli|console|registry|host\/console)\//.test(path)),
+    [],
+  );
+});
