@@ -1,6 +1,7 @@
 /** One driver on a simulated host. The other voters do not run: the tests send their requests. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Clock } from "../platform/clock.ts";
 import { batchesIn } from "../records/record-batch.ts";
 import { readControlRecords, type ControlRecord } from "./control-records.ts";
 import { peersOf } from "./driver.fixture.ts";
@@ -19,6 +20,7 @@ import {
   voterSet,
   withoutDirectory,
 } from "./node.fixture.ts";
+import { defaultTimeouts } from "./raft-options.ts";
 import { VoterSet } from "./voter-set.ts";
 
 const BOOTSTRAP = { offset: 0, epoch: 0 };
@@ -160,6 +162,12 @@ test("a node that starts from a snapshot alone knows the epoch of its last recor
   assert.deepEqual([driver.epoch, driver.latestSnapshot], [4, { offset: 20, epoch: 4 }]);
   const answer = await driver.answer(voteRequest({ lastEpoch: 3, lastOffset: 99 }));
   assert.equal(answer.kind === "vote" && answer.granted, false);
+});
+
+test("a node without connections adds no voter", async () => {
+  const { driver } = await leading(new MetadataLog().snapshot(BOOTSTRAP, [], voterSet(1)));
+  const { message } = await driver.voterChanges.add(voter(2));
+  assert.match(message ?? "", /does not answer at controller-2:9093$/);
 });
 
 // ---- proposals
@@ -408,4 +416,59 @@ test("a node of a larger quorum leaves no timer behind", async () => {
   await node.clock.wait(driver.close());
   await node.clock.advance(500);
   assert.ok((node.clock.nextAtMs ?? Infinity) > 4000, "a timer of the quorum is left");
+});
+
+// ---- timers
+
+/** A node whose driver has a clock that notes the delay of each timer, and each deferred call as 0. */
+function timed() {
+  const node = new MetadataLog();
+  const { clock } = node.platform;
+  const delays: number[] = [];
+  const noting: Clock = {
+    nowMs: () => clock.nowMs(),
+    monotonicMs: () => clock.monotonicMs(),
+    setTimer(delayMs, fire) {
+      delays.push(delayMs);
+      return clock.setTimer(delayMs, fire);
+    },
+    defer(fire) {
+      delays.push(0);
+      clock.defer(fire);
+    },
+  };
+  return { node, delays, platform: { ...node.platform, clock: noting } };
+}
+
+test("an only voter has no timer but the cleaner's, and one deferred call serves a turn's proposals", async () => {
+  const { node, delays, platform } = timed();
+  const { driver, flushed } = await leading(node, { platform });
+  driver.propose(["a"]);
+  await flushed();
+  assert.deepEqual(delays.splice(0), [60_000]);
+  void driver.answerFetch(fetchRequest({ ...observer, fetchOffset: 2, highWatermark: 2 }), LIMITS);
+  for (const text of ["b", "c"]) driver.propose([text]);
+  assert.deepEqual(delays, [LIMITS.maxWaitMs, 0]);
+});
+
+test("the configured timeouts decide when a follower stands, and when it checks its entry", () => {
+  const { node, delays, platform } = timed();
+  node.directory.writeElection(election({ leaderId: 2 }), 0, []);
+  open(node, {
+    platform,
+    peers: peersOf(1, [2, 3], node.platform),
+    staticVoters: staticVoters(1, 2, 3).voters,
+    timeouts: { ...defaultTimeouts, fetchTimeoutMs: 700 },
+  });
+  assert.deepEqual(delays, [700, 60_000, 700]);
+});
+
+test("a node that fails in a transition sets no timer", async () => {
+  const { node, delays, platform } = timed();
+  const peers = peersOf(1, [2, 3], node.platform);
+  const { driver } = open(node, { platform, peers, staticVoters: staticVoters(1, 2, 3).voters });
+  delays.length = 0;
+  node.disk.faults.plan({ operation: "write", path: "quorum-state" });
+  await assert.rejects(driver.answer(beginRequest()), STOPS);
+  assert.deepEqual(delays, []);
 });

@@ -98,7 +98,7 @@ export function hasCommittedInEpoch(state: Leader, endOffset: number): boolean {
 export function checkFetch(source: FetchSource, request: FetchRequest): FetchResponse | undefined {
   const { state } = source;
   const { fetchOffset, lastFetchedEpoch, epoch } = request;
-  if (fetchOffset < 0 || lastFetchedEpoch < 0 || epoch < 0 || lastFetchedEpoch > epoch) {
+  if (fetchOffset < 0 || lastFetchedEpoch < 0 || lastFetchedEpoch > epoch) {
     return refused(source, "INVALID_REQUEST");
   }
   const error = leaderError(state, epoch);

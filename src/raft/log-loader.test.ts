@@ -146,3 +146,10 @@ test("a batch that is larger than one read is replayed", () => {
   node.loader(staticVoters(1)).load();
   assert.deepEqual(node.calls.take().slice(1), ["append 1: b", "replayed"]);
 });
+
+test("a batch that begins before the offset of the replay is passed on whole", () => {
+  const node = new MetadataLog().append(batchAt(0, 1, ["a"]), batchAt(1, 1, ["b", "c"]));
+  node.calls.committedEnd = 2;
+  node.loader(staticVoters(1)).revert();
+  assert.deepEqual(node.calls.take(), ["revert", "append 1: b c"]);
+});

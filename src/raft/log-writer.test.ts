@@ -42,6 +42,7 @@ test("an append during an fsync gets the next one, and flushed waits for both", 
   await node.clock.wait(writer.flushed());
   assert.deepEqual(events, ["durable 1", "durable 2"]);
   await node.clock.wait(writer.durable());
+  await node.clock.advance(1000);
   assert.equal(events.length, 2);
 });
 

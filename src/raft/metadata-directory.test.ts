@@ -109,3 +109,24 @@ test("a deleted snapshot is removed after a minute, or by the next start", async
   await node.clock.advance(60_000);
   assert.deepEqual(node.snapshotFiles(), ["50-3.checkpoint.deleted"]);
 });
+
+test("a finished snapshot is read-only, however it was written, and formatting replaces one", async () => {
+  const node = new MetadataLog().snapshot(id);
+  const file = node.disk.readFile(path);
+  const { disk } = node.platform;
+  const calls: string[] = [];
+  const [setPermissions, remove] = [disk.setPermissions.bind(disk), disk.remove.bind(disk)];
+  disk.setPermissions = (name, mode) => {
+    calls.push(mode.toString(8));
+    setPermissions(name, mode);
+  };
+  disk.remove = (name) => {
+    if (name === path) calls.push("removed");
+    remove(name);
+  };
+  node.snapshot(id);
+  await node.clock.wait(node.directory.write(headerOf(id), []));
+  node.directory.writeFetched(id, 0, file);
+  await node.clock.wait(node.directory.finishFetched(id));
+  assert.deepEqual(calls, ["removed", "400", "400", "400"]);
+});

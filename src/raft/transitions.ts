@@ -61,7 +61,7 @@ export function brokenRule(node: NodeBefore, next: RaftState): string | undefine
   if (next.epoch < before.epoch) return "the epoch goes back";
   const isLater = next.epoch > before.epoch;
   const epochs = NEXT[node.kind][next.kind];
-  if (epochs === undefined || epochs === (isLater ? "same" : "later")) {
+  if (epochs !== "same or later" && epochs !== (isLater ? "later" : "same")) {
     return "the transition is not allowed";
   }
   const needsVotes = ["prospective", "candidate", "leader"].includes(next.kind);
