@@ -296,7 +296,7 @@ function entriesOf({ offsetIndex }: LogSegment): unknown[] {
   return Array.from({ length: offsetIndex.file.count }, (_, n) => offsetIndex.entry(n));
 }
 
-async function run(seed: number): Promise<string> {
+async function run(seed: number): Promise<void> {
   const world = new SimWorld({ seed });
   const host = world.host("a");
   const model = new Model();
@@ -336,7 +336,6 @@ async function run(seed: number): Promise<string> {
       }
     } else if (process.life.isAlive) crash();
   }
-  return String(world.trace.hash);
 }
 
 /** Uses a log and crashes it under each of the seeds from 1 to `seeds`. */

@@ -393,12 +393,14 @@ test("a partition that was away for long gets its marker once", async () => {
   assert.deepEqual([setting.state, setting.markers.length], ["CompleteCommit", 1]);
 });
 
-test("a transaction whose marker was fenced is not completed", async () => {
+test("a transaction whose marker was fenced is not completed, until the next check sends it again", async () => {
   const setting = await inTransaction();
   setting.markerErrors.push(ErrorCode.TRANSACTION_COORDINATOR_FENCED);
   await setting.end(1000, 0);
-  await setting.pass(1000);
+  await setting.pass(9000);
   assert.equal(setting.state, "PrepareCommit");
+  await setting.pass(1000);
+  assert.deepEqual([setting.state, setting.markers.length], ["CompleteCommit", 1]);
 });
 
 // prettier-ignore

@@ -254,7 +254,10 @@ export class TransactionCoordinator {
       .finally(() => this.#completing.delete(transactionalId));
   }
 
-  /** Sends the markers of decisions that were committed after their request had timed out. */
+  /**
+   * Sends the markers that were given up, while this broker is still the coordinator. Otherwise their partitions would
+   * keep the transaction open, and its producer could never begin another one.
+   */
   #completeForgotten(machine: TransactionMachine): void {
     for (const transaction of machine.committed()) {
       const isForgotten =

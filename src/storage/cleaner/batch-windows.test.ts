@@ -38,6 +38,17 @@ for (const [name, sizes, windows] of [
   });
 }
 
+test("no batch is read from the bytes of a file after the end of its segment", async () => {
+  const setting = await logWith([WINDOW_BYTES, 20_000]);
+  const { file, sizeBytes } = setting.log.segments[0]!;
+  const leftOver = batchOf(1);
+  file.write(leftOver, 0, leftOver.length, sizeBytes);
+  assert.deepEqual(
+    (await windowsOf(setting)).map(({ length }) => length),
+    [WINDOW_BYTES, 20_000],
+  );
+});
+
 const SECOND_AT = 20_000;
 // prettier-ignore
 const damages: [string, { size?: number; magic?: number; cutTo?: number }][] = [

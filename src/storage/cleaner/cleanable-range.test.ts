@@ -82,3 +82,23 @@ test("without min.compaction.lag.ms records from the future are compacted", asyn
   await setting.seal();
   assert.equal(cleanableRange(setting.log, undefined, 0)?.endOffset, 1);
 });
+
+test("an empty segment is not overdue, however old it is", async () => {
+  const setting = await compactedLog({ maxCompactionLagMs: 1000 });
+  const timestamp = setting.world.clock.nowMs() + 5000;
+  setting.log.roll(5);
+  setting.replicate(idempotent(0, { offset: 5, timestamp }));
+  await setting.seal();
+  const range = cleanableRange(setting.log, undefined, timestamp);
+  assert.deepEqual([range?.segments.length, range?.isOverdue], [2, false]);
+});
+
+test("without max.compaction.lag.ms the choice of a range reads no segment", async () => {
+  const setting = await compactedLog();
+  setting.append([["a", "1"]]);
+  await setting.seal();
+  await setting.world.clock.wait(setting.manager.close());
+  await setting.open();
+  setting.host.disk.faults.plan({ operation: "read" });
+  assert.equal(cleanableRange(setting.log, undefined, 0)?.endOffset, 1);
+});

@@ -430,6 +430,7 @@ for (const [name, segmentBytes, offsets, merged] of [
   ["none if two exceed segment.bytes", 2 * SEGMENT_BYTES - 1, upTo(3), [0, 1, 2]],
   ["32 at most", 1_000_000, upTo(34), [0, 32]],
   ["those whose offsets fit into an index", 1_000_000, [0, OFFSETS_MAX], [0]],
+  ["those with great offsets that are near each other", 1_000_000, [OFFSETS_MAX, OFFSETS_MAX + 1, OFFSETS_MAX + 2], [0, OFFSETS_MAX + 1]],
   ["no last one whose offsets do not fit into an index", 1_000_000, [0, OFFSETS_MAX + 1], [0, 1]],
   ["no other one whose offsets do not fit into an index", 1_000_000, [0, OFFSETS_MAX + 1, OFFSETS_MAX + 2], [0, 1, OFFSETS_MAX + 2]],
 ] as const) {
