@@ -29,7 +29,7 @@ export const cliPart: PartWithOwnBrokers = {
   name,
   about: "Moldau's commands against Apache Kafka, and kafka-* beside Kafka's own tools",
   ownBrokers: true,
-  files: [...files, ...manyBrokers],
+  files: [...files, ...wholeQuorum, ...manyBrokers],
   async run({ report, scratch }) {
     // Here, because the process of the tests would fetch the tools at the same time as another part.
     await javaToolArgs();
