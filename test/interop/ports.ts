@@ -11,19 +11,27 @@ const PORT_COUNT = 3000;
  * Finding a port free is not enough, because it looks free to other processes too until the server listens, and during
  * each restart. So each port has a guard, {@link PORT_COUNT} ports higher. This process listens on the guard until it
  * ends, and the system lets only one listener have it.
+ *
+ * @param count With more than one, the result is the first of so many ports in a row.
  */
-export async function reservePort(): Promise<number> {
+export async function reservePort(count = 1): Promise<number> {
+  let inRow = 0;
   for (let port = FIRST_PORT; port < FIRST_PORT + PORT_COUNT; port++) {
-    const guard = await listenOn(port + PORT_COUNT);
-    if (guard === undefined) continue;
-    guard.unref();
-    // A program that knows nothing of the guards may use the port.
-    const trial = await listenOn(port);
-    if (trial === undefined) continue;
-    await new Promise((resolve) => trial.close(resolve));
-    return port;
+    inRow = (await tryToReserve(port)) ? inRow + 1 : 0;
+    if (inRow === count) return port - count + 1;
   }
-  throw new Error(`all ${PORT_COUNT} ports from ${FIRST_PORT} on are reserved`);
+  throw new Error(`too many of the ${PORT_COUNT} ports from ${FIRST_PORT} on are reserved`);
+}
+
+async function tryToReserve(port: number): Promise<boolean> {
+  const guard = await listenOn(port + PORT_COUNT);
+  if (guard === undefined) return false;
+  guard.unref();
+  // A program that knows nothing of the guards may use the port.
+  const trial = await listenOn(port);
+  if (trial === undefined) return false;
+  await new Promise((resolve) => trial.close(resolve));
+  return true;
 }
 
 /** A reserved port for each name. */

@@ -1,7 +1,5 @@
-import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { writeFileAtomically } from "../../src/platform/disk.ts";
-import { startNode } from "../../src/server/node.ts";
-import { SimWorld } from "../../src/simulator/sim-platform.ts";
+import { SimulatedCluster } from "../../src/server/cluster.fixture.ts";
 import { silentLogger, type Logger } from "../../src/telemetry/logger.ts";
 import { HOST, singleNodeSettings, type Surroundings } from "./surroundings.ts";
 
@@ -21,11 +19,6 @@ export function withSimulatedMoldau<T>(
   { settings, logger = silentLogger, files = {} }: SimulatedMoldauOptions,
   work: (surroundings: Surroundings) => Promise<T>,
 ): Promise<T> {
-  const world = new SimWorld({ seed: 1, network: { delayMs: [0, 0], splitProbability: 0 } });
-  const { platform } = world.host(HOST).start();
-  for (const [path, content] of Object.entries(files)) {
-    writeFileAtomically(platform.disk, path, Buffer.from(content));
-  }
   const all = {
     "process.roles": "broker,controller",
     "node.id": "1",
@@ -36,14 +29,20 @@ export function withSimulatedMoldau<T>(
     ...settings,
   };
   const set = Object.entries(all).map(([name, value]) => `${name}=${value}`);
-  const { config } = loadNodeConfig({ dataDirectory: "/default-directory", flags: { set } });
+  const cluster = new SimulatedCluster({ set, logger });
+  const { clock, network } = cluster.world;
+  network.conditions = { ...network.conditions, delayMs: [0, 0], splitProbability: 0 };
+  const { disk } = cluster.world.host(HOST).start().platform;
+  for (const [path, content] of Object.entries(files)) {
+    writeFileAtomically(disk, path, Buffer.from(content));
+  }
   const whole = async (): Promise<T> => {
-    const node = await startNode({ platform, config, logger });
+    await cluster.start(1, { host: HOST });
     try {
-      return await work({ clock: world.clock, network: world.network.processOn(HOST) });
+      return await work({ clock, network: network.processOn(HOST) });
     } finally {
-      await node.close();
+      await Promise.all(cluster.running.map((node) => node.close()));
     }
   };
-  return world.clock.wait(whole());
+  return clock.wait(whole());
 }

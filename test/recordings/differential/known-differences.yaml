@@ -420,7 +420,7 @@
 - reason: Each product has its own default directory.
   differences:
     - fields:
-        results[0].configs.log.dir.value: {kafka: /tmp/kafka-logs, moldau: /default-directory}
+        results[0].configs.log.dir.value: {kafka: /tmp/kafka-logs, moldau: /data}
         results[0].configs.log.dir.configSource: {kafka: 5, moldau: 4}
       requests:
         configs described: [
@@ -429,7 +429,7 @@
         ]
         configs of what there is not: ["DescribeConfigs v1-4 #8"]
     - fields:
-        results[0].configs.log.dir.synonyms[1/2]: {kafka: [], moldau: [{name: log.dir, value: /default-directory, source: 4}]}
+        results[0].configs.log.dir.synonyms[1/2]: {kafka: [], moldau: [{name: log.dir, value: /data, source: 4}]}
       requests:
         configs described: [
           "DescribeConfigs v1-2 #8", "DescribeConfigs v1-2 #9", "DescribeConfigs v3-4 #11",
@@ -503,7 +503,7 @@
         topics[1].errorCode: {kafka: UNKNOWN_SERVER_ERROR, moldau: INVALID_TOPIC_EXCEPTION}
       requests:
         topics described page by page: ["DescribeTopicPartitions v0 #340"]
-- reason: An explanation beside an error code, where Apache Kafka leaves the code alone.
+- reason: Moldau adds an explanation to an error code, where Apache Kafka sends only the code.
   differences:
     - fields:
         coordinators[0].errorMessage: {kafka: "", moldau: (text)}
