@@ -383,7 +383,8 @@ export class RecordAccumulator {
       batch.queue.putBack(half);
       this.#metrics.bufferedBytes += half.memoryBytes;
       if (flushes === undefined) continue;
-      this.#flushes.set(half, flushes);
+      // With one list for both halves, a later flush would end with the first, and `close` would drop the second.
+      this.#flushes.set(half, [...flushes]);
       for (const flush of flushes) flush.add();
     }
     this.complete(batch);
