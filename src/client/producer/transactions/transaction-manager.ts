@@ -167,7 +167,7 @@ export class TransactionManager implements IdentitySource {
   /** Sends the outcome to the coordinator. */
   async end(committed: boolean, deadline: Deadline): Promise<void> {
     await this.#adding;
-    if (committed && this.#state === "broken") throw this.brokenError();
+    if (committed && !this.#hasAllRecords) throw this.brokenError();
     try {
       if (this.#isStarted) await this.#tellOutcome(committed, deadline);
       if (this.#needsEpoch) await this.#takeIdentity(this.current, deadline);
@@ -176,6 +176,14 @@ export class TransactionManager implements IdentitySource {
       else this.#endFailed(committed, thrown);
     }
     this.#move("end");
+  }
+
+  /**
+   * A record that fails while the commit waits for it leaves the state `broken` or `fatal`. A commit would then make the
+   * other records visible without it.
+   */
+  get #hasAllRecords(): boolean {
+    return this.#state === "committing";
   }
 
   /**
