@@ -284,24 +284,26 @@ export class TransactionCoordinator {
     throw brokerError(code, { ...context, transactionalId: this.#transactionalId, api });
   }
 
-  /** Throws the most important error: a final one before a retriable one. */
+  /** Throws the most important error: a final one before a retriable one, and that before "not attempted". */
   #checkAll(
     results: readonly (TopicPartition & { readonly errorCode: number })[],
     api: string,
     group?: string,
   ): void {
     let retriable: unknown;
+    let notAttempted: unknown;
     for (const { topic, partition, errorCode } of results) {
-      if (errorCode === ErrorCode.OPERATION_NOT_ATTEMPTED) continue;
       try {
         const context = group === undefined ? { topic, partition } : { topic, partition, group };
         this.#check(errorCode, api, context);
       } catch (thrown) {
-        if (!isRetriableError(thrown)) throw thrown;
-        retriable = thrown;
+        if (errorCode === ErrorCode.OPERATION_NOT_ATTEMPTED) notAttempted = thrown;
+        else if (isRetriableError(thrown)) retriable = thrown;
+        else throw thrown;
       }
     }
-    if (retriable !== undefined) throw retriable;
+    const error = retriable ?? notAttempted;
+    if (error !== undefined) throw error;
   }
 }
 
