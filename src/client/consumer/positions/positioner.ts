@@ -5,7 +5,7 @@ import { isRetriableError, kafkaError, KafkaError } from "../../errors.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { groupBy } from "../../partitions.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
-import type { OutOfRangePolicy, StartPlace } from "../consumer-options.ts";
+import type { StartPlace } from "../consumer-options.ts";
 import { leaderEpochOf, leaderOf } from "../../reading/leaders.ts";
 import { askOffsets, OffsetSpec, type PartitionOffset } from "./list-offsets.ts";
 import { askEpochEnds, type EpochEnd } from "./epoch-ends.ts";
@@ -285,7 +285,7 @@ export class Positioner {
         this.#context.buffer.fail(partition, outOfRange(partition));
       return true;
     }
-    const found = await this.#find(partitions, placeOf(onOutOfRange));
+    const found = await this.#find(partitions, onOutOfRange);
     for (const [partition, { offset }] of found) {
       if (!isStill(partition, "reset")) continue;
       const { topic, partition: index, fetchOffset } = partition;
@@ -308,9 +308,12 @@ export class Positioner {
         const leaderEpoch = leaderEpochOf(cluster, { topic, partition });
         return { topic, partition, epoch: fetchEpoch, leaderEpoch };
       });
+      const generations = group.map(({ generation }) => generation);
       const answers = await askEpochEnds(cluster, nodeId, queries, deadline);
       for (const [index, partition] of group.entries()) {
-        if (!isStill(partition, "validate")) continue;
+        // The end of an older epoch would cut a position that has moved since, and its records would be read twice.
+        if (!isStill(partition, "validate") || partition.generation !== generations[index])
+          continue;
         const { topic, partition: number } = partition;
         const answer = answers?.find((one) =>
           one instanceof KafkaError
@@ -439,10 +442,7 @@ function endOf(partition: AssignedPartition): Lookup {
   return { partition, timestamp: OffsetSpec.latest };
 }
 
-function placeOf(policy: Exclude<OutOfRangePolicy, "fail">): StartPlace {
-  return policy;
-}
-
+/** After a wait: an answer that came too late would overwrite a seek, and the program would miss or repeat records. */
 function isStill(partition: AssignedPartition, kind: "start" | "reset" | "validate"): boolean {
   return !partition.isGone && partition.failure === undefined && partition.wanted?.kind === kind;
 }
