@@ -101,8 +101,7 @@ export class Committer {
     for (const partition of partitions) {
       if (partition.wanted?.kind === "start" || partition.isGone) continue;
       const offset = this.#core.doneOffset(partition);
-      if (offset === partition.committedOffset) continue;
-      if (offset < partition.committedOffset && !partition.mayCommitBack) continue;
+      if (offset === partition.committedOffset || undoesCommit(partition, offset)) continue;
       news.push(partition.offsetToCommit(offset));
     }
     return news;
@@ -190,6 +189,11 @@ export class Committer {
       this.#core.fail(thrown);
     }
   }
+}
+
+/** Only a seek or a reset moves a committed offset back. Otherwise the group would lose its progress, and repeat records. */
+function undoesCommit(partition: AssignedPartition, offset: number): boolean {
+  return offset < partition.committedOffset && !partition.mayCommitBack;
 }
 
 /** Whether a later commit may succeed, or the partitions are being revoked. */

@@ -11,7 +11,7 @@ const NO_EPOCH = -1;
 export type Done = AnyRecord | readonly (AnyRecord | Position | OffsetToCommit)[];
 
 /**
- * The offsets for the arguments of `commit`: after records, and positions as they are. The last one of a partition
+ * The offsets for the arguments of `commit`: after records, and positions as they are. The highest one of a partition
  * counts. Throws `INVALID_ARGUMENT` for other values.
  */
 export function offsetsToCommit(done: Done): OffsetToCommit[] {

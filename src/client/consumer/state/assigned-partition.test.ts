@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { clientError } from "../../errors.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 
 test("a new position ends the validation of the old one, but not the search for a start", () => {
@@ -9,4 +10,87 @@ test("a new position ends the validation of the old one, but not the search for 
   partition.wanted = { kind: "validate" };
   partition.moveTo(6, 0);
   assert.equal(partition.wanted, undefined);
+});
+
+function partitionWith(state: Partial<AssignedPartition>): AssignedPartition {
+  return Object.assign(new AssignedPartition({ topic: "orders", partition: 2 }, undefined), state);
+}
+
+test("a new partition knows no offsets and no epochs, and nothing holds it back", () => {
+  const unknown = -1;
+  assert.partialDeepStrictEqual(partitionWith({}), {
+    name: "orders-2",
+    positionEpoch: unknown,
+    fetchEpoch: unknown,
+    leaderEpoch: unknown,
+    damagedAt: unknown,
+    preferredReplica: unknown,
+    highWatermark: unknown,
+    lastStableOffset: unknown,
+    logStartOffset: unknown,
+    committedOffset: unknown,
+    uncommittedFrom: unknown,
+    isMovedAway: false,
+    isQueued: false,
+    mayCommitBack: false,
+  });
+  assert.deepEqual([partitionWith({}).chunks, partitionWith({}).isReadable], [[], true]);
+});
+
+for (const flag of ["isPaused", "isRevoked", "isGone", "isHeld"] as const) {
+  test(`with ${flag} the program gets no records`, () => {
+    assert.equal(partitionWith({ [flag]: true }).isReadable, false);
+  });
+}
+
+for (const [position, wanted, isFinished] of [
+  [9, undefined, false],
+  [10, undefined, true],
+  [11, { kind: "validate" }, true],
+  [10, { kind: "start" }, false],
+] as const) {
+  test(`position ${position} of 10 that wants ${wanted?.kind ?? "nothing"} is ${isFinished ? "" : "not "}finished`, () => {
+    assert.equal(partitionWith({ position, wanted, untilOffset: 10 }).isFinished, isFinished);
+  });
+}
+
+for (const [offset, uncommittedFrom] of [
+  [4, -1],
+  [5, -1],
+  [6, 5],
+] as const) {
+  test(`a move to ${offset} with uncommitted records from 5 on leaves ${uncommittedFrom}, and drops pending responses`, () => {
+    const failure = clientError("CLOSED", "closed");
+    const partition = partitionWith({ uncommittedFrom: 5, generation: 3, failure, retryAtMs: 9 });
+    partition.moveTo(offset, 2);
+    const place = { position: offset, fetchOffset: offset, positionEpoch: 2, fetchEpoch: 2 };
+    assert.partialDeepStrictEqual(partition, {
+      ...place,
+      uncommittedFrom,
+      generation: 4,
+      retryAtMs: 0,
+    });
+    assert.equal(partition.failure, undefined);
+  });
+}
+
+for (const [readCommitted, lastStableOffset, end] of [
+  [false, 7, 9],
+  [true, 7, 7],
+  [true, 0, 0],
+  [true, -1, 9],
+] as const) {
+  test(`high watermark 9, last stable offset ${lastStableOffset}, read committed ${readCommitted}: the end is ${end}`, () => {
+    assert.equal(
+      partitionWith({ highWatermark: 9, lastStableOffset }).readableEnd(readCommitted),
+      end,
+    );
+  });
+}
+
+test("only a commit of the position has its leader epoch", () => {
+  const partition = partitionWith({ position: 8, positionEpoch: 3 });
+  const place = { topic: "orders", partition: 2 };
+  assert.deepEqual(partition.offsetToCommit(8), { ...place, offset: 8, leaderEpoch: 3 });
+  assert.deepEqual(partition.offsetToCommit(7), { ...place, offset: 7, leaderEpoch: -1 });
 });
