@@ -397,3 +397,22 @@ test("a request for any broker goes to the one with the fewest requests in fligh
   assert.equal(least.inFlight, 0);
   cluster.close();
 });
+
+for (const [name, brokers, timeoutMs, expectedMs] of [
+  ["with several brokers, half of the request timeout", 2, 60_000, 5_001],
+  ["with one broker, the whole request timeout", 1, 60_000, 10_001],
+  ["no more than is left of its call", 2, 3_000, 3_000],
+] as const) {
+  test(`a request that any broker can answer gets ${name}`, async () => {
+    const { world } = await Scene.start(1, brokers);
+    const { platform } = world.host("client").start();
+    const options = { platform, bootstrap: ["b1:9092"], requestTimeoutMs: 10_001 };
+    const cluster = await world.clock.wait(Cluster.connect(options));
+    const { signal } = new AbortController();
+    const deadline = cluster.deadline({ timeoutMs, signal });
+    for (const bounds of [cluster.anyBrokerBounds(deadline), cluster.questionBounds(deadline)]) {
+      assert.deepEqual([Math.round(bounds.timeoutMs), bounds.signal], [expectedMs, signal]);
+    }
+    cluster.close();
+  });
+}

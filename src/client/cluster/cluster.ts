@@ -227,6 +227,14 @@ export class Cluster {
     return { ...bounds, timeoutMs: Math.min(bounds.timeoutMs, this.#anyBrokerTimeoutMs()) };
   }
 
+  /**
+   * The same as {@link anyBrokerBounds}: a request that another broker can answer as well gets at most half of the
+   * request timeout, so that a silent broker does not use up all of it.
+   */
+  questionBounds(deadline: Deadline): ReturnType<Cluster["bounds"]> {
+    return this.anyBrokerBounds(deadline);
+  }
+
   #anyBrokerTimeoutMs(): number {
     return this.brokers.size > 1 ? Math.ceil(this.requestTimeoutMs / 2) : this.requestTimeoutMs;
   }
