@@ -9,8 +9,8 @@ interface Scene {
   readonly kafka: Kafka;
   readonly consumer: Consumer<"in">;
   /** Copies up to two records in a transaction, and throws `failure` after that. Returns those of each attempt. */
-  copy(failure?: (attempt: number) => Error | undefined): Promise<string[][]>;
-  copied(): Promise<string[]>;
+  readonly copy: (failure?: (attempt: number) => Error | undefined) => Promise<string[][]>;
+  readonly copied: () => Promise<string[]>;
 }
 
 async function start(t: TestContext): Promise<Scene> {

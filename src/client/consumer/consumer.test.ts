@@ -14,10 +14,10 @@ interface Scene {
   readonly world: SimWorld;
   readonly model: ModelCluster;
   readonly cluster: Cluster;
-  consume(options?: ConsumeOptions): Consumer<"t">;
+  readonly consume: (options?: ConsumeOptions) => Consumer<"t">;
   /** Runs the simulation until the promise settles. */
-  wait<T>(promise: Promise<T>): Promise<T>;
-  end(...consumers: Consumer<"t">[]): Promise<void>;
+  readonly wait: <T>(promise: Promise<T>) => Promise<T>;
+  readonly end: (...consumers: Consumer<"t">[]) => Promise<void>;
 }
 
 /** Starts a model of a cluster, and a client of it. */

@@ -96,11 +96,11 @@ export function fakeMemberships(
   stored: readonly OffsetToCommit[],
 ): {
   readonly made: FakeMembership[];
-  createMembership(
+  readonly createMembership: (
     cluster: Cluster,
     options: MembershipOptions,
     listener: MembershipListener,
-  ): Promise<Membership>;
+  ) => Promise<Membership>;
 } {
   const made: FakeMembership[] = [];
   return {

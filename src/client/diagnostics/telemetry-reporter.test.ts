@@ -39,7 +39,7 @@ interface Scene {
   pushError: number;
   /** Called before the broker answers a push. */
   onPush?: () => void;
-  connect(options?: Partial<ClusterOptions>): Promise<Cluster>;
+  readonly connect: (options?: Partial<ClusterOptions>) => Promise<Cluster>;
 }
 
 async function start(): Promise<Scene> {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { pause } from "../../simulator/eventually.fixture.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
 import { ApiKey, apiOf } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -24,7 +25,7 @@ interface Scene {
   readonly cluster: Cluster;
   readonly calls: string[];
   readonly failures: string[];
-  member(options?: Partial<MembershipOptions>): Promise<Membership>;
+  readonly member: (options?: Partial<MembershipOptions>) => Promise<Membership>;
 }
 
 const partitions = [0, 1].map((partition) => ({ topic: MODEL_TOPIC, partition }));
@@ -110,7 +111,6 @@ test("a leader that has joined again while it waited for metadata does not sync 
   inWorld(
     () => undefined,
     async ({ world, model, cluster, failures, member }) => {
-      const pause = (ms: number) => new Promise<void>((go) => void world.clock.setTimer(ms, go));
       const membership = await member({
         assignors: ["cooperative-sticky"],
         sessionTimeoutMs: 1500,
@@ -123,15 +123,15 @@ test("a leader that has joined again while it waited for metadata does not sync 
         return { assignment: assignments[0]?.assignment };
       });
       // Heartbeats are not answered either, so the session ends.
-      model.metadataDue = pause(2500);
+      model.metadataDue = pause(world.clock, 2500);
       model.broker.serve(heartbeatRequest, heartbeatResponse, () =>
         model.metadataDue.then(() => ({})),
       );
       model.generation = 2;
       membership.rejoin("a test");
-      await pause(100);
+      await pause(world.clock, 100);
       model.generation = 3;
-      await pause(5000);
+      await pause(world.clock, 5000);
       assert.deepEqual([synced, failures], [[3], []]);
       await membership.leave(cluster.deadline());
     },

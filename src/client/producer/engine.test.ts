@@ -13,7 +13,7 @@ interface Scene {
   readonly logs: FakeLogCluster;
   readonly cluster: Cluster;
   /** Runs the simulation until the promise settles. */
-  wait<T>(promise: Promise<T>): Promise<T>;
+  readonly wait: <T>(promise: Promise<T>) => Promise<T>;
 }
 
 async function startScene(): Promise<Scene> {

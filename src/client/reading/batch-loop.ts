@@ -78,6 +78,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   }
 
   next(): Promise<IteratorResult<R[], undefined>> {
+    // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called
     if (this.bodyLocation === "") this.bodyLocation = callerLocation(this.next);
     const next = this.#tail.then(() => this.#next());
     this.#tail = next.catch(() => this.#fail());

@@ -25,6 +25,7 @@ function isCallSite(value: unknown): value is CallSite {
 export function callerLocations(below: Called = callerLocations, framesMax = FRAMES_MAX): string[] {
   // With `--frozen-intrinsics` the properties are read-only.
   if (Object.isFrozen(Error)) return [];
+  // oxlint-disable-next-line typescript/unbound-method -- it is only put back
   const { prepareStackTrace, stackTraceLimit } = Error;
   const holder: { stack?: unknown } = {};
   try {

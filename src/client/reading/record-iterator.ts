@@ -58,6 +58,7 @@ export class RecordIterator<P extends TakenFrom & TopicPartition, R extends Cons
 
   next(): Promise<IteratorResult<R, undefined>> {
     const isOurs = this.#owner.core.loop === this;
+    // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called
     if (!this.#hasBegun && this.bodyLocation === "") this.bodyLocation = callerLocation(this.next);
     if (this.#busy > 0 || !isOurs || !this.#hasBegun) return this.#nextInTurn();
     this.#finishCurrent();

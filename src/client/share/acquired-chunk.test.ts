@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BatchBuilder } from "../../records/build.ts";
 import { KafkaError } from "../errors.ts";
+import { promisesSettled } from "../../simulator/sim-clock.ts";
 import { AcknowledgeType, type Acknowledgement } from "./acknowledgements.ts";
 import { AcquiredChunk, type AcquiredRange, type Acquirer } from "./acquired-chunk.ts";
 import { SharePartition } from "./share-partition.ts";
@@ -283,7 +284,7 @@ test("a lease renews the lock after half its duration, until the record is ackno
   scene.pass(LOCK_MS / 2);
   assert.deepEqual(scene.acknowledged, ["renew 0-0", "renew 1-1"]);
   scene.answer();
-  await new Promise((resolve) => setImmediate(resolve));
+  await promisesSettled();
   assert.equal(first.lockRemainingMs, LOCK_MS);
   ending.end();
   scene.pass(LOCK_MS);
@@ -301,7 +302,7 @@ test("a lease reports a lost lock after an error or the end of the session", asy
   const refused = first!.lease();
   scene.pass(LOCK_MS / 2);
   scene.answer(new KafkaError("no", { code: "INVALID_RECORD_STATE" }));
-  await new Promise((resolve) => setImmediate(resolve));
+  await promisesSettled();
   assert.equal(refused.signal.aborted, true);
   assert.ok(refused.signal.reason instanceof KafkaError);
   const lost = second!.lease();

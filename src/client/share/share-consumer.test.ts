@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
+import { pause } from "../../simulator/eventually.fixture.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { ModelCluster } from "../consumer/model-cluster.fixture.ts";
@@ -18,8 +19,8 @@ interface Scene {
   readonly model: ModelCluster;
   readonly share: ModelShare;
   readonly log: ModelLog;
-  consumer(options?: Partial<ShareOptions>): ShareConsumer<"t">;
-  sleep(delayMs: number): Promise<void>;
+  readonly consumer: (options?: Partial<ShareOptions>) => ShareConsumer<"t">;
+  readonly clock: SimWorld["clock"];
 }
 
 /** Runs a test with two brokers and a topic of one partition, which the first broker leads. */
@@ -43,11 +44,7 @@ async function inWorld(run: (scene: Scene) => Promise<void>): Promise<void> {
       made.push(one);
       return one;
     };
-    const sleep = (delayMs: number): Promise<void> =>
-      new Promise((resolve) => {
-        clock.setTimer(delayMs, resolve);
-      });
-    await run({ model, share, log, consumer, sleep });
+    await run({ model, share, log, consumer, clock });
     for (const one of made) await one.close();
     cluster.close();
   };
@@ -115,19 +112,19 @@ test("acknowledgements are sent with the next fetch, and the rest on close", () 
   }));
 
 test("acknowledgements do not wait for a slow program", () =>
-  inWorld(async ({ share, log, consumer, sleep }) => {
+  inWorld(async ({ share, log, consumer, clock }) => {
     log.append(["a", "b"]);
     const one = consumer();
     for await (const record of one) {
       if (String(record.value) === "a") continue;
-      await sleep(1_000);
+      await pause(clock, 1_000);
       assert.equal(share.record("t", 0, 0)?.state, "acknowledged");
       break;
     }
   }));
 
 test("a forgotten member joins again with its subscription", () =>
-  inWorld(async ({ share, log, consumer, sleep }) => {
+  inWorld(async ({ share, log, consumer, clock }) => {
     const one = consumer();
     await one.ready();
     const [first] = share.heartbeats;
@@ -135,14 +132,14 @@ test("a forgotten member joins again with its subscription", () =>
       [first?.memberEpoch, first?.subscribedTopicNames, first?.memberId === one.memberId],
       [0, ["t"], true],
     );
-    await sleep(2_000);
+    await pause(clock, 2_000);
     const { length } = share.heartbeats;
     assert.ok(share.heartbeats.slice(1).every((beat) => beat.subscribedTopicNames === null));
     share.members.clear();
     log.append(["a"]);
     const { value: record } = await one[Symbol.asyncIterator]().next();
     assert.equal(String(record?.value), "a");
-    await sleep(3_000);
+    await pause(clock, 3_000);
     const rejoin = share.heartbeats.slice(length).find(({ memberEpoch }) => memberEpoch === 0);
     assert.deepEqual(rejoin?.subscribedTopicNames, ["t"]);
     assert.equal(rejoin?.memberId, first?.memberId);
@@ -150,11 +147,11 @@ test("a forgotten member joins again with its subscription", () =>
   }));
 
 test("after its loop a consumer releases fetched records and leaves until the next loop", () =>
-  inWorld(async ({ log, consumer, sleep }) => {
+  inWorld(async ({ log, consumer, clock }) => {
     log.append(["a", "b"]);
     const one = consumer();
     assert.deepEqual(textsOf(await take(one, 1)), ["a 1"]);
-    await sleep(1_000);
+    await pause(clock, 1_000);
     assert.deepEqual(one.assignment, []);
     const other = consumer();
     assert.deepEqual(textsOf(await take(other, 2)), ["a 2", "b 2"]);
@@ -164,12 +161,12 @@ test("after its loop a consumer releases fetched records and leaves until the ne
   }));
 
 test("acquired records are delivered and acknowledged after their partition is revoked", () =>
-  inWorld(async ({ share, log, consumer, sleep }) => {
+  inWorld(async ({ share, log, consumer, clock }) => {
     log.append(["a", "b"]);
     const one = consumer({ acknowledge: "explicit" });
     const [held] = await take(one, 1);
     share.assign(one.memberId, false);
-    await sleep(3_000);
+    await pause(clock, 3_000);
     assert.deepEqual(one.assignment, []);
     const [waiting] = await take(one, 1);
     assert.deepEqual(textsOf([held!, waiting!]), ["a 1", "b 1"]);
@@ -215,7 +212,7 @@ test("an acknowledgement is retried after retriable errors while its lock lasts"
   }));
 
 test("closing pauses between attempts to send acknowledgements", () =>
-  inWorld(async ({ share, log, consumer, sleep }) => {
+  inWorld(async ({ share, log, consumer, clock }) => {
     log.append(["a", "b"]);
     const one = consumer({ acknowledge: "explicit" });
     const held = await take(one, 2);
@@ -224,7 +221,7 @@ test("closing pauses between attempts to send acknowledgements", () =>
     share.faults.acknowledge = () =>
       attempts++ === 0 ? ErrorCode.INVALID_RECORD_STATE : ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     const refused = held.map((record) => refusalOf(record.accept()));
-    await sleep(500);
+    await pause(clock, 500);
     attempts = 1;
     await one.close();
     await Promise.all(refused);
@@ -297,13 +294,13 @@ test("a moved partition is read from its new leader", () =>
   }));
 
 test("records with expired locks are not delivered", () =>
-  inWorld(async ({ log, consumer, sleep }) => {
+  inWorld(async ({ log, consumer, clock }) => {
     log.append(["a", "b"]);
     const one = consumer();
     const seen: string[] = [];
     for await (const record of one) {
       seen.push(...textsOf([record]));
-      if (seen.length === 1) await sleep(LOCK_MS + 100);
+      if (seen.length === 1) await pause(clock, LOCK_MS + 100);
       else if (record.deliveryCount === 2 && seen.length === 3) break;
     }
     assert.deepEqual(seen, ["a 1", "a 2", "b 2"]);
@@ -356,14 +353,14 @@ test("renew() is an error on brokers without it, and other calls succeed", () =>
   }));
 
 test("a signal ends the loop after the current body returns", () =>
-  inWorld(async ({ share, log, consumer, sleep }) => {
+  inWorld(async ({ share, log, consumer, clock }) => {
     log.append(["a", "b"]);
     const ending = new AbortController();
     const one = consumer({ signal: ending.signal });
     const seen: string[] = [];
     for await (const record of one) {
       ending.abort();
-      await sleep(1_000);
+      await pause(clock, 1_000);
       seen.push(String(record.value));
     }
     await one.close();
@@ -374,14 +371,14 @@ test("a signal ends the loop after the current body returns", () =>
   }));
 
 test("a program that exceeds maxPollInterval leaves, and joins with the next poll", () =>
-  inWorld(async ({ share, log, consumer, sleep }) => {
+  inWorld(async ({ share, log, consumer, clock }) => {
     log.append(["a", "b"]);
     const one = consumer({ maxPollIntervalMs: 1_000 });
     const seen: string[] = [];
     for await (const record of one) {
       seen.push(String(record.value));
       if (seen.length > 1) break;
-      await sleep(3_000);
+      await pause(clock, 3_000);
       assert.equal(share.members.size, 0);
     }
     log.append(["c"]);
@@ -406,11 +403,11 @@ test("options without effect are refused", () =>
   }));
 
 test("closing a consumer during a join or a wait ends its loop", () =>
-  inWorld(async ({ share, consumer, sleep }) => {
+  inWorld(async ({ share, consumer, clock }) => {
     for (const waitMs of [0, 3_000]) {
       const one = consumer();
       const loop = take(one, 1);
-      if (waitMs > 0) await sleep(waitMs);
+      if (waitMs > 0) await pause(clock, waitMs);
       await one.close();
       assert.deepEqual(await loop, []);
     }
@@ -418,26 +415,26 @@ test("closing a consumer during a join or a wait ends its loop", () =>
   }));
 
 test("a second loop releases records that did not reach the program", () =>
-  inWorld(async ({ share, log, consumer, sleep }) => {
+  inWorld(async ({ share, log, consumer, clock }) => {
     log.append(["a"]);
     const one = consumer();
     const gathering = one.batches({ max: 10, withinMs: 1_000 }).next();
     gathering.catch(() => undefined);
-    await sleep(500);
+    await pause(clock, 500);
     assert.equal(share.record("t", 0, 0)?.state, "acquired");
     assert.deepEqual(textsOf(await take(one, 1)), ["a 2"]);
     assert.equal((await refusalOf(gathering)).code, "CLOSED");
   }));
 
 test("a record whose processing fails is released after the other running ones end", () =>
-  inWorld(async ({ share, log, consumer, sleep }) => {
+  inWorld(async ({ share, log, consumer, clock }) => {
     log.append(["a", "b", "c"]);
     const one = consumer();
     const ended: string[] = [];
     const working = one.forEach(
       async ({ value }) => {
         if (String(value) === "b") throw new Error("no");
-        await sleep(100);
+        await pause(clock, 100);
         ended.push(String(value));
       },
       { concurrency: 3 },

@@ -196,6 +196,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
   close(options: ConsumerCloseOptions = {}): Promise<void> {
     try {
       const { drainMs } = consumerCloseOptions.read(options);
+      // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called
       this.#closing ??= this.#close(drainMs ?? this.#core.drainMsOf(this.close));
       return this.#closing;
     } catch (thrown) {

@@ -47,7 +47,7 @@ async function start(
         .at(-1)!
         .stored.toSorted((a, b) => a.partition - b.partition)
         .map(({ offset }) => offset),
-    async end() {
+    end: async () => {
       await clock.wait(consumer.close());
       cluster.close();
     },

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { test } from "node:test";
 import { ErrorCode } from "../../../protocol/error-code.ts";
+import { pause } from "../../../simulator/eventually.fixture.ts";
 import { SimWorld } from "../../../simulator/sim-platform.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import { Deadline } from "../../cluster/deadline.ts";
@@ -19,8 +20,8 @@ interface Scene {
   readonly model: ModelCoordinator;
   readonly calls: string[];
   readonly failures: string[];
-  member(options?: Partial<MembershipOptions>): Promise<Membership>;
-  sleep(delayMs: number): Promise<void>;
+  readonly member: (options?: Partial<MembershipOptions>) => Promise<Membership>;
+  readonly clock: SimWorld["clock"];
 }
 
 async function inWorld(run: (scene: Scene) => Promise<void>): Promise<void> {
@@ -62,11 +63,7 @@ async function inWorld(run: (scene: Scene) => Promise<void>): Promise<void> {
       await membership.join(cluster.deadline());
       return membership;
     };
-    const sleep = (delayMs: number): Promise<void> =>
-      new Promise((resolve) => {
-        world.clock.setTimer(delayMs, resolve);
-      });
-    await run({ world, model, calls, failures, member, sleep });
+    await run({ world, model, calls, failures, member, clock: world.clock });
     for (const cluster of clusters) cluster.close();
     model.group.suspend();
   };
@@ -74,22 +71,22 @@ async function inWorld(run: (scene: Scene) => Promise<void>): Promise<void> {
 }
 
 test("topic names are looked up by id, and an unknown topic is assigned later", () =>
-  inWorld(async ({ model, calls, member, sleep }) => {
+  inWorld(async ({ model, calls, member, clock }) => {
     const membership = await member({ subscription: { kind: "topics", topics: ["t", "late"] } });
     assert.deepEqual(calls, ["assigned 4"]);
     model.topics.push(late);
     model.hidden = late.name;
     membership.subscribe({ kind: "topics", topics: ["late", "t", "x"] });
-    await sleep(3_000);
+    await pause(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4"]);
     model.hidden = undefined;
-    await sleep(3_000);
+    await pause(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4", "assigned 1"]);
     assert.ok(membership.assignment.some((one) => one.topic === "late"));
   }));
 
 test("after retriable coordinator errors the member keeps its partitions", () =>
-  inWorld(async ({ model, calls, failures, member, sleep }) => {
+  inWorld(async ({ model, calls, failures, member, clock }) => {
     const membership = await member();
     for (const refusal of [
       ErrorCode.NOT_COORDINATOR,
@@ -97,9 +94,9 @@ test("after retriable coordinator errors the member keeps its partitions", () =>
       ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
     ]) {
       model.refusal = refusal;
-      await sleep(4_000);
+      await pause(clock, 4_000);
       model.refusal = ErrorCode.NONE;
-      await sleep(2_000);
+      await pause(clock, 2_000);
     }
     assert.deepEqual(calls, ["assigned 4"]);
     assert.deepEqual(failures, []);
@@ -130,7 +127,7 @@ test("a commit refused for its current epoch is retried", () =>
   }));
 
 test("a commit of a removed member fails, and the member joins again", () =>
-  inWorld(async ({ world, model, calls, member, sleep }) => {
+  inWorld(async ({ world, model, calls, member, clock }) => {
     const membership = await member();
     model.group.remove(membership.metadata.memberId);
     const offsets = [{ topic: topic.name, partition: 0, offset: 1, leaderEpoch: -1 }];
@@ -138,18 +135,18 @@ test("a commit of a removed member fails, and the member joins again", () =>
       code: "UNKNOWN_MEMBER_ID",
       needsRejoin: true,
     });
-    await sleep(3_000);
+    await pause(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4", "revoked 4 lost", "assigned 4"]);
   }));
 
 test("a commit is not retried by a member that has lost its partitions and got them again", () =>
-  inWorld(async ({ world, model, calls, member, sleep }) => {
+  inWorld(async ({ world, model, calls, member, clock }) => {
     const membership = await member();
     model.commitRefusals.push(...Array<number>(100).fill(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
     const offsets = [{ topic: topic.name, partition: 0, offset: 1, leaderEpoch: -1 }];
     const committing = membership.commit(offsets, new Deadline(world.clock, 10_000));
     model.group.remove(membership.metadata.memberId);
-    await sleep(3_000);
+    await pause(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4", "revoked 4 lost", "assigned 4"]);
     model.commitRefusals.length = 0;
     await assert.rejects(committing, { code: "ILLEGAL_GENERATION", needsRejoin: true });
@@ -157,21 +154,21 @@ test("a commit is not retried by a member that has lost its partitions and got t
   }));
 
 test("a removed member loses its partitions, and joins again with the same id", () =>
-  inWorld(async ({ model, calls, member, sleep }) => {
+  inWorld(async ({ model, calls, member, clock }) => {
     const membership = await member();
     const { memberId } = membership.metadata;
     model.group.remove(memberId);
-    await sleep(3_000);
+    await pause(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4", "revoked 4 lost", "assigned 4"]);
     assert.equal(membership.metadata.memberId, memberId);
     assert.deepEqual(model.group.members, [memberId]);
   }));
 
 test("an error that is not retriable ends the membership; it can be joined again", () =>
-  inWorld(async ({ model, calls, failures, member, sleep, world }) => {
+  inWorld(async ({ model, calls, failures, member, clock, world }) => {
     const membership = await member();
     model.refusal = ErrorCode.GROUP_AUTHORIZATION_FAILED;
-    await sleep(3_000);
+    await pause(clock, 3_000);
     assert.deepEqual(failures, ["GROUP_AUTHORIZATION_FAILED"]);
     assert.deepEqual(calls, ["assigned 4", "revoked 4 lost"]);
     model.refusal = ErrorCode.NONE;
@@ -185,11 +182,11 @@ test("rebalances are published on the diagnostics channel", () => {
     if (isRebalance(message)) seen.push(message);
   };
   subscribe(rebalanceChannel.name, listen);
-  return inWorld(async ({ model, member, sleep }) => {
+  return inWorld(async ({ model, member, clock }) => {
     const membership = await member();
     const { memberId } = membership.metadata;
     model.group.remove(memberId);
-    await sleep(3_000);
+    await pause(clock, 3_000);
     assert.deepEqual(
       seen.map(({ kind, partitions }) => `${kind} ${partitions.length}`),
       ["assigned 4", "lost 4", "assigned 4"],

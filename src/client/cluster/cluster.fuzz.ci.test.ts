@@ -1,0 +1,3 @@
+import { testRequests } from "./cluster.fuzz.fixture.ts";
+
+testRequests(30);

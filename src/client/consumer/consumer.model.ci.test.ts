@@ -1,0 +1,3 @@
+import { testReading } from "./consumer.model.fixture.ts";
+
+testReading(40);

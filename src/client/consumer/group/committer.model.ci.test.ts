@@ -1,0 +1,3 @@
+import { testCommits } from "./committer.model.fixture.ts";
+
+testCommits(30);

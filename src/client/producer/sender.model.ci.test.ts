@@ -1,0 +1,3 @@
+import { testFaults } from "./sender.model.fixture.ts";
+
+testFaults(40);

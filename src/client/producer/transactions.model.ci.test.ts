@@ -1,0 +1,3 @@
+import { testTransactions } from "./transactions.model.fixture.ts";
+
+testTransactions(15);

@@ -1,0 +1,3 @@
+import { testSharing } from "./share-consumer.model.fixture.ts";
+
+testSharing(24);
