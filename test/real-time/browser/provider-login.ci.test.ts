@@ -165,8 +165,8 @@ test("users come back from the provider to their page, each with the own rights"
   await ada.getByRole("heading", { level: 1, name: "Topics" }).waitFor();
   assert.equal(new URL(ada.url()).search, "", "the code is gone from the address");
   await ada.getByRole("link", { name: "secrets" }).waitFor();
-  // The client asks for a new token after four fifths of its lifetime.
-  clock.skip(0.9 * TOKEN_S * 1000);
+  // A connection logs in again, with a new token, after 85 to 95 % of the token's lifetime.
+  clock.skip(0.96 * TOKEN_S * 1000);
   await eventually(nodeClock, "the token is renewed", () => renewals > 0);
   const bob = await logIn("bob", "#/topics");
   await bob.getByRole("link", { name: "news" }).waitFor();
