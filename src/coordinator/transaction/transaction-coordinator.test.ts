@@ -433,3 +433,10 @@ test("a closed coordinator leaves no timer, also if it was aborting a transactio
   await setting.pass(0);
   assert.equal(setting.clock.nextAtMs, undefined);
 });
+
+test("after a completed transaction the coordinator rests until its next check", async () => {
+  const setting = await inTransaction();
+  await setting.end(1000, 0);
+  await setting.pass(6000);
+  assert.deepEqual([setting.state, setting.clock.nextAtMs], ["CompleteCommit", 10_000]);
+});

@@ -37,7 +37,7 @@ export class CompactedLog {
   }
 
   /** Starts a process. Its cleaner runs only when a test asks for that, unless `enable` is given. */
-  async open(cleaner: Partial<CleanerSettings> = {}): Promise<void> {
+  async open(cleaner: Partial<CleanerSettings> = {}, logDirs = ["/data"]): Promise<void> {
     this.manager = LogManager.open({
       platform: this.host.start().platform,
       logger: {
@@ -46,6 +46,7 @@ export class CompactedLog {
         error: (line) => void this.lines.push(`error: ${line}`),
       },
       settings: settings("/data", {
+        logDirs,
         cleaner: { ...settings("/data").cleaner, enable: false, ...cleaner },
       }),
       nodeId: 1,

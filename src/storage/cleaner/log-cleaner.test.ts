@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
 import { transactional, ending } from "../producer-batches.fixture.ts";
-import { compactedLog, type CompactedLog } from "./compacted-log.fixture.ts";
+import { CompactedLog, compactedLog } from "./compacted-log.fixture.ts";
 import type { CleanerSettings } from "./log-cleaner.ts";
 
 /** Adds a segment for each key, with two records of it. All these segments have the same size. */
@@ -31,9 +31,11 @@ function errorsOf({ lines }: CompactedLog): string[] {
 }
 
 /** The entries of `cleaner-offset-checkpoint`. */
-async function checkpointOf({ world, host }: CompactedLog): Promise<string[]> {
+async function checkpointOf({ world, host, log }: CompactedLog): Promise<string[]> {
   await world.clock.advance(1000);
-  return String(host.disk.readWritten("/data/cleaner-offset-checkpoint")).split("\n").slice(2, -1);
+  return String(host.disk.readWritten(`${log.directory.path}/cleaner-offset-checkpoint`))
+    .split("\n")
+    .slice(2, -1);
 }
 
 function hasCleanedFiles({ host }: CompactedLog): boolean {
@@ -98,6 +100,16 @@ test("the log with the greatest share of dirty bytes is compacted first", async 
   }
   assert.deepEqual(await round(setting), [1, 0, 2]);
   assert.deepEqual(await checkpointOf(setting), ["accounts 0 6", "accounts 1 8", "accounts 2 4"]);
+});
+
+test("the checkpoint of a directory has its own logs only", async () => {
+  const setting = new CompactedLog();
+  await setting.open({}, ["/data", "/more"]);
+  await write(setting, "a");
+  setting.addPartition(1);
+  await write(setting, "a");
+  assert.deepEqual(await round(setting), [0, 1]);
+  assert.deepEqual(await checkpointOf(setting), ["accounts 1 2"]);
 });
 
 test("several threads compact different logs at once, and share the memory for keys", async () => {

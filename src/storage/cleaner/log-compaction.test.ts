@@ -15,6 +15,7 @@ import {
   logConfig,
   NOW_MS,
   openManager,
+  realFilesPlatform,
   settings,
   temporaryFolder,
   TOPIC_ID,
@@ -311,6 +312,36 @@ test("a marker stays until the millisecond of its horizon, and the end of the lo
     await compactAt(setting, nowMs);
     assert.equal(shown(setting, 4), wanted);
   }
+});
+
+test("nothing is left of the transactions of a producer that has expired", async () => {
+  const setting = await compactedLog({ deleteRetentionMs: 0 });
+  play(setting, "a@7 commit@7 b@7 abort@7 abort@7+ a");
+  setting.log.removeExpiredProducers(Infinity);
+  for (let pass = 0; pass < 3; pass++) await compactAt(setting, NOW_MS);
+  assert.equal(shown(setting, 6), "5:a");
+});
+
+test("clean segments are not read for their keys, and a turn that has time left does not end", async (t) => {
+  const setting = await compactedLog();
+  play(setting, "a | b");
+  await setting.seal();
+  const { log, world } = setting;
+  const { clock } = realFilesPlatform();
+  const pace = new CleanerPace(clock, {
+    bytesPerSecondMax: () => Infinity,
+    isStopped: () => false,
+  });
+  const [moved, nextTurn] = [t.mock.method(pace, "moved"), t.mock.method(pace, "nextTurn")];
+  const options = { pace, nowMs: NOW_MS, mapBytesMax: 1000, mapLoadFactor: 0.9 };
+  const { sizeBytes } = log.segments[0]!;
+  await world.clock.wait(new LogCompaction(log, cleanableRange(log, 1, NOW_MS)!, options).run());
+  // The keys of the second segment, the records of both, and one write.
+  assert.deepEqual(
+    moved.mock.calls.map(({ arguments: [bytes] }) => bytes / sizeBytes),
+    [1, 1, 1, 2],
+  );
+  assert.equal(nextTurn.mock.callCount(), 0);
 });
 
 test("an empty marker is removed when its producer has written again", async () => {
