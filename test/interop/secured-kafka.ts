@@ -1,19 +1,16 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Credential } from "../../src/platform/node/certificates.fixture.ts";
-import { connect } from "../../src/index.ts";
 import {
   addressesOf,
-  createScramUsers,
   listenerNames,
   prepareSecured,
   writePem,
 } from "../client/secured-settings.ts";
 import { passwords, sessionMs, type SecuredTarget } from "../client/secured-target.ts";
-import type { Broker, Product } from "./broker.ts";
+import type { Broker } from "./broker.ts";
 import { need } from "./cache.ts";
 import { startKafkaForTest } from "./kafka.ts";
-import { startMoldau } from "./moldau.ts";
 import { reservePort, reservePorts } from "./ports.ts";
 import { run } from "./processes.ts";
 
@@ -25,32 +22,22 @@ export interface SecuredKafka {
 }
 
 /** Makes certificates, starts the broker with its users, and writes down what clients need. */
-export async function startSecuredKafka(
-  folder: string,
-  product: Product = "kafka",
-): Promise<SecuredKafka> {
+export async function startSecuredKafka(folder: string): Promise<SecuredKafka> {
   const ports = await reservePorts(listenerNames);
   const controllerPort = await reservePort();
-  const isKafka = product === "kafka";
   const { settings, known } = prepareSecured(folder, {
-    product,
+    product: "kafka",
     ports: { ...ports, controller: controllerPort },
     sessionMs,
   });
-  const options = {
+  const broker = await startKafkaForTest({
     dataDir: join(folder, "data"),
-    logPath: join(folder, `${product}.log`),
+    logPath: join(folder, "kafka.log"),
     port: ports.plaintext,
     controllerPort,
     settings,
-  };
-  const broker = await (isKafka
-    ? startKafkaForTest({ ...options, formatArgs: scramArgs() })
-    : startMoldau(options));
-  if (!isKafka) {
-    await using kafka = await connect(broker.bootstrap);
-    await createScramUsers(kafka);
-  }
+    formatArgs: scramArgs(),
+  });
   const pkcs12 = await pkcs12Of(folder, known.clients.alice);
   const target: SecuredTarget = {
     ...known,
