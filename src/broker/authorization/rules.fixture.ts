@@ -118,10 +118,12 @@ const INCLUDED_IN: Readonly<Record<string, readonly string[]>> = {
   DESCRIBE: ["READ", "WRITE", "DELETE", "ALTER"],
   DESCRIBE_CONFIGS: ["ALTER_CONFIGS"],
 };
-const OPERATIONS = Object.keys(AclOperation).filter((name) => !["UNKNOWN", "ANY"].includes(name));
+export const OPERATIONS = Object.keys(AclOperation).filter(
+  (name) => !["UNKNOWN", "ANY"].includes(name),
+);
 const TYPES = Object.keys(ResourceType).filter((name) => !["UNKNOWN", "ANY"].includes(name));
 
-function includes(held: Right, needed: Right): boolean {
+export function includes(held: Right, needed: Right): boolean {
   const [operation = "", ...resource] = held.split(" ");
   const [wanted = "", ...wantedResource] = needed.split(" ");
   const including = [wanted, "ALL", ...(INCLUDED_IN[wanted] ?? [])];
