@@ -268,3 +268,8 @@ broker.test("a subject has no control characters and no reserved name", async (r
   assert.equal(await registry.register("a%20b%2Fc", A), 1);
   assert.deepEqual(await registry.ask("GET /subjects"), ["a b/c"]);
 });
+
+broker.test("only the beginning of a subject names its context", async (registry) => {
+  await registry.register("a:.stage:b", A);
+  assert.deepEqual(await registry.ask("GET /subjects?subjectPrefix=:*:a:"), ["a:.stage:b"]);
+});

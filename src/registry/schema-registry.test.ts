@@ -435,3 +435,50 @@ broker.test(
     await registry.prepare("DELETE /subjects/address", "DELETE /subjects/address?permanent=true");
   },
 );
+
+broker.test(
+  "the topic gets the records that Confluent's registry writes, and no others",
+  async (registry) => {
+    await registry.register("s", A);
+    await registry.prepare(
+      ["PUT /config/s", { compatibility: "FULL" }],
+      ["PUT /config", { compatibility: "NONE" }],
+    );
+    await registry.prepare(
+      ["PUT /mode/t", { mode: "READWRITE" }],
+      ["PUT /mode", { mode: "READWRITE" }],
+    );
+    await registry.register("t", A);
+    for (const subject of ["s", "t"]) {
+      await registry.prepare(
+        `DELETE /subjects/${subject}`,
+        `DELETE /subjects/${subject}?permanent=true`,
+      );
+    }
+    const schemaKey = (subject: string) => ({ keytype: "SCHEMA", subject, version: 1, magic: 1 });
+    const key = (keytype: string, subject: string | null) => ({ keytype, subject, magic: 0 });
+    const first = { version: 1, id: 1, schema: A, deleted: false };
+    const expected = [
+      [schemaKey("s"), { subject: "s", ...first }],
+      [key("CONFIG", "s"), { subject: "s", compatibilityLevel: "FULL" }],
+      [key("CONFIG", null), { compatibilityLevel: "NONE" }],
+      [key("MODE", "t"), { subject: "t", mode: "READWRITE" }],
+      [key("MODE", null), { mode: "READWRITE" }],
+      [schemaKey("t"), { subject: "t", ...first }],
+      [key("DELETE_SUBJECT", "s"), { subject: "s", version: 1 }],
+      [schemaKey("s"), null],
+      [key("CONFIG", "s"), null],
+      [key("DELETE_SUBJECT", "t"), { subject: "t", version: 1 }],
+      [schemaKey("t"), null],
+      [key("MODE", "t"), null],
+    ];
+    await using kafka = await broker.connect();
+    const consumer = kafka.consume("_schemas", { from: "earliest" });
+    const found: unknown[] = [];
+    for (let records; (records = await consumer.poll(1000)).length > 0;) {
+      for (const one of records)
+        found.push([one.key, one.value].map((text) => JSON.parse(String(text))));
+    }
+    assert.deepEqual(found, expected);
+  },
+);

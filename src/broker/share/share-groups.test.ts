@@ -248,7 +248,10 @@ node.test(
 node.test("a share partition ends with its topic", async () => {
   const key = await newKey();
   const watched = watchEnd(await sharedOf(node, key));
-  await node.send(deleteTopicsRequest, deleteTopicsResponse, 5, { topicNames: [key.groupId], timeoutMs: 1000 });
+  await node.send(deleteTopicsRequest, deleteTopicsResponse, 5, {
+    topicNames: [key.groupId],
+    timeoutMs: 1000,
+  });
   await eventually(node.world.clock, "the share partition has ended", () => watched.isOver);
   assert.equal(await errorOf(key), "UNKNOWN_TOPIC_ID");
 });

@@ -119,6 +119,7 @@ export class Scene {
       settings: () => this.settings,
       store: (written) => this.#store(written),
       writeDeadLetters: async (letters) => {
+        if (letters.length === 0) this.letters.push("a write without letters");
         this.letters.push(
           ...letters.map((one) => `${one.offset} x${one.deliveryCount} ${one.reason}`),
         );

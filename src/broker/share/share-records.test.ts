@@ -165,3 +165,10 @@ test("changes are stored in the order of their offsets", () => {
   const changes = [3, 1, 2].map((offset) => ({ offset, state: ACKNOWLEDGED }));
   assert.deepEqual(records.describe(changes).batches, batchesOf("1-3 acknowledged"));
 });
+
+test("records that are archived behind a gap keep their offsets", () => {
+  const records = recordsFrom(0);
+  records.acquire(0, 0, lock, Infinity);
+  records.archive(3, 4);
+  assert.deepEqual([records.endOffset, records.describe([]).deliveryCompleteCount], [5, 4]);
+});
