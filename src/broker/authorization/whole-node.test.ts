@@ -298,7 +298,10 @@ async function allowOnly(right: Right): Promise<void> {
 
 const rights = [
   ...OPERATIONS.flatMap((operation) => [`${operation} TOPIC t`, `${operation} CLUSTER`]),
-  ...["ALL TOPIC another", "ALL GROUP t", "ALTER_CONFIGS GROUP t", "ALTER GROUP t"],
+  "ALL TOPIC another",
+  "ALL GROUP t",
+  "ALTER_CONFIGS GROUP t",
+  "ALTER GROUP t",
 ] as Right[];
 
 for (const right of rights) {
