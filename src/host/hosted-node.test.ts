@@ -40,6 +40,24 @@ test("the addresses for clients have the port that the node got", () =>
     assert.deepEqual(hosted.controllers, [{ host: "localhost", port: 9093 }]);
   }));
 
+test("each of several listeners on port 0 has its own port in these addresses", () =>
+  withNode(
+    [
+      "listeners=PLAINTEXT://127.0.0.1:0,OTHER://127.0.0.1:0,CONTROLLER://:9093",
+      "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,OTHER:PLAINTEXT,CONTROLLER:PLAINTEXT",
+    ],
+    async ({ hosted }) => {
+      const bound = hosted.node.listeners
+        .filter(({ kind }) => kind !== "controller")
+        .map(({ port }) => port);
+      assert.equal(new Set(bound).size, 2);
+      assert.deepEqual(
+        hosted.bootstrap.map(({ port }) => port),
+        bound,
+      );
+    },
+  ));
+
 test("at a stop the services close, the newest first, while the node still listens", () =>
   withNode([], async ({ hosted, listens }) => {
     const closed: string[] = [];

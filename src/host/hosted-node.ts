@@ -49,9 +49,11 @@ export class HostedNode {
 
   /** The addresses for clients; none on a node that is only a controller. */
   get bootstrap(): readonly Address[] {
-    return listenersForClients(this.config).map(({ host, port }) =>
-      reachable({ host, port: port === 0 ? this.node.port : port }),
-    );
+    const { listeners, port: firstPort } = this.node;
+    return listenersForClients(this.config).map(({ name, host, port }) => {
+      const boundPort = listeners.find((bound) => bound.name === name)?.port ?? firstPort;
+      return reachable({ host, port: port === 0 ? boundPort : port });
+    });
   }
 
   /** The addresses for brokers and other controllers. */
