@@ -1,13 +1,16 @@
 /** `npm run release-check [-- PART…]`: everything that is too slow for `.ci/run`, and seeds that no run has had. */
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
-import { printResult, readArguments, refuseUsage, root, wholeNumberOf } from "./lib.ts";
+import { printResult, readArguments, refuseUsage, root, run, wholeNumberOf } from "./lib.ts";
 
 interface Part {
   readonly about: string;
   /** The npm scripts with their arguments. They run side by side. */
   readonly commands: (seed: number) => readonly (readonly string[])[];
 }
+
+/** Besides the toolchains of the interop suite. */
+const PROGRAMS = ["kcat", "chromium-headless-shell", "zsh", "fish"];
 
 /** The fixed seeds of the tests are far below. */
 const NEW_SEED_MIN = 100_000;
@@ -94,6 +97,8 @@ const chosen = new Map<string, Part>();
 for (const name of positionals.length === 0 ? parts.keys() : positionals) {
   chosen.set(name, await partNamed(name));
 }
+
+await run("bash", [".ci/install-programs", ...PROGRAMS]);
 
 const lines: string[] = [];
 let failed = 0;
