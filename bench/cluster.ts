@@ -12,7 +12,7 @@ import type { Broker, Product } from "../test/interop/broker.ts";
 import { root } from "../test/interop/cache.ts";
 import { startKafka } from "../test/interop/kafka.ts";
 import { startMoldau } from "../test/interop/moldau.ts";
-import { reservePort } from "../test/interop/ports.ts";
+import { reservePort } from "../test/real-time/ports.fixture.ts";
 import { goalText, reached, type Measured, type Metric } from "./figures.ts";
 import { producerPerformance } from "./java-load.ts";
 import { cpuSeconds } from "./processes.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Product } from "../test/interop/broker.ts";
 import { prepareKafka } from "../test/interop/kafka.ts";
 import { prepareMoldau } from "../test/interop/moldau.ts";
-import { reservePort } from "../test/interop/ports.ts";
+import { reservePort } from "../test/real-time/ports.fixture.ts";
 import type { StartingFigure } from "./figures.ts";
 import {
   createTopicError,

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync }
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { root } from "../test/interop/cache.ts";
-import { reservePort } from "../test/interop/ports.ts";
+import { reservePort } from "../test/real-time/ports.fixture.ts";
 import { cpuSeconds, residentMegabytes } from "./processes.ts";
 import { printConditions, printTable, saveTable, summary } from "./report.ts";
 import { produceOnce, until } from "./start-figures.ts";

@@ -4,7 +4,7 @@ import { makeAuthority } from "../src/platform/node/certificates.fixture.ts";
 import type { Broker, Product } from "../test/interop/broker.ts";
 import { startKafka } from "../test/interop/kafka.ts";
 import { startMoldau } from "../test/interop/moldau.ts";
-import { reservePort } from "../test/interop/ports.ts";
+import { reservePort } from "../test/real-time/ports.fixture.ts";
 import type { StartingFigure } from "./figures.ts";
 import { consumerPerformance, producerPerformance, type LoadTarget } from "./java-load.ts";
 import { costOf } from "./processes.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { errorName, ErrorCode } from "../protocol/error-code.ts";
 import type { ConsumerGroupHeartbeatResponseInput } from "../protocol/messages/consumer-group-heartbeat.ts";
-import { SimulatedCluster } from "./cluster.fixture.ts";
+import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
 import type { RunningNode } from "./node.ts";
 
 /** Sends a heartbeat of the consumer protocol to the coordinator of the group `g`. */

@@ -4,7 +4,7 @@ import type { InputOf, ValueOf, AnyMessage } from "../protocol/schema.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
-import { SimulatedCluster, type SimulatedClusterOptions } from "../server/cluster.fixture.ts";
+import { SimulatedCluster, type SimulatedClusterOptions } from "./simulated-cluster.fixture.ts";
 import type { RunningNode } from "../server/node.ts";
 import type { RawClient } from "../server/raw-client.fixture.ts";
 import type { SimHost, SimWorld } from "./sim-platform.ts";

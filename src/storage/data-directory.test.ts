@@ -4,10 +4,10 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
-import { gunzipSync } from "node:zlib";
 import type { LogConfig } from "../config/log-config.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
 import { batchesIn, type RecordBatchView } from "../records/record-batch.ts";
+import { unpackSamples } from "../simulator/sample-archive.fixture.ts";
 import { OffsetIndex } from "./offset-index.ts";
 import { decodeProducerSnapshot } from "./producer-snapshot.ts";
 import { readMetaProperties } from "./meta-properties.ts";
@@ -100,27 +100,9 @@ const expected: Expected = JSON.parse(
   fs.readFileSync(path.join(fixtures, "data-directory.json"), "utf8"),
 );
 
-const TAR_BLOCK_BYTES = 512;
-const archive = gunzipSync(fs.readFileSync(path.join(fixtures, "data-directory.tar.gz")));
-
-/** Copies a tree out of the tar archive, which has only folders and plain files with short names. */
 function unpack(t: TestContext, tree: "clean" | "killed"): string {
   const folder = temporaryFolder(t);
-  const field = (at: number, length: number): string =>
-    archive.toString("latin1", at, at + length).split("\0")[0]!;
-  for (let at = 0; archive[at] !== 0;) {
-    const name = field(at, 100);
-    const sizeBytes = Number.parseInt(field(at + 124, 12), 8);
-    const modifiedSeconds = Number.parseInt(field(at + 136, 12), 8);
-    const isFolder = field(at + 156, 1) === "5";
-    const content = archive.subarray(at + TAR_BLOCK_BYTES, at + TAR_BLOCK_BYTES + sizeBytes);
-    at += TAR_BLOCK_BYTES * (1 + Math.ceil(sizeBytes / TAR_BLOCK_BYTES));
-    if (!name.startsWith(tree)) continue;
-    const file = path.join(folder, name);
-    if (isFolder) fs.mkdirSync(file, { recursive: true });
-    else fs.writeFileSync(file, content);
-    fs.utimesSync(file, modifiedSeconds, modifiedSeconds);
-  }
+  unpackSamples(folder);
   return path.join(folder, tree);
 }
 

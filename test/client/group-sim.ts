@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { ModelCoordinator } from "../../src/client/group/epoch/model-coordinator.fixture.ts";
 import type { MembershipOptions } from "../../src/client/group/membership.ts";
-import { SimulatedCluster } from "../../src/server/cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
 import { pause } from "../../src/simulator/eventually.fixture.ts";
 import { SimWorld } from "../../src/simulator/sim-platform.ts";
 import { partitionsOf } from "./group-scene.ts";

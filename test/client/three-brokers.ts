@@ -1,5 +1,5 @@
 import type { ClientPlatform } from "../../src/client/cluster/cluster.ts";
-import { SimulatedCluster } from "../../src/server/cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
 import { ANY_HOST, type SimNetwork } from "../../src/simulator/sim-network.ts";
 import { machinePlatform } from "../real-time/client/machine.fixture.ts";
 import {

@@ -4,7 +4,7 @@ import { singleNodeSettings } from "../recordings/surroundings.ts";
 import { type Broker, type BrokerOptions, waitUntilReady } from "./broker.ts";
 import { classArchive, here, javaClassPath } from "./cache.ts";
 import { QUICK_JVM } from "./jvm.ts";
-import { reservePort } from "./ports.ts";
+import { reservePort } from "../real-time/ports.fixture.ts";
 import { run, start } from "./processes.ts";
 
 /** What Kafka's start script gives the virtual machine: 1 GB of heap and these. */

@@ -6,7 +6,7 @@ import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { untilStarted, waitUntilReady, type Product } from "./broker.ts";
 import { KAFKA_CLUSTER_ID, prepareKafka, quickKafkaJvm, SMALL_HEAP } from "./kafka.ts";
 import { prepareMoldau } from "./moldau.ts";
-import { reservePort } from "./ports.ts";
+import { reservePort } from "../real-time/ports.fixture.ts";
 import { start, type Running } from "./processes.ts";
 
 const START_MS_MAX = 300_000;

@@ -11,7 +11,7 @@ import { passwords, sessionMs, type SecuredTarget } from "../client/secured-targ
 import type { Broker } from "./broker.ts";
 import { need } from "./cache.ts";
 import { startKafkaForTest } from "./kafka.ts";
-import { reservePort, reservePorts } from "./ports.ts";
+import { reservePort, reservePorts } from "../real-time/ports.fixture.ts";
 import { run } from "./processes.ts";
 
 /** A broker with a listener for each way to connect, and what a client needs to know of it. */

@@ -15,7 +15,7 @@ import {
   electLeadersRequest,
   electLeadersResponse,
 } from "../../src/protocol/messages/elect-leaders.ts";
-import { SimulatedCluster } from "../../src/server/cluster.fixture.ts";
+import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
 import type { RunningNode } from "../../src/server/node.ts";
 import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";

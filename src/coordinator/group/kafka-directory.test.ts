@@ -1,11 +1,10 @@
 /** The partitions of `__consumer_offsets` that Apache Kafka 4.4 wrote. */
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
+import { sampleFiles } from "../../simulator/sample-archive.fixture.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { batchesIn, stampBatch } from "../../records/record-batch.ts";
 import { endMarkerBatch } from "../runtime/end-marker.ts";
@@ -29,20 +28,14 @@ const facts: { readonly trees: Readonly<Record<string, Tree>> } = JSON.parse(
   readFileSync(join(fixture, "data-directory.json"), "utf8"),
 );
 
-const folder = mkdtempSync(join(tmpdir(), "moldau-groups-"));
-after(() => rmSync(folder, { recursive: true }));
-
 function pathOf(tree: string, partition: number): string {
   return `${tree}/__consumer_offsets-${partition}/${"0".repeat(20)}.log`;
 }
 
-const paths = Object.keys(facts.trees).flatMap((tree) =>
-  Array.from({ length: PARTITIONS }, (_, partition) => pathOf(tree, partition)),
-);
-execFileSync("tar", ["xzf", join(fixture, "data-directory.tar.gz"), "-C", folder, ...paths]);
+const files = sampleFiles();
 
 function logOf(tree: string, partition: number): Buffer {
-  return readFileSync(join(folder, pathOf(tree, partition)));
+  return files.get(pathOf(tree, partition))!;
 }
 
 function open(tree: string): World {

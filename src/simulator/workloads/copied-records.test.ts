@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimulatedCluster } from "../../server/cluster.fixture.ts";
+import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
 import { connectTo } from "../cluster/cluster-client.fixture.ts";
 import { ClientTopic } from "../history/client-history.ts";
 import { History } from "../history/history.ts";

@@ -12,7 +12,7 @@ import { users } from "../../recordings/authorization/rights.ts";
 import { runProbes } from "../../recordings/authorization/runner.ts";
 import type { Product } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { reservePorts } from "../ports.ts";
+import { reservePorts } from "../../real-time/ports.fixture.ts";
 import { confirmRecording } from "../recording.ts";
 
 const name = "authorization";

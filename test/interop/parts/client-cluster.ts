@@ -5,7 +5,7 @@ import type { Broker } from "../broker.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import { runNodeTests } from "../node-tests.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { reservePort } from "../ports.ts";
+import { reservePort } from "../../real-time/ports.fixture.ts";
 
 const name = "client-cluster";
 const files = ["test/client/admin-brokers.test.ts"];

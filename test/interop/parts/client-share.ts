@@ -9,7 +9,7 @@ import type { Broker } from "../broker.ts";
 import { javaToolArgs } from "../java.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { reservePort } from "../ports.ts";
+import { reservePort } from "../../real-time/ports.fixture.ts";
 import { start, type Running } from "../processes.ts";
 import { startCluster } from "./client-cluster.ts";
 

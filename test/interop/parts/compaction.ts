@@ -4,7 +4,7 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually, pause } from "../../../src/simulator/eventually.fixture.ts";
 import type { Broker, Product } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { reservePort } from "../ports.ts";
+import { reservePort } from "../../real-time/ports.fixture.ts";
 
 const name = "compaction";
 const topic = "compacted";

@@ -5,7 +5,7 @@ import { here, javaConnectClassPath } from "../cache.ts";
 import { QUICK_JVM } from "../jvm.ts";
 import { runNodeTests } from "../node-tests.ts";
 import type { Part } from "../part.ts";
-import { reservePort } from "../ports.ts";
+import { reservePort } from "../../real-time/ports.fixture.ts";
 import { start } from "../processes.ts";
 
 const name = "connect";

@@ -5,7 +5,7 @@ import { fileOf, recordingText } from "../../recordings/differential/recording.t
 import { runScenarios, settingsAt } from "../../recordings/differential/runner.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
-import { reservePorts } from "../ports.ts";
+import { reservePorts } from "../../real-time/ports.fixture.ts";
 import { confirmRecording } from "../recording.ts";
 
 const name = "differential";

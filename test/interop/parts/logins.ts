@@ -17,7 +17,7 @@ import { quickKafkaJvm } from "../kafka.ts";
 import { KAFKA_CLUSTER_ID } from "../kafka.ts";
 import { prepareMoldau } from "../moldau.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { reservePort, reservePorts } from "../ports.ts";
+import { reservePort, reservePorts } from "../../real-time/ports.fixture.ts";
 import { run, start, type Running } from "../processes.ts";
 
 const name = "logins";

@@ -5,7 +5,7 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { pause } from "../../../src/simulator/eventually.fixture.ts";
 import type { Broker } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { reservePort } from "../ports.ts";
+import { reservePort } from "../../real-time/ports.fixture.ts";
 import {
   QUICK_SESSIONS,
   recordsToCount,

@@ -5,7 +5,7 @@ import type { Broker, Product } from "../broker.ts";
 import { javaClient } from "../cache.ts";
 import { javaProgram } from "../java.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
-import { reservePort } from "../ports.ts";
+import { reservePort } from "../../real-time/ports.fixture.ts";
 import { run } from "../processes.ts";
 import { beginGroups, continueGroups } from "./swap-groups.ts";
 

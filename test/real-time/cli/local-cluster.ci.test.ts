@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { freePorts } from "../free-ports.fixture.ts";
+import { reservePort } from "../ports.fixture.ts";
 import { connect } from "../../../src/client/index.ts";
 import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
@@ -65,7 +65,7 @@ test("all nodes have the listeners of the settings, with TLS and logins", async 
   const { cert, key } = authority.issue({ commonName: "node", names: ["localhost", "127.0.0.1"] });
   writeFileSync(join(folder, "node.pem"), cert + key);
   writeFileSync(join(folder, "ca.pem"), authority.cert);
-  const port = await freePorts(6);
+  const port = await reservePort(6);
   const login = "org.apache.kafka.common.security.plain.PlainLoginModule required";
   const settings = join(folder, "server.properties");
   writeFileSync(

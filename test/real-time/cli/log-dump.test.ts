@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { after, before, test } from "node:test";
+import { unpackSamples } from "../../../src/simulator/sample-archive.fixture.ts";
 import { jsonLines, moldauHere, scratchFolder } from "../../cli/moldau.fixture.ts";
 
 /** A data folder written by Apache Kafka 4.4, with its contents. */
@@ -38,7 +38,7 @@ const { trees } = JSON.parse(readFileSync(join(fixture, "data-directory.json"), 
 };
 
 before(() => {
-  execFileSync("tar", ["xzf", join(fixture, "data-directory.tar.gz"), "-C", scratch.path]);
+  unpackSamples(scratch.path);
 });
 after(() => scratch.remove());
 

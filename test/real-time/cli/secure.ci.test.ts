@@ -4,7 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { freePorts } from "../free-ports.fixture.ts";
+import { reservePort } from "../ports.fixture.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { moldauOnMachine, startBroker, type BrokerProcess } from "./process.fixture.ts";
 
@@ -27,7 +27,7 @@ async function topicsOf(user: string): Promise<{ code: number; stderr: string }>
 }
 
 test("moldau secure makes TLS and logins for a node and for a cluster, and keeps users", async () => {
-  const port = await freePorts(3);
+  const port = await reservePort(3);
   const made = await moldauOnMachine(["secure", "--data", data, "--port", String(port)]);
   assert.equal(made.code, 0, made.stderr);
   for (const name of readdirSync(secure)) {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { freePorts } from "../free-ports.fixture.ts";
+import { reservePort } from "../ports.fixture.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { moldauOnMachine, startBroker, type BrokerProcess } from "./process.fixture.ts";
 
@@ -18,7 +18,7 @@ after(async () => {
 const hosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
 
 test("three nodes that start in copies of their folders are a cluster", async () => {
-  const port = await freePorts(3);
+  const port = await reservePort(3);
   const cluster = join(scratch.path, "cluster");
   const args = ["secure", "--data", cluster];
   const made = await moldauOnMachine([

@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "../free-ports.fixture.ts";
+import { reservePort } from "../ports.fixture.ts";
 import { startBroker, type BrokerProcess } from "./process.fixture.ts";
 
 const CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw";
@@ -18,7 +18,7 @@ export class ThreeNodes implements AsyncDisposable {
   }
 
   static async start(folder: string): Promise<ThreeNodes> {
-    const cluster = new ThreeNodes(folder, await freePorts(2 * IDS.length));
+    const cluster = new ThreeNodes(folder, await reservePort(2 * IDS.length));
     for (const id of IDS) fs.writeFileSync(cluster.fileOf(id), cluster.#settingsOf(id));
     const started = await Promise.allSettled(IDS.map((id) => cluster.start(id)));
     const failed = started.find((one) => one.status === "rejected");

@@ -3,7 +3,7 @@ import type { RestartingBroker } from "../../client/restarting-broker.ts";
 import { realTarget, uniqueName, type Target } from "../../client/target.ts";
 import type { Broker } from "../../interop/broker.ts";
 import { SMALL_HEAP, startKafkaForTest } from "../../interop/kafka.ts";
-import { reservePort } from "../../interop/ports.ts";
+import { reservePort } from "../ports.fixture.ts";
 
 const SETTINGS = {
   "group.initial.rebalance.delay.ms": "0",

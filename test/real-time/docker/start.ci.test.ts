@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import { once } from "node:events";
 import { afterEach, test } from "node:test";
 
-import { freePorts } from "../free-ports.fixture.ts";
+import { reservePort } from "../ports.fixture.ts";
 import { connect } from "../../../src/client/index.ts";
 import {
   Image,
@@ -49,7 +49,7 @@ test("the image has kafka-storage, which the script of Testcontainers for Go run
 for (const index of testcontainersStarters(0).keys()) {
   const name = testcontainersStarters(0)[index]?.name ?? "";
   test(`${name}: starts and serves`, async () => {
-    const port = await freePorts(3);
+    const port = await reservePort(3);
     const starter = testcontainersStarters(port)[index];
     assert.ok(starter);
     const image = new Image(true);
@@ -77,7 +77,7 @@ function composeVariables(node: number, portOf: (node: number, port: number) => 
 }
 
 test("the nodes of compose.yaml form a cluster", async () => {
-  const first = [await freePorts(3), await freePorts(3), await freePorts(3)];
+  const first = [await reservePort(3), await reservePort(3), await reservePort(3)];
   const ports = [9092, 9093, 19_092];
   const portOf = (node: number, port: number): number => first[node - 1]! + ports.indexOf(port);
   const nodes = [1, 2, 3].map((node) =>
@@ -91,7 +91,7 @@ test("the nodes of compose.yaml form a cluster", async () => {
 });
 
 test("the image's command becomes one process, which a signal stops cleanly", async () => {
-  const port = await freePorts(3);
+  const port = await reservePort(3);
   const image = new Image(true);
   const advertised = { KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://localhost:${port}` };
   const child = image.start("etc/kafka/docker/run", {

@@ -16,7 +16,12 @@ const program = `
 `;
 
 test("too many open files are neither a device failure nor a full disk", () => {
-  const args = ["--input-type=module", "-e", program, join(import.meta.dirname, "disk.ts")];
+  const args = [
+    "--input-type=module",
+    "-e",
+    program,
+    join(import.meta.dirname, "../../../src/platform/node/disk.ts"),
+  ];
   const command = 'ulimit -n 60; exec "$0" "$@"';
   const output = execFileSync("sh", ["-c", command, process.execPath, ...args], {
     encoding: "utf8",

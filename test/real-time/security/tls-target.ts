@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeAuthority, type Credential } from "../../../src/platform/node/certificates.fixture.ts";
-import { reservePorts } from "../../interop/ports.ts";
+import { reservePorts } from "../ports.fixture.ts";
 import {
   listeners as plainListeners,
   listenerSettings,

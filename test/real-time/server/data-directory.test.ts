@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { unpackSamples } from "../../../src/simulator/sample-archive.fixture.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import type { Clock } from "../../../src/platform/clock.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
@@ -92,7 +92,7 @@ interface Opened {
 
 async function open(t: TestContext, name: "clean" | "killed"): Promise<Opened> {
   const folder = mkdtempSync(join(tmpdir(), "moldau-sample-"));
-  execFileSync("tar", ["xzf", join(fixture, "data-directory.tar.gz"), "-C", folder]);
+  unpackSamples(folder);
   const { config } = loadNodeConfig({
     dataDirectory: join(folder, name),
     flags: {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { unpackSamples } from "../../../src/simulator/sample-archive.fixture.ts";
 import type { BrokerConfig } from "../../../src/config/broker-config.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import type { ClusterRecord } from "../../../src/metadata/cluster-record.ts";
@@ -440,11 +440,9 @@ test("a crash in the middle of a large topic aborts it, and it can be created ag
 });
 
 test("after a start from Apache Kafka's directories every partition has a leader", async (t) => {
-  const fixture = join(import.meta.dirname, "../../fixtures/data-directory");
   for (const tree of ["clean", "killed"]) {
     const folder = folderFor(t);
-    const archive = join(fixture, "data-directory.tar.gz");
-    execFileSync("tar", ["xzf", archive, "-C", folder, tree]);
+    unpackSamples(folder);
     const running = await start(join(folder, tree));
     const { image } = running.roles.quorum;
     assert.equal(image.topicsById.size, 6);

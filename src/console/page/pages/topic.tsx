@@ -9,7 +9,7 @@ import { Icon } from "../parts/common/icons.tsx";
 import { Card, Facts, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { ProduceDialog } from "../parts/messages/produce-dialog.tsx";
 import { ReplayDialog } from "../parts/messages/replay-dialog.tsx";
-import { TopicNote } from "../parts/topics/topic-note.tsx";
+import { TopicNote } from "../parts/topics/topic-description.tsx";
 import { TopicSelect } from "../parts/common/topic-select.tsx";
 import { StateBadge } from "../parts/groups/state-badge.tsx";
 import { AsCode } from "../parts/code/code.tsx";

@@ -6,11 +6,11 @@ import { errorName } from "../protocol/error-code.ts";
 import { apiOf } from "../protocol/apis.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../protocol/schema.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
-import { eventually, pause } from "../simulator/eventually.fixture.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { eventually, pause } from "./eventually.fixture.ts";
+import { SimWorld } from "./sim-platform.ts";
 import { silentLogger, type Logger } from "../telemetry/logger.ts";
-import { RawClient } from "./raw-client.fixture.ts";
-import { startNode, type RunningNode } from "./node.ts";
+import { RawClient } from "../server/raw-client.fixture.ts";
+import { startNode, type RunningNode } from "../server/node.ts";
 
 const CLUSTER_ID = "kqRcYTpmTYqc3Vb-Q2Zt0A";
 const IDS = [1, 2, 3];
