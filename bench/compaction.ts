@@ -8,7 +8,7 @@ import type { Kafka } from "../src/client/kafka.ts";
 import { loadNodeConfig } from "../src/config/node-config.ts";
 import { nodePlatform } from "../src/platform/node/platform.ts";
 import { startNode } from "../src/server/node.ts";
-import { silentLogger } from "../src/telemetry/logger.ts";
+import { silentLogger } from "../src/logging/logger.ts";
 import { root } from "../test/interop/cache.ts";
 import { printConditions, printTable, saveTable, valueText } from "./report.ts";
 

@@ -8,7 +8,7 @@ import { nodeHostPlatform } from "../../src/platform/node/host-platform.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { startNode } from "../../src/server/node.ts";
-import { silentLogger } from "../../src/telemetry/logger.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
 
 const { values } = parseArgs({
   options: { folder: { type: "string" }, console: { type: "string", default: "on" } },

@@ -8,7 +8,7 @@ import { brokerSettingsByName } from "../../src/config/broker-settings.ts";
 import { consoleApp, stateRoutes } from "../../src/console/console-app.ts";
 import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metrics.ts";
 import { registryApp } from "../../src/registry/registry-app.ts";
-import { silentLogger } from "../../src/telemetry/logger.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
 import { root } from "../lib.ts";
 import { addExports } from "./exports.ts";
 import { addNames, LIST_FILE, listText, parseList, type NameList } from "./name-list.ts";

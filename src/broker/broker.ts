@@ -12,7 +12,7 @@ import type { ConnectionSecurity } from "../wire/authentication.ts";
 import type { Random } from "../platform/random.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import type { LogManager } from "../storage/log-manager.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { ControllerChannel } from "./controller/controller-channel.ts";
 import { DirectoryAssignments } from "./controller/directory-assignments.ts";
 import { SettingsWithoutEffect } from "./controller/settings-without-effect.ts";

@@ -208,7 +208,7 @@ export {
   type LoggerLike,
   type LogMethods,
 } from "./logger.ts";
-export type { LogFields, Logger, LogLevel } from "../telemetry/logger.ts";
+export type { LogFields, Logger, LogLevel } from "../logging/logger.ts";
 export {
   json,
   SchemaError,

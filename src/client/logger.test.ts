@@ -3,7 +3,7 @@ import { Console } from "node:console";
 import { PassThrough } from "node:stream";
 import { test } from "node:test";
 import pino from "pino";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { createLogger, loggerOf, type LoggerLike } from "./logger.ts";
 
 /** Writes a line of each level, with and without fields. */

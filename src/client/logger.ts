@@ -6,7 +6,7 @@ import {
   type LogFields,
   type Logger,
   type LogLevel,
-} from "../telemetry/logger.ts";
+} from "../logging/logger.ts";
 import { clientError, type KafkaError } from "./errors.ts";
 import type { Named, TypeOf } from "./options/kind.ts";
 import { callback, flag, oneOf, unchecked } from "./options/kinds.ts";

@@ -1,7 +1,7 @@
 import { Hono } from "hono";
 import { messageOf } from "../core/errors.ts";
 import type { Disk } from "../platform/disk.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { ConsoleState } from "./state/console-state.ts";
 import { TextStream } from "./http/event-stream.ts";
 import { below } from "./clusters/cluster-address.ts";

@@ -15,7 +15,7 @@ import { ANY_HOST } from "../simulator/sim-network.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
 import { LogManager } from "../storage/log-manager.ts";
 import { storageSettingsOf } from "../storage/storage-settings.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { FakeBroker } from "../wire/fake-broker.fixture.ts";
 import { Controller } from "./controller.ts";
 import { brokerHeartbeat } from "./decisions/broker-heartbeat.ts";

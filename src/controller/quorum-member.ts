@@ -17,7 +17,7 @@ import { BATCH_BYTES_MAX } from "../raft/snapshot.ts";
 import type { RaftListener } from "../raft/state-machine.ts";
 import { VoterSet, type VoterEndpoint } from "../raft/voter-set.ts";
 import type { LogManager } from "../storage/log-manager.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { SnapshotTrigger } from "./snapshot-trigger.ts";
 
 export interface QuorumMemberOptions {

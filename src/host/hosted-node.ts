@@ -1,7 +1,7 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { nodeListeners, type Listener } from "../config/listeners.ts";
 import { startNode, type NodeOptions, type RunningNode } from "../server/node.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 
 export interface Address {
   readonly host: string;

@@ -1,7 +1,7 @@
 import { isWrongLogin } from "../console/sessions/wrong-login.ts";
 import type { HttpServer } from "../platform/http-server.ts";
 import { registryServer } from "../registry/registry-server.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { ConsoleAccess } from "./console/console-access.ts";
 import { addressText } from "./console/node-addresses.ts";
 

@@ -23,7 +23,7 @@ import type { Platform } from "../platform/platform.ts";
 import { LogManager } from "../storage/log-manager.ts";
 import type { Log } from "../storage/log.ts";
 import { logConfig, settings } from "../storage/storage.fixture.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { FakeBroker } from "../wire/fake-broker.fixture.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
 import { ProcessWatch } from "../wire/process-watch.ts";

@@ -7,7 +7,7 @@ import type { Random } from "../platform/random.ts";
 import { BatchBuilder } from "../records/build.ts";
 import type { RefusedAppend } from "../storage/append.ts";
 import type { Log } from "../storage/log.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { buildControlRecords, type ControlRecord } from "./control-records.ts";
 import { LogOutline, type OffsetAndEpoch } from "./epochs.ts";
 import {

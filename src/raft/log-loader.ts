@@ -1,7 +1,7 @@
 import { ErrorCode } from "../protocol/error-code.ts";
 import { batchesIn, type RecordBatchView } from "../records/record-batch.ts";
 import type { Log } from "../storage/log.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { readControlRecords, type ControlRecord } from "./control-records.ts";
 import type { OffsetAndEpoch } from "./epochs.ts";
 import { MetadataLogError } from "./errors.ts";

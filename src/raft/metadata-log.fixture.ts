@@ -8,7 +8,7 @@ import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
 import { LogManager } from "../storage/log-manager.ts";
 import type { Log } from "../storage/log.ts";
 import { logConfig, settings } from "../storage/storage.fixture.ts";
-import { createLogger, silentLogger, type Logger } from "../telemetry/logger.ts";
+import { createLogger, silentLogger, type Logger } from "../logging/logger.ts";
 import { buildControlRecords, type ControlRecord } from "./control-records.ts";
 import type { OffsetAndEpoch } from "./epochs.ts";
 import { LogLoader } from "./log-loader.ts";

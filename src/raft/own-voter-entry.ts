@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../platform/clock.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { Raft } from "./raft.ts";
 import { sameEntry } from "./voter-changes.ts";
 import type { VoterRequests } from "./voter-requests.ts";

@@ -15,7 +15,7 @@ import {
 import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { voteRequest, voteResponse } from "../protocol/messages/vote.ts";
 import { ProtocolError } from "../protocol/protocol-error.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { apiCall } from "../wire/api-call.ts";
 import type { ProcessWatch, WatchProcess } from "../wire/process-watch.ts";
 import type { OutboundRequest, RaftResponse, VoteRequest } from "./messages.ts";

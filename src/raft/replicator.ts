@@ -2,7 +2,7 @@ import { MoldauError } from "../core/errors.ts";
 import type { Clock } from "../platform/clock.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { batchesIn } from "../records/record-batch.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { OffsetAndEpoch } from "./epochs.ts";
 import type { LogLoader } from "./log-loader.ts";
 import type { LogWriter } from "./log-writer.ts";

@@ -1,7 +1,7 @@
 import { Hono, type Context } from "hono";
 import { moldauVersion } from "../core/version.ts";
 import type { SchemaType } from "../schemas/schema-format.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { RegistryError, schemaNotFound, subjectNotFound } from "./registry-error.ts";
 import { isSet, pageOf, schemaRequest, subjectOf, versionOf } from "./registry-requests.ts";
 import { isForbidden } from "./registry-log.ts";

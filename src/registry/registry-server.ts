@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { Hono } from "hono";
 import { messageOf } from "../core/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { registryApp } from "./registry-app.ts";
 import { RegistryLog } from "./registry-log.ts";
 import { SchemaRegistry } from "./schema-registry.ts";

@@ -5,7 +5,7 @@ import "../schemas/compatibility/comparable-avro.ts";
 import "../schemas/compatibility/comparable-json.ts";
 import "../schemas/compatibility/comparable-protobuf.ts";
 import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
-import { silentLogger, type Logger } from "../telemetry/logger.ts";
+import { silentLogger, type Logger } from "../logging/logger.ts";
 import { SCHEMAS_TOPIC } from "./registry-records.ts";
 import { registryServer, type RegistryAccess, type RegistryServer } from "./registry-server.ts";
 

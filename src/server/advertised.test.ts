@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { loadNodeConfig, type NodeFlags } from "../config/node-config.ts";
 import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { startNode } from "./node.ts";
 import { RawClient } from "./raw-client.fixture.ts";
 

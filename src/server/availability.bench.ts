@@ -23,7 +23,7 @@ import { metadataRequest } from "../protocol/messages/metadata.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import type { AnyMessage, InputOf } from "../protocol/schema.ts";
 import { buildBatch } from "../records/build.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { startNode } from "./node.ts";
 import { RawClient } from "./raw-client.fixture.ts";
 

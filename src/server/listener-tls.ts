@@ -3,7 +3,7 @@ import { messageOf } from "../core/errors.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Listener, TlsServerOptions } from "../platform/network.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { certificatesOf, storeFiles } from "./key-stores.ts";
 
 /** How often the files with certificates are looked at. */

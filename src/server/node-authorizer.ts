@@ -2,7 +2,7 @@ import { authorizerSettingsOf } from "../config/authorizer-settings.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { MetadataListener } from "../metadata/metadata-state.ts";
 import { type AuditLog, StandardAuthorizer } from "../security/authorizer/standard-authorizer.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { RepeatedLines } from "./repeated-lines.ts";
 
 /** The authorizer of a node, as its settings want it; `undefined` if every client may do everything. */

@@ -5,7 +5,7 @@ import {
   findCoordinatorResponse,
 } from "../protocol/messages/find-coordinator.ts";
 import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
-import { createLogger } from "../telemetry/logger.ts";
+import { createLogger } from "../logging/logger.ts";
 import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 import { REPEATED_LINES_MS } from "./repeated-lines.ts";
 

@@ -20,7 +20,7 @@ import { PeerRequests } from "../raft/peer-requests.ts";
 import type { Peers } from "../raft/peers.ts";
 import type { StandardAuthorizer } from "../security/authorizer/standard-authorizer.ts";
 import type { LogManager } from "../storage/log-manager.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { WatchProcess } from "../wire/process-watch.ts";
 import { ControllerRegistrationManager } from "./controller-registration-manager.ts";
 

@@ -8,7 +8,7 @@ import { writeFileAtomically } from "../platform/disk.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { DiskOperation } from "../simulator/sim-faults.ts";
 import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { startNode, type RunningNode } from "./node.ts";
 import { OpenResources } from "./open-resources.fixture.ts";
 import { RawClient } from "./raw-client.fixture.ts";

@@ -50,7 +50,7 @@ import type { FormatOptions } from "../storage/log-directories.ts";
 import type { ConfigLookup } from "../storage/log-folders.ts";
 import { LogManager } from "../storage/log-manager.ts";
 import { storageSettingsOf } from "../storage/storage-settings.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { StandardAuthorizer } from "../security/authorizer/standard-authorizer.ts";
 import { aclListener, authorizerOf } from "./node-authorizer.ts";
 import { Acceptor, UNREAD_ANSWERS_MS_MAX, UNREAD_RECORDS_MS_MAX } from "./acceptor.ts";

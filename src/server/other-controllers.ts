@@ -9,7 +9,7 @@ import type { TlsOptions } from "../platform/network.ts";
 import type { Platform } from "../platform/platform.ts";
 import { PeerConnections } from "../raft/peer-connections.ts";
 import { Peers } from "../raft/peers.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { ProcessWatch, type WatchProcess } from "../wire/process-watch.ts";
 import type { NodeSecurity } from "./node-security.ts";
 import type { OtherControllers } from "./node-roles.ts";

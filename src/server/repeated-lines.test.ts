@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimClock } from "../simulator/sim-clock.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { REPEATED_LINES_MS, RepeatedLines } from "./repeated-lines.ts";
 
 interface Line {

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "../platform/clock.ts";
-import type { LogFields, Logger } from "../telemetry/logger.ts";
+import type { LogFields, Logger } from "../logging/logger.ts";
 
 /** At most one line of a kind is written in this time; it counts the others. */
 export const REPEATED_LINES_MS = 10_000;

@@ -1,4 +1,4 @@
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { Chronicle } from "./cluster/chronicle.ts";
 import { countCopies } from "./cluster/copy-counter.ts";
 import { FencedBrokers } from "./cluster/fenced-brokers.ts";

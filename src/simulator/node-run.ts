@@ -1,4 +1,4 @@
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { Nemesis } from "./faults/nemesis.ts";
 import type { SeedPlan } from "./knobs/seed-plan.ts";
 import { playStory, watchPromises } from "./play-story.ts";

@@ -6,7 +6,7 @@
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { nodeClock } from "../platform/node/clock.ts";
-import { createLogger, silentLogger } from "../telemetry/logger.ts";
+import { createLogger, silentLogger } from "../logging/logger.ts";
 import { linesOfPlan } from "./knobs/plan-text.ts";
 import { STEPS } from "./run-options.ts";
 import { shrink } from "./shrink.ts";

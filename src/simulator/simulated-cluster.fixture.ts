@@ -8,7 +8,7 @@ import type { AnyMessage, InputOf, ValueOf } from "../protocol/schema.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
 import { eventually, pause } from "./eventually.fixture.ts";
 import { SimWorld } from "./sim-platform.ts";
-import { silentLogger, type Logger } from "../telemetry/logger.ts";
+import { silentLogger, type Logger } from "../logging/logger.ts";
 import { RawClient } from "../server/raw-client.fixture.ts";
 import { startNode, type RunningNode } from "../server/node.ts";
 

@@ -22,7 +22,7 @@ import {
   realFilesPlatform,
   temporaryFolder,
 } from "./storage.fixture.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { TimeIndex } from "./time-index.ts";
 
 /**

@@ -4,7 +4,7 @@ import type { LogConfig } from "../config/log-config.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
 import { SimTrace } from "../simulator/sim-trace.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
 import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "./space-reserve.ts";

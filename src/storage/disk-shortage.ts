@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../platform/clock.ts";
 import { diskProblemOf, isDiskFull } from "../platform/disk-problem.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { LogDirectory } from "./log-directory.ts";
 
 /** Pause between attempts to free space on a full disk. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimWorld } from "../simulator/sim-platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { LogManager } from "./log-manager.ts";
 import { batchOf, logConfig, settings, TOPIC_ID } from "./storage.fixture.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Disk } from "../platform/disk.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { FileRemover } from "./file-remover.ts";
 import { LogDirectory } from "./log-directory.ts";
 

@@ -1,7 +1,7 @@
 import { messageOf } from "../core/errors.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { LogDirectory } from "./log-directory.ts";
 
 /** Larger files are deleted asynchronously, because the file system takes time for each block. */

@@ -4,7 +4,7 @@ import { writeFileAtomicallyAsync, type Disk } from "../platform/disk.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { UNDEFINED_EPOCH } from "../protocol/constants.ts";
 import { baseOffsetAt, batchSizeAt, leaderEpochAt } from "../records/record-batch.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { formatCheckpoint, parseCheckpoint, wholeNumber } from "./checkpoint-file.ts";
 import { DamagedFileError } from "./storage-error.ts";
 

@@ -3,7 +3,7 @@ import { messageOf } from "../core/errors.ts";
 import { DiskError } from "../platform/disk.ts";
 import type { Platform } from "../platform/platform.ts";
 import { randomUuid } from "../platform/random.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { LogDirectory, type DirectoryFailureListener } from "./log-directory.ts";
 import {
   META_PROPERTIES_FILE,

@@ -2,7 +2,7 @@ import { messageOf } from "../core/errors.ts";
 import type { Uuid } from "../core/uuid.ts";
 import { parentOf, writeFileAtomically, type Disk, type DiskLock } from "../platform/disk.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { OffsetCheckpoint } from "./checkpoint-file.ts";
 import { DamagedFileError, LogDirectoryError } from "./storage-error.ts";
 

@@ -1,7 +1,7 @@
 import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Random } from "../platform/random.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { OpenFiles } from "./log-file.ts";
 import type { PrefetchedReads } from "./prefetched-reads.ts";

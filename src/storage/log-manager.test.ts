@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { test } from "node:test";
 import { SimWorld } from "../simulator/sim-platform.ts";
 import { SimTrace } from "../simulator/sim-trace.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
 import { LogDirectoryError } from "./storage-error.ts";

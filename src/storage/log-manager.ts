@@ -7,7 +7,7 @@ import { DiskError, type Disk } from "../platform/disk.ts";
 import { diskProblemOf, isDiskFull } from "../platform/disk-problem.ts";
 import { fileBudget } from "../platform/file-budget.ts";
 import type { Platform } from "../platform/platform.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { BackgroundFlush } from "./background-flush.ts";
 import type { OffsetCheckpoint } from "./checkpoint-file.ts";
 import { LogCleaner } from "./cleaner/log-cleaner.ts";

@@ -5,7 +5,7 @@ import { buildBatch } from "../records/build.ts";
 import { batchesIn } from "../records/record-batch.ts";
 import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
 import type { SimRandom } from "../simulator/sim-random.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { OpenFiles } from "./log-file.ts";
 import { LogManager } from "./log-manager.ts";
 import { LogSegment } from "./log-segment.ts";

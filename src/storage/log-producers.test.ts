@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { errorName } from "../protocol/error-code.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { LogManager } from "./log-manager.ts";
 import { LogProducers } from "./log-producers.ts";
 import { ending, idempotent, legacyRecord, transactional } from "./producer-batches.fixture.ts";

@@ -7,7 +7,7 @@ import {
   NO_PRODUCER_ID,
   producerIdAt,
 } from "../records/record-batch.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { refused, type AppendOrigin, type AppendResult } from "./append.ts";
 import { BatchScan } from "./batch-scan.ts";
 import type { LogSegment } from "./log-segment.ts";

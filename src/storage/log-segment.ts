@@ -2,7 +2,7 @@ import type { Disk } from "../platform/disk.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import type { Random } from "../platform/random.ts";
 import { batchSizeAt, lastOffsetAt } from "../records/record-batch.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { BatchScan, greatestTimestampAt } from "./batch-scan.ts";
 import { DELETED_SUFFIX, SegmentSuffix, segmentFileName } from "./file-names.ts";
 import { LogFile, type OpenFiles } from "./log-file.ts";

@@ -4,7 +4,7 @@ import { buildBatch } from "../records/build.ts";
 import { batchesIn } from "../records/record-batch.ts";
 import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
 import type { LogConfig } from "../config/log-config.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
 import { logConfig, settings, TOPIC_ID } from "./storage.fixture.ts";

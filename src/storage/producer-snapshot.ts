@@ -4,7 +4,7 @@ import { messageOf, MoldauError } from "../core/errors.ts";
 import type { Disk } from "../platform/disk.ts";
 import { decodeMessage, encodeMessage } from "../protocol/codec.ts";
 import { producerSnapshot } from "../protocol/records/storage/producer-snapshot.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { DELETED_SUFFIX, offsetOfFileName, SegmentSuffix, segmentFileName } from "./file-names.ts";
 import type { SnapshotEntry } from "./producer-entry.ts";
 import { DamagedFileError } from "./storage-error.ts";

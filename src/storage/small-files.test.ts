@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { nodeDisk } from "../platform/node/disk.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { formatCheckpoint, OffsetCheckpoint, parseCheckpoint } from "./checkpoint-file.ts";
 import {
   asideFolderName,

@@ -11,7 +11,7 @@ import { ErrorCode } from "../protocol/error-code.ts";
 import { buildBatch, buildControlBatch, type BatchOptions } from "../records/build.ts";
 import { promisesSettled } from "../simulator/sim-clock.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
-import { silentLogger } from "../telemetry/logger.ts";
+import { silentLogger } from "../logging/logger.ts";
 import { LogManager, type LogManagerOptions } from "./log-manager.ts";
 import type { TimestampLookup } from "./log-timestamps.ts";
 import type { StorageSettings } from "./storage-settings.ts";

@@ -8,7 +8,7 @@ import { SimProcessClock } from "../simulator/sim-clock.ts";
 import type { SimNetwork, SimProcessNetwork } from "../simulator/sim-network.ts";
 import { SimProcessLife } from "../simulator/sim-process-life.ts";
 import type { SimRandom } from "../simulator/sim-random.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { TestTime } from "./test-time.ts";
 
 /** A disk that keeps its data when the process ends. One process uses it at a time. */

@@ -19,7 +19,7 @@ import { SimProcessClock } from "../simulator/sim-clock.ts";
 import { SimNetwork } from "../simulator/sim-network.ts";
 import { SimProcessLife } from "../simulator/sim-process-life.ts";
 import { SimRandom } from "../simulator/sim-random.ts";
-import { createLogger, LOG_LEVELS } from "../telemetry/logger.ts";
+import { createLogger, LOG_LEVELS } from "../logging/logger.ts";
 import { Faults } from "./faults.ts";
 import { OBSERVER_CLIENT_ID, PlannedAnswers } from "./planned-answers.ts";
 import { RealTime } from "./real-time.ts";

@@ -4,7 +4,7 @@ import { SimDisk } from "../simulator/sim-disk.ts";
 import type { DiskFaults } from "../simulator/sim-faults.ts";
 import type { SimNetwork } from "../simulator/sim-network.ts";
 import type { SimRandom } from "../simulator/sim-random.ts";
-import type { Logger } from "../telemetry/logger.ts";
+import type { Logger } from "../logging/logger.ts";
 import { BrokerProcess } from "./broker-process.ts";
 import { DirectoryDisk } from "./directory-disk.ts";
 import type { FaultyBroker } from "./faults.ts";

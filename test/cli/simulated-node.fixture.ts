@@ -4,7 +4,7 @@ import type { SimHostPlatform } from "../../src/simulator/sim-host-platform.ts";
 import { SimNetwork } from "../../src/simulator/sim-network.ts";
 import { SimProcessLife } from "../../src/simulator/sim-process-life.ts";
 import { SimRandom } from "../../src/simulator/sim-random.ts";
-import { createLogger } from "../../src/telemetry/logger.ts";
+import { createLogger } from "../../src/logging/logger.ts";
 import { TestMachine } from "../../src/testing/test-machine.ts";
 import { VirtualTime } from "../../src/testing/virtual-time.ts";
 import { commandPlatform } from "./moldau.fixture.ts";

@@ -9,7 +9,7 @@ import type {
 import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
 import type { SimHost, SimWorld } from "../../src/simulator/sim-platform.ts";
 import { SimRandom } from "../../src/simulator/sim-random.ts";
-import { silentLogger, type LogFields, type Logger } from "../../src/telemetry/logger.ts";
+import { silentLogger, type LogFields, type Logger } from "../../src/logging/logger.ts";
 
 /** The host of the first node of a `SimulatedCluster`. */
 export const BROKER = "node-1";

@@ -6,7 +6,7 @@ import { describeChange } from "../../src/console/audit/recorded-changes.ts";
 import { stateRoutes } from "../../src/console/console-app.ts";
 import type { AuditList } from "../../src/console/shared/audit-api.ts";
 import { ConsoleState } from "../../src/console/state/console-state.ts";
-import { silentLogger } from "../../src/telemetry/logger.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 
 test("changes are recorded with their result and without previews or contents, also over a restart", async () => {

@@ -22,7 +22,7 @@ import { nodeDisk } from "../../src/platform/node/disk.ts";
 import type { RunningNode } from "../../src/server/node.ts";
 import { pause } from "../../src/simulator/eventually.fixture.ts";
 import { simHostPlatform } from "../../src/simulator/sim-host-platform.ts";
-import { silentLogger, type Logger } from "../../src/telemetry/logger.ts";
+import { silentLogger, type Logger } from "../../src/logging/logger.ts";
 import {
   runningNodeOf,
   testBroker,

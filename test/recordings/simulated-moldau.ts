@@ -1,6 +1,6 @@
 import { writeFileAtomically } from "../../src/platform/disk.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
-import { silentLogger, type Logger } from "../../src/telemetry/logger.ts";
+import { silentLogger, type Logger } from "../../src/logging/logger.ts";
 import { HOST, singleNodeSettings, type Surroundings } from "./surroundings.ts";
 
 export const CONTROLLER_PORT = 12_093;

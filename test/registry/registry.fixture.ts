@@ -3,7 +3,7 @@ import { connect } from "../../src/client/connect.ts";
 import { hostRegistry } from "../../src/host/registry-host.ts";
 import type { HostPlatform } from "../../src/platform/host-platform.ts";
 import type { HttpCall } from "../../src/platform/http.ts";
-import { silentLogger } from "../../src/telemetry/logger.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
 import { machineHostPlatform } from "../real-time/registry/machine.fixture.ts";
 
 const TIMEOUT_MS = 120_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import type { Timer } from "../../src/platform/clock.ts";
-import { createLogger } from "../../src/telemetry/logger.ts";
+import { createLogger } from "../../src/logging/logger.ts";
 import { CONTROLLER_PORT, withSimulatedMoldau } from "../recordings/simulated-moldau.ts";
 import { cases } from "./cases.ts";
 import type { Setting } from "./cases/refused-login.ts";

@@ -13,7 +13,7 @@ import type {
 } from "../../protocol/messages/broker-heartbeat.ts";
 import type { BrokerRegistrationResponse } from "../../protocol/messages/broker-registration.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { ControllerChannel } from "./controller-channel.ts";
 
 export interface BrokerLifecycleOptions {

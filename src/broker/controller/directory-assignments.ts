@@ -8,7 +8,7 @@ import type {
   AssignReplicasToDirsRequest,
   AssignReplicasToDirsResponse,
 } from "../../protocol/messages/assign-replicas-to-dirs.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { backoffMs } from "../../wire/backoff.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { Partition } from "../partition/partition.ts";

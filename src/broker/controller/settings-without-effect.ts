@@ -1,5 +1,5 @@
 import { idleTopicSettings } from "../../config/without-effect.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 
 /** Warns once about each topic setting that is stored but has no effect yet. */
 export class SettingsWithoutEffect {

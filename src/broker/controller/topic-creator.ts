@@ -8,7 +8,7 @@ import type { CreateTopicsRequest } from "../../protocol/messages/create-topics.
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { createTopics } from "../../controller/decisions/create-topics.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { ControllerChannel, ForwardedContext } from "./controller-channel.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 import {

@@ -10,7 +10,7 @@ import type { LogDirectory } from "../../storage/log-directory.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
 import { batchOf, logConfig, settings, TOPIC_ID } from "../../storage/storage.fixture.ts";
-import { silentLogger, type Logger } from "../../telemetry/logger.ts";
+import { silentLogger, type Logger } from "../../logging/logger.ts";
 import { Partition, type FollowerRules, type PartitionState } from "./partition.ts";
 
 /** The broker of a {@link ReplicaHost}. */

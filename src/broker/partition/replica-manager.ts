@@ -9,7 +9,7 @@ import type { MetadataDelta } from "../../metadata/delta.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { Partition, type FollowerRules } from "./partition.ts";
 import { TurnQueue } from "../turns/turn-queue.ts";
 

@@ -7,7 +7,7 @@ import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { fetchRequest, fetchResponse, type FetchResponse } from "../../protocol/messages/fetch.ts";
 import { listOffsetsRequest, listOffsetsResponse } from "../../protocol/messages/list-offsets.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { BrokerAddress } from "../../wire/address.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { ConnectionSecurity } from "../../wire/authentication.ts";

@@ -5,7 +5,7 @@ import { DiskError } from "../../platform/disk.ts";
 import type { LogDirectory } from "../../storage/log-directory.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { Partition } from "../partition/partition.ts";
 import { copyPart } from "./log-copy.ts";
 

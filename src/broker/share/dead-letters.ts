@@ -13,7 +13,7 @@ import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { produceRequest, produceResponse } from "../../protocol/messages/produce.ts";
 import { BatchBuilder, type NewRecord } from "../../records/build.ts";
 import { batchesIn } from "../../records/record-batch.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { TopicCreator } from "../controller/topic-creator.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";

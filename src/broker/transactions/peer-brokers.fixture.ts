@@ -9,7 +9,7 @@ import {
   type AddPartitionsToTxnRequest,
 } from "../../protocol/messages/add-partitions-to-txn.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
 import { MetadataView } from "../metadata/metadata-view.ts";

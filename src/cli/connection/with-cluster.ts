@@ -4,7 +4,7 @@ import {
   type ClusterOptions,
   type ConnectCall,
 } from "../../client/cluster/cluster.ts";
-import { createLogger, type Logger } from "../../telemetry/logger.ts";
+import { createLogger, type Logger } from "../../logging/logger.ts";
 import type { ConnectionOptions } from "../specs/common.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";

@@ -4,7 +4,7 @@ import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { HttpCaller } from "../../platform/http.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { start } from "../specs/start.ts";
 import {

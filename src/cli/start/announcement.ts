@@ -1,5 +1,5 @@
 import * as fs from "node:fs";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { NodeFacts } from "./banner.ts";
 
 /** Logs that the broker is ready. */

@@ -1,5 +1,5 @@
 import type { LogLevels } from "../../config/environment.ts";
-import { createLogger, parseLogLevel, type LogLevel, type Logger } from "../../telemetry/logger.ts";
+import { createLogger, parseLogLevel, type LogLevel, type Logger } from "../../logging/logger.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { start } from "../specs/start.ts";
 import { usageProblem } from "../terminal/problem.ts";

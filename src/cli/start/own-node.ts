@@ -1,5 +1,5 @@
 import { hostNode, type HostedNode } from "../../host/hosted-node.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { NodeConfiguration } from "./node-configuration.ts";

@@ -1,4 +1,4 @@
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { consoleAccess, type AccessSource } from "../../host/console/console-access.ts";
 import type { RegistryHost } from "../../host/registry-host.ts";
 import { NetworkError } from "../../platform/network.ts";

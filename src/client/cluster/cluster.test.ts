@@ -14,7 +14,7 @@ import {
 import { SimWorld } from "../../simulator/sim-platform.ts";
 import type { MetadataEvent } from "../diagnostics/channels.ts";
 import { brokerError, KafkaError } from "../errors.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { Cluster, CONNECT_PATIENCE_MS, type ClusterOptions } from "./cluster.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
 

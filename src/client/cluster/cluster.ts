@@ -3,7 +3,7 @@ import type { Uuid } from "../../core/uuid.ts";
 import { ErrorCode, isStaleMetadata } from "../../protocol/error-code.ts";
 import type { MetadataResponse } from "../../protocol/messages/metadata.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../protocol/schema.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { metadataChannel, type MetadataEvent } from "../diagnostics/channels.ts";
 import { WireError } from "../../wire/wire-error.ts";
 import { ClientMetrics } from "../diagnostics/client-metrics.ts";

@@ -8,7 +8,7 @@ import {
   type MetadataResponse,
 } from "../../protocol/messages/metadata.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { brokerError } from "../errors.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";

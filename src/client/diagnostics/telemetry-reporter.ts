@@ -20,7 +20,7 @@ import {
   compressionCodecs,
   type CompressionCodec,
 } from "../../records/compression.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
 import type { ClientMetrics } from "./client-metrics.ts";

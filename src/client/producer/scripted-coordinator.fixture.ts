@@ -26,7 +26,7 @@ import {
 import type { AnyMessage, InputOf, ValueOf } from "../../protocol/schema.ts";
 import { pause } from "../../simulator/eventually.fixture.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
 import { Cluster } from "../cluster/cluster.ts";
 

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "../../platform/clock.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";

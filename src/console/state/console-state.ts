@@ -1,5 +1,5 @@
 import type { Kafka } from "../../client/kafka.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { moldauVersion } from "../../core/version.ts";
 import type {
   BrokerInfo,

@@ -81,7 +81,7 @@ import type {
   TxnOffsetCommitRequest,
   TxnOffsetCommitResponseInput,
 } from "../../protocol/messages/txn-offset-commit.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import {
   describeConsumerGroup,
   undescribedConsumerGroup,

@@ -2,7 +2,7 @@ import type { MetadataDelta } from "../../metadata/delta.ts";
 import { ConfigResourceType, MetadataImage } from "../../metadata/image.ts";
 import type { ErrorCode } from "../../protocol/error-code.ts";
 import type { GroupMetadataValue } from "../../protocol/records/group-coordinator/group-metadata.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type {
   CoordinatorMachine,
   Decision,

@@ -33,7 +33,7 @@ import { syncGroupResponse } from "../../protocol/messages/sync-group.ts";
 import { consumerProtocolSubscription } from "../../protocol/records/common/consumer-protocol-subscription.ts";
 import { BatchBuilder } from "../../records/build.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../protocol/schema.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { GroupCoordinator } from "./group-coordinator.ts";
 import {
   defaultGroupCoordinatorSettings,

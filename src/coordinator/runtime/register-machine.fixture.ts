@@ -1,7 +1,7 @@
 import type { MetadataDelta } from "../../metadata/delta.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import {
   NO_DECISION,
   NO_TRANSACTION,

@@ -3,7 +3,7 @@ import type { Clock } from "../../platform/clock.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
 import type { RecordBatchView } from "../../records/record-batch.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { CoordinatorLog } from "./coordinator-log.ts";
 import { NO_TRANSACTION, type CoordinatorMachine } from "./coordinator-machine.ts";
 import { isCommitMarker } from "./end-marker.ts";

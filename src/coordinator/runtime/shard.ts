@@ -3,7 +3,7 @@ import type { MetadataDelta } from "../../metadata/delta.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { CoordinatorLog } from "./coordinator-log.ts";
 import type {
   CoordinatorMachine,

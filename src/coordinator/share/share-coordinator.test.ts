@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MetadataDelta } from "../../metadata/delta.ts";
 import { MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { MemoryLog } from "../runtime/memory-log.fixture.ts";
 import { START_MS, TestClock } from "../runtime/test-clock.fixture.ts";
 import { ShareCoordinator, type WrittenState } from "./share-coordinator.ts";

@@ -1,7 +1,7 @@
 import { messageOf } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { EndMarker } from "../runtime/coordinator-machine.ts";
 import type { TransactionMetadata, TransactionPartition } from "./transaction-metadata.ts";
 

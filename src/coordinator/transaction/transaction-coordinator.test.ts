@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { buildBatch } from "../../records/build.ts";
 import { SimClock } from "../../simulator/sim-clock.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { MemoryLog } from "../runtime/memory-log.fixture.ts";
 import type { TransactionMarker } from "./marker-sender.ts";
 import { TransactionCoordinator } from "./transaction-coordinator.ts";

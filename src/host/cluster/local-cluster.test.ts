@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { pause } from "../../simulator/eventually.fixture.ts";
 import { SimClock } from "../../simulator/sim-clock.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { LocalCluster, type StartedNode } from "./local-cluster.ts";
 
 /** A controller 1 and a broker 2, whose processes do what the test says. */

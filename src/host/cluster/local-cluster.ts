@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "../../platform/clock.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 
 /** Pauses before a node that keeps ending starts again. The first start comes at once. */
 const PAUSE_FIRST_MS = 500;

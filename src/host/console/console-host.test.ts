@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simHostPlatform } from "../../simulator/sim-host-platform.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { hostConsole, RENEW_EVERY_MS } from "./console-host.ts";
 import type { ConsoleHostOptions } from "./console-options.ts";
 

@@ -11,7 +11,7 @@ import type { LagLimits } from "../../console/state/lag-limits.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { ServerCertificate } from "../../platform/http-server.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 
 /** Logins at an identity provider whose tokens the brokers accept. */
 export interface ProviderAccess {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { TestRun } from "../checkers/checked-run.fixture.ts";
 import { SimWorld } from "../sim-platform.ts";
 import { ClusterObserver } from "./cluster-observer.ts";

@@ -1,5 +1,5 @@
 import type { MetadataImage } from "../../metadata/image.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import type { Excuses } from "../history/excuses.ts";
 import type { History } from "../history/history.ts";
 import type { SimWorld } from "../sim-platform.ts";

@@ -18,7 +18,7 @@ import { Timeline } from "../../coordinator/runtime/timeline.ts";
 import { MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import type { Broker } from "../../broker/broker.ts";
 import type { Partition } from "../../broker/partition/partition.ts";
 import { GROUP_METADATA_TOPIC } from "../../broker/metadata/internal-topics.ts";

@@ -2,7 +2,7 @@ import { dirname } from "node:path/posix";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { messageOf } from "../../core/errors.ts";
 import { startNode, type RunningNode } from "../../server/node.ts";
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { directoryOn, NODE_ENDS, type Excuses } from "../history/excuses.ts";
 import type { History, RestartKind } from "../history/history.ts";
 import type { SimHost, SimWorld } from "../sim-platform.ts";

@@ -1,4 +1,4 @@
-import type { Logger } from "../../telemetry/logger.ts";
+import type { Logger } from "../../logging/logger.ts";
 import { addCheckers } from "../checkers/all-checkers.ts";
 import { ClusterUnderTest } from "../cluster/cluster-under-test.ts";
 import { Excuses } from "../history/excuses.ts";

@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { buildBatch, type BatchOptions } from "../../records/build.ts";
 import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
 import { SimWorld, type SimHost } from "../../simulator/sim-platform.ts";
-import { silentLogger } from "../../telemetry/logger.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";
 import { logConfig, settings, TOPIC_ID } from "../storage.fixture.ts";

@@ -11,7 +11,7 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { nodeHttp } from "../../../src/platform/node/http.ts";
 import { eventually } from "../../../src/simulator/eventually.fixture.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";

@@ -16,7 +16,7 @@ import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { eventually } from "../../../src/simulator/eventually.fixture.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
 import { SkippingClock } from "./skipping-clock.fixture.ts";

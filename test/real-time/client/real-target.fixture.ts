@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import {
   kafkaBootstrap,
   onKafka,

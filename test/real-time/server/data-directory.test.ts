@@ -35,7 +35,7 @@ import {
   offsetFetchResponse,
 } from "../../../src/protocol/messages/offset-fetch.ts";
 import { batchesIn } from "../../../src/records/record-batch.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { RawClient } from "../../../src/server/raw-client.fixture.ts";
 

@@ -13,7 +13,7 @@ import {
   apiVersionsResponse,
 } from "../../../src/protocol/messages/api-versions.ts";
 import { metadataRequest, metadataResponse } from "../../../src/protocol/messages/metadata.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { makeDispatcher } from "../../../src/server/dispatch.ts";
 import { RepeatedLines } from "../../../src/server/repeated-lines.ts";
 import { RequestMetrics } from "../../../src/server/request-metrics.ts";

@@ -17,7 +17,7 @@ import { readControlRecords, type ControlRecord } from "../../../src/raft/contro
 import { batchesIn } from "../../../src/records/record-batch.ts";
 import { LogManager } from "../../../src/storage/log-manager.ts";
 import { storageSettingsOf } from "../../../src/storage/storage-settings.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { allocateProducerIds } from "../../../src/controller/decisions/allocate-producer-ids.ts";
 import { createTopics } from "../../../src/controller/decisions/create-topics.ts";
 import { deleteTopics } from "../../../src/controller/decisions/delete-topics.ts";

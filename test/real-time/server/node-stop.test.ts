@@ -27,7 +27,7 @@ import { produceRequest, produceResponse } from "../../../src/protocol/messages/
 import { buildBatch } from "../../../src/records/build.ts";
 import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { SimWorld } from "../../../src/simulator/sim-platform.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { OpenResources } from "../../../src/server/open-resources.fixture.ts";
 import { RawClient } from "../../../src/server/raw-client.fixture.ts";

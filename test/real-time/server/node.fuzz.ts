@@ -35,7 +35,7 @@ import { produceRequest, produceResponse } from "../../../src/protocol/messages/
 import { buildBatch } from "../../../src/records/build.ts";
 import { batchesIn } from "../../../src/records/record-batch.ts";
 import { SimRandom } from "../../../src/simulator/sim-random.ts";
-import { silentLogger, type LogFields } from "../../../src/telemetry/logger.ts";
+import { silentLogger, type LogFields } from "../../../src/logging/logger.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { RawClient } from "../../../src/server/raw-client.fixture.ts";
 import {

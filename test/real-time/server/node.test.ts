@@ -26,7 +26,7 @@ import { metadataRequest, metadataResponse } from "../../../src/protocol/message
 import { produceRequest, produceResponse } from "../../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../../src/records/build.ts";
 import { eventually } from "../../../src/simulator/eventually.fixture.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { RawClient } from "../../../src/server/raw-client.fixture.ts";
 

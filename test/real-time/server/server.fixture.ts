@@ -11,7 +11,7 @@ import { nodeNetwork } from "../../../src/platform/node/network.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import type { WaitClock } from "../../../src/simulator/eventually.fixture.ts";
 import { SimClock } from "../../../src/simulator/sim-clock.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { Acceptor, UNREAD_ANSWERS_MS_MAX } from "../../../src/server/acceptor.ts";
 import { ConnectionLimits } from "../../../src/server/connection-limits.ts";
 import type { FrameHandler } from "../../../src/server/connection.ts";

@@ -23,7 +23,7 @@ import {
   saslHandshakeResponse,
 } from "../../../src/protocol/messages/sasl-handshake.ts";
 import { oauthBearerMessage } from "../../../src/security/sasl/oauth-bearer.ts";
-import { silentLogger } from "../../../src/telemetry/logger.ts";
+import { silentLogger } from "../../../src/logging/logger.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { connectTo, startTestNode, type TestNode } from "./server.fixture.ts";
 

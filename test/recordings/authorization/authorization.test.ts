@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import { silentLogger, type Logger } from "../../../src/telemetry/logger.ts";
+import { silentLogger, type Logger } from "../../../src/logging/logger.ts";
 import { CONTROLLER_PORT, withSimulatedMoldau } from "../simulated-moldau.ts";
 import { AuthorizingBroker, settingsAt } from "./authorizing-broker.ts";
 import { recordedSections, sectionsOf } from "./recording.ts";

@@ -3,7 +3,7 @@ import type { BrokerConfig } from "../../../config/broker-config.ts";
 import type { BrokerSettingName } from "../../../config/broker-settings.ts";
 import { addressText } from "../../../host/console/node-addresses.ts";
 import { ClusterInsight } from "../../../host/console/insight/cluster-insight.ts";
-import type { Logger } from "../../../telemetry/logger.ts";
+import type { Logger } from "../../../logging/logger.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { start as startCommand } from "../../specs/start.ts";
 import { announce } from "../../start/announcement.ts";

@@ -8,7 +8,7 @@ import { insightOf } from "../../../host/console/insight/broker-insight.ts";
 import { addressesOfNode } from "../../../host/console/node-addresses.ts";
 import type { HostedNode } from "../../../host/hosted-node.ts";
 import type { Disk } from "../../../platform/disk.ts";
-import type { Logger } from "../../../telemetry/logger.ts";
+import type { Logger } from "../../../logging/logger.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { dev, start } from "../../specs/start.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { Kafka } from "../../../client/kafka.ts";
 import { LagLimits } from "../../../console/state/lag-limits.ts";
-import { silentLogger } from "../../../telemetry/logger.ts";
+import { silentLogger } from "../../../logging/logger.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { consoleCommand } from "../../specs/tools.ts";
 import { configFolder } from "../../connection/profile-store.ts";

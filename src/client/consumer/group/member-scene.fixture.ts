@@ -1,6 +1,6 @@
 import { pause } from "../../../simulator/eventually.fixture.ts";
 import { SimWorld } from "../../../simulator/sim-platform.ts";
-import { silentLogger } from "../../../telemetry/logger.ts";
+import { silentLogger } from "../../../logging/logger.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { TopicSelection } from "../../reading/topic-selection.ts";

@@ -10,7 +10,7 @@ import {
 } from "../../../protocol/messages/offset-for-leader-epoch.ts";
 import { pause } from "../../../simulator/eventually.fixture.ts";
 import { SimWorld } from "../../../simulator/sim-platform.ts";
-import { silentLogger } from "../../../telemetry/logger.ts";
+import { silentLogger } from "../../../logging/logger.ts";
 import type { FakeBroker } from "../../../wire/fake-broker.fixture.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";

@@ -6,7 +6,7 @@
 import { performance } from "node:perf_hooks";
 import { MetadataDelta } from "../../../metadata/delta.ts";
 import type { Clock, Timer } from "../../../platform/clock.ts";
-import { silentLogger } from "../../../telemetry/logger.ts";
+import { silentLogger } from "../../../logging/logger.ts";
 import { MemoryLog } from "../../runtime/memory-log.fixture.ts";
 import { GroupCoordinator } from "../group-coordinator.ts";
 import { defaultGroupCoordinatorSettings } from "../group-coordinator-settings.ts";

@@ -1,6 +1,6 @@
 import type { ProcessMeter } from "../../../platform/process-meter.ts";
 import type { RunningNode } from "../../../server/node.ts";
-import type { Logger } from "../../../telemetry/logger.ts";
+import type { Logger } from "../../../logging/logger.ts";
 import type { FigureAnswers, FigureQuestions, FigureTopic } from "./figures-messages.ts";
 import type { NodeAnswers } from "./node-answers.ts";
 
