@@ -15,6 +15,7 @@ const layers: Layers = {
   files: { "src/raft/driver.ts": ["storage"] },
   tests: ["raft"],
   reserved: { "src/storage/node": ["cli"] },
+  catalogues: ["src/storage/messages"],
   entryPoints: ["src/index.ts"],
 };
 
@@ -145,3 +146,13 @@ function consoleSources(): SourceFile[] {
 function cyclesIn(files: readonly SourceFile[]): string[] {
   return checkLayers(readLayers(), files).filter((complaint) => complaint.startsWith("cycle"));
 }
+
+test("a folder with 40 source files needs subfolders, unless it has a file for each API", () => {
+  const filesIn = (folder: string, count: number, ending = ".ts") =>
+    Array.from({ length: count }, (_, i) => ({ path: `${folder}/file-${i}${ending}`, text: "" }));
+  const fine = [...filesIn("src/raft", 39), ...filesIn("src/raft", 39, ".test.ts")];
+  assert.deepEqual(checkLayers(layers, [...fine, ...filesIn("src/storage/messages", 90)]), []);
+  assert.deepEqual(checkLayers(layers, filesIn("src/raft", 40)), [
+    "src/raft has 40 source files; give it subfolders by job",
+  ]);
+});

@@ -1,6 +1,6 @@
 /**
- * Checks that each module imports only what `scripts/layers.json` allows, that imports form no cycle, and that only
- * the package's entry points re-export. Type imports count too.
+ * Checks that each module imports only what `scripts/layers.json` allows, that imports form no cycle, that only the
+ * package's entry points re-export, and that no folder is crowded. Type imports count too.
  */
 import * as fs from "node:fs";
 import { dirname, join, relative } from "node:path";
@@ -17,6 +17,8 @@ export interface Layers {
   readonly tests: readonly string[];
   /** Folders that only these modules and files, and tests, may import. */
   readonly reserved: Readonly<Record<string, readonly string[]>>;
+  /** Folders with one file for each API of Kafka, which stay flat so that a file is found by the name of its API. */
+  readonly catalogues: readonly string[];
   /** The files that may re-export. */
   readonly entryPoints: readonly string[];
 }
@@ -35,6 +37,10 @@ interface Import {
 
 /** The command `moldau`; examples start it as a process. */
 const PROGRAM = "src/cli/bin.ts";
+
+const TEST_FILE = /\.(?:test|fixture|fuzz|bench)\.ts$/;
+/** Without tests. */
+const FOLDER_FILES_MAX = 39;
 
 const fromClause = String.raw`(?:type\s+)?(?:\*(?:\s+as\s+[\w$]+)?|\{[^}]*\}|[\w$]+(?:\s*,\s*(?:\{[^}]*\}|\*\s+as\s+[\w$]+))?)\s*from\s*`;
 const importPatterns = [
@@ -66,7 +72,7 @@ export function moduleOf(path: string): string | undefined {
 }
 
 function mayImport(layers: Layers, from: string, to: string): string | undefined {
-  const isTest = /\.(?:test|fixture|fuzz|bench)\.ts$/.test(from);
+  const isTest = TEST_FILE.test(from);
   const fromModule = moduleOf(from);
   const toModule = moduleOf(to);
   for (const [folder, users] of Object.entries(layers.reserved)) {
@@ -115,7 +121,14 @@ export function checkLayers(layers: Layers, files: readonly SourceFile[]): strin
     }
   }
   for (const cycle of findCycles(graph)) complaints.push(`cycle: ${cycle.join(" → ")}`);
-  return complaints;
+  return [...complaints, ...crowdedFolders(layers, files)];
+}
+
+function crowdedFolders({ catalogues }: Layers, files: readonly SourceFile[]): string[] {
+  const sources = files.filter(({ path }) => path.startsWith("src/") && !TEST_FILE.test(path));
+  return [...Map.groupBy(sources, ({ path }) => dirname(path))]
+    .filter(([folder, own]) => own.length > FOLDER_FILES_MAX && !catalogues.includes(folder))
+    .map(([folder, own]) => `${folder} has ${own.length} source files; give it subfolders by job`);
 }
 
 /** One cycle for each group of files that import each other (Tarjan's strongly connected components). */

@@ -1,25 +1,25 @@
 /** Makes `docs/settings.md` from the declarations in `src/config`. */
-import { groupsSettings } from "../src/config/broker-settings-groups.ts";
-import { logSettings } from "../src/config/broker-settings-log.ts";
-import { networkSettings } from "../src/config/broker-settings-network.ts";
-import { operationsSettings } from "../src/config/broker-settings-operations.ts";
-import { quorumSettings } from "../src/config/broker-settings-quorum.ts";
-import { remoteSettings } from "../src/config/broker-settings-remote.ts";
-import { replicationSettings } from "../src/config/broker-settings-replication.ts";
-import { saslSettings } from "../src/config/broker-settings-sasl.ts";
-import { shareGroupsSettings } from "../src/config/broker-settings-share-groups.ts";
-import { streamsGroupsSettings } from "../src/config/broker-settings-streams-groups.ts";
-import { tlsSettings } from "../src/config/broker-settings-tls.ts";
-import { transactionsSettings } from "../src/config/broker-settings-transactions.ts";
+import { groupsSettings } from "../src/config/settings/broker-settings-groups.ts";
+import { logSettings } from "../src/config/settings/broker-settings-log.ts";
+import { networkSettings } from "../src/config/settings/broker-settings-network.ts";
+import { operationsSettings } from "../src/config/settings/broker-settings-operations.ts";
+import { quorumSettings } from "../src/config/settings/broker-settings-quorum.ts";
+import { remoteSettings } from "../src/config/settings/broker-settings-remote.ts";
+import { replicationSettings } from "../src/config/settings/broker-settings-replication.ts";
+import { saslSettings } from "../src/config/settings/broker-settings-sasl.ts";
+import { shareGroupsSettings } from "../src/config/settings/broker-settings-share-groups.ts";
+import { streamsGroupsSettings } from "../src/config/settings/broker-settings-streams-groups.ts";
+import { tlsSettings } from "../src/config/settings/broker-settings-tls.ts";
+import { transactionsSettings } from "../src/config/settings/broker-settings-transactions.ts";
 import {
   clientMetricsSettings,
   clientQuotaSettings,
   ipQuotaSettings,
-} from "../src/config/client-settings.ts";
-import { groupSettings } from "../src/config/group-settings.ts";
+} from "../src/config/settings/client-settings.ts";
+import { groupSettings } from "../src/config/settings/group-settings.ts";
 import { valueInWords } from "../src/config/load-broker-config.ts";
 import { type Setting } from "../src/config/setting.ts";
-import { topicSettings } from "../src/config/topic-settings.ts";
+import { topicSettings } from "../src/config/settings/topic-settings.ts";
 
 const BROKER: readonly (readonly [string, readonly Setting[]])[] = [
   ["Node, quorum, metadata log", quorumSettings],

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { brokerSettings } from "../src/config/broker-settings.ts";
-import { groupSettings } from "../src/config/group-settings.ts";
-import { topicSettings } from "../src/config/topic-settings.ts";
+import { brokerSettings } from "../src/config/settings/broker-settings.ts";
+import { groupSettings } from "../src/config/settings/group-settings.ts";
+import { topicSettings } from "../src/config/settings/topic-settings.ts";
 import { importsOf, readSources, type SourceFile } from "./check-layers.ts";
 
 /** `src/config` reads these itself, in functions about listeners and the quorum. */

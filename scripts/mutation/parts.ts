@@ -25,12 +25,7 @@ export const GUARDED_PARTS: Readonly<Record<string, readonly string[]>> = {
       "unregister-broker",
     ]),
   ],
-  "producer state": filesIn("src/storage", [
-    "log-producers",
-    "producer-entry",
-    "producer-snapshot",
-    "producer-state",
-  ]),
+  "producer state": ["src/storage/producers"],
   cleaner: ["src/storage/cleaner"],
   transactions: ["src/coordinator/transaction", "src/broker/transactions"],
   "share groups": ["src/coordinator/share", "src/broker/share"],

@@ -4,7 +4,7 @@ import type { Hono } from "hono";
 import { catalog } from "../../src/cli/command-line/catalog.ts";
 import { foreignFlagsOf } from "../../src/cli/command-line/foreign-flags.ts";
 import { parseFlags } from "../../src/cli/specs/command-spec.ts";
-import { brokerSettingsByName } from "../../src/config/broker-settings.ts";
+import { brokerSettingsByName } from "../../src/config/settings/broker-settings.ts";
 import { consoleApp, stateRoutes } from "../../src/console/console-app.ts";
 import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metrics.ts";
 import { registryApp } from "../../src/registry/registry-app.ts";

@@ -1,12 +1,12 @@
 /** Validates changes to the settings of a running broker (KIP-226). */
 import { type BrokerConfig, listenerSetting } from "./broker-config.ts";
-import { brokerSettingsByName } from "./broker-settings.ts";
+import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import { type ConfigRefusal } from "./config-description.ts";
 import { settingProblems } from "./config-checks.ts";
 import { problemText } from "./config-error.ts";
 import { invalidValue } from "./inherited.ts";
 import { listenerProblems } from "./listeners.ts";
-import { topicSettingsByName } from "./topic-settings.ts";
+import { topicSettingsByName } from "./settings/topic-settings.ts";
 
 /** Key and trust stores can only be changed with the prefix of a listener. */
 const PER_LISTENER_ALONE: ReadonlySet<string> = new Set([

@@ -1,5 +1,5 @@
-import { type BrokerSettingName, type BrokerValues } from "./broker-settings.ts";
-import { brokerSettings, brokerSettingsByName } from "./broker-settings.ts";
+import { type BrokerSettingName, type BrokerValues } from "./settings/broker-settings.ts";
+import { brokerSettings, brokerSettingsByName } from "./settings/broker-settings.ts";
 import {
   ConfigSource,
   ConfigType,

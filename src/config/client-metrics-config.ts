@@ -4,7 +4,7 @@ import {
   ConfigSource,
   type DescribeOptions,
 } from "./config-description.ts";
-import { clientMetricsSettings, clientMetricsSettingsByName } from "./client-settings.ts";
+import { clientMetricsSettings, clientMetricsSettingsByName } from "./settings/client-settings.ts";
 import { describeResource, invalidValue } from "./inherited.ts";
 
 /** Bounds of the push interval (KIP-714). */

@@ -1,6 +1,6 @@
 /** Kafka's rules that involve several settings. */
 import { type BrokerConfig } from "./broker-config.ts";
-import { type BrokerSettingName, type BrokerValues } from "./broker-settings.ts";
+import { type BrokerSettingName, type BrokerValues } from "./settings/broker-settings.ts";
 import { type ConfigProblem } from "./config-error.ts";
 import { consumerAssignorOf } from "./consumer-assignors.ts";
 import { replicaSelectorOf } from "./replica-selectors.ts";

@@ -1,5 +1,5 @@
 import { type BrokerConfig } from "./broker-config.ts";
-import { type BrokerSettingName, type BrokerValues } from "./broker-settings.ts";
+import { type BrokerSettingName, type BrokerValues } from "./settings/broker-settings.ts";
 import {
   type ConfigDescription,
   type ConfigRefusal,
@@ -12,7 +12,7 @@ import {
   groupSettings,
   groupSettingsByName,
   type GroupValues,
-} from "./group-settings.ts";
+} from "./settings/group-settings.ts";
 import { brokerSynonyms, describeResource, effectiveValue, invalidText } from "./inherited.ts";
 import { type Setting } from "./setting.ts";
 

@@ -3,7 +3,7 @@
  * checked against each other as in Kafka.
  */
 import { type BrokerConfig } from "./broker-config.ts";
-import { type BrokerSettingName } from "./broker-settings.ts";
+import { type BrokerSettingName } from "./settings/broker-settings.ts";
 import { type ConfigProblem } from "./config-error.ts";
 
 export type SecurityProtocol = "PLAINTEXT" | "SSL" | "SASL_PLAINTEXT" | "SASL_SSL";

@@ -1,9 +1,9 @@
-import { authorizerProblems, settingsOfAuthorizer } from "./authorizer-settings.ts";
+import { authorizerProblems, settingsOfAuthorizer } from "./security/authorizer-settings.ts";
 import { BrokerConfig, listenerSetting } from "./broker-config.ts";
-import { brokerSettings, brokerSettingsByName } from "./broker-settings.ts";
+import { brokerSettings, brokerSettingsByName } from "./settings/broker-settings.ts";
 import { settingProblems } from "./config-checks.ts";
 import { refuse, type ConfigProblem } from "./config-error.ts";
-import { securityProblems } from "./listener-security.ts";
+import { securityProblems } from "./security/listener-security.ts";
 import { listenerProblems } from "./listeners.ts";
 import { nearestName } from "../core/nearest-name.ts";
 import { numberMeant } from "./number-meant.ts";

@@ -1,6 +1,10 @@
 import { type BrokerConfig } from "./broker-config.ts";
 import { effectiveValue } from "./inherited.ts";
-import { topicSettingsByName, type TopicSettingName, type TopicValues } from "./topic-settings.ts";
+import {
+  topicSettingsByName,
+  type TopicSettingName,
+  type TopicValues,
+} from "./settings/topic-settings.ts";
 
 /** A topic's own settings, as its ConfigRecords have them. */
 export type TopicOverrides = ReadonlyMap<string, string>;

@@ -1,5 +1,5 @@
 /** Makes the configuration of a node from files, environment variables and flags. */
-import { brokerSettingsByName } from "./broker-settings.ts";
+import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import { DERIVED_LISTENERS, type EnvironmentConfig, onEveryInterface } from "./environment.ts";
 import { type ConfigLayer, type LoadedConfig, loadBrokerConfig } from "./load-broker-config.ts";
 import { parseProperties } from "./properties.ts";

@@ -1,6 +1,6 @@
 /** Checks that the node can take part in the quorum of controllers that its settings name. */
 import { type BrokerConfig } from "./broker-config.ts";
-import { type BrokerSettingName } from "./broker-settings.ts";
+import { type BrokerSettingName } from "./settings/broker-settings.ts";
 import { type ConfigProblem } from "./config-error.ts";
 import {
   LOCAL_HOSTS,

@@ -2,11 +2,15 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { brokerSettings } from "./broker-settings.ts";
-import { clientMetricsSettings, clientQuotaSettings, ipQuotaSettings } from "./client-settings.ts";
-import { groupSettings } from "./group-settings.ts";
+import { brokerSettings } from "./settings/broker-settings.ts";
+import {
+  clientMetricsSettings,
+  clientQuotaSettings,
+  ipQuotaSettings,
+} from "./settings/client-settings.ts";
+import { groupSettings } from "./settings/group-settings.ts";
 import { type Setting } from "./setting.ts";
-import { topicSettings } from "./topic-settings.ts";
+import { topicSettings } from "./settings/topic-settings.ts";
 import { doubleText, LONG_MAX } from "./value-type.ts";
 
 /** One setting in the fixtures, as Kafka's ConfigDef has it. */

@@ -7,7 +7,7 @@ import {
 } from "./config-description.ts";
 import { brokerSynonyms, describeResource, effectiveValue, invalidText } from "./inherited.ts";
 import { logConfigOf, type TopicOverrides } from "./log-config.ts";
-import { topicSettings, topicSettingsByName } from "./topic-settings.ts";
+import { topicSettings, topicSettingsByName } from "./settings/topic-settings.ts";
 
 /** Why a topic cannot have these settings, which are all of its own. */
 export function validateTopicConfig(

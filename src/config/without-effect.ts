@@ -5,11 +5,11 @@
  */
 import { nearestName } from "../core/nearest-name.ts";
 import { listenerSetting, type BrokerConfig } from "./broker-config.ts";
-import { brokerSettingsByName } from "./broker-settings.ts";
+import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import type { ConfigProblem } from "./config-error.ts";
-import { groupSettingsByName } from "./group-settings.ts";
+import { groupSettingsByName } from "./settings/group-settings.ts";
 import type { Setting } from "./setting.ts";
-import { topicSettingsByName } from "./topic-settings.ts";
+import { topicSettingsByName } from "./settings/topic-settings.ts";
 
 const NO_POLICIES =
   "policies are Java classes, which Moldau does not load, so that nothing would be refused";

@@ -8,7 +8,7 @@ import type { ControllerRegistrationRequest } from "../protocol/messages/control
 import { NotLeaderError } from "../raft/errors.ts";
 import type { RaftBatch } from "../raft/state-machine.ts";
 import type { QuorumDescription } from "../raft/quorum-description.ts";
-import type { VoterChanges } from "../raft/voter-changes.ts";
+import type { VoterChanges } from "../raft/voters/voter-changes.ts";
 import { Access } from "../security/authorizer/access.ts";
 import type { StandardAuthorizer } from "../security/authorizer/standard-authorizer.ts";
 import { authorizeRequest } from "./authorization.ts";

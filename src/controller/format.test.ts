@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { decodeClusterRecord } from "../metadata/record-codec.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
-import { readControlRecords } from "../raft/control-records.ts";
-import { BOOTSTRAP_SNAPSHOT, readSnapshot } from "../raft/snapshot.ts";
+import { readControlRecords } from "../raft/log/control-records.ts";
+import { BOOTSTRAP_SNAPSHOT, readSnapshot } from "../raft/log/snapshot.ts";
 import { batchesIn } from "../records/record-batch.ts";
 import { SimClock } from "../simulator/sim-clock.ts";
 import {

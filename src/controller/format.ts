@@ -14,10 +14,10 @@ import { encodeClusterRecord } from "../metadata/record-codec.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import { randomUuid, type Random } from "../platform/random.ts";
-import { MetadataDirectory, METADATA_FOLDER } from "../raft/metadata-directory.ts";
-import { BOOTSTRAP_SNAPSHOT } from "../raft/snapshot.ts";
-import { VoterSet, type VoterEndpoint } from "../raft/voter-set.ts";
-import { readMetaProperties, writeMetaProperties } from "../storage/meta-properties.ts";
+import { MetadataDirectory, METADATA_FOLDER } from "../raft/log/metadata-directory.ts";
+import { BOOTSTRAP_SNAPSHOT } from "../raft/log/snapshot.ts";
+import { VoterSet, type VoterEndpoint } from "../raft/voters/voter-set.ts";
+import { readMetaProperties, writeMetaProperties } from "../storage/directories/meta-properties.ts";
 import { featureRecords } from "./decisions/bootstrap.ts";
 
 /** How a new node learns the voters of its quorum. */

@@ -7,9 +7,9 @@ import { MetadataDelta } from "../metadata/delta.ts";
 import { ConfigResourceType, MetadataImage } from "../metadata/image.ts";
 import { MetadataState } from "../metadata/metadata-state.ts";
 import { decodeClusterRecord, encodeClusterRecord } from "../metadata/record-codec.ts";
-import { readControlRecords, buildControlRecords } from "../raft/control-records.ts";
+import { readControlRecords, buildControlRecords } from "../raft/log/control-records.ts";
 import { decodeQuorumState, encodeQuorumState } from "../raft/quorum-state.ts";
-import { parseSnapshotFileName, readSnapshot, SnapshotBuilder } from "../raft/snapshot.ts";
+import { parseSnapshotFileName, readSnapshot, SnapshotBuilder } from "../raft/log/snapshot.ts";
 import { batchesIn } from "../records/record-batch.ts";
 import { sampleFiles } from "../simulator/sample-archive.fixture.ts";
 

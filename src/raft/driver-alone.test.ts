@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Clock } from "../platform/clock.ts";
 import { batchesIn } from "../records/record-batch.ts";
-import { readControlRecords, type ControlRecord } from "./control-records.ts";
+import { readControlRecords, type ControlRecord } from "./log/control-records.ts";
 import { peersOf } from "./driver.fixture.ts";
 import { RaftDriver, type RaftDriverOptions } from "./driver.ts";
-import { batchAt, MetadataLog, textCodec } from "./metadata-log.fixture.ts";
+import { batchAt, MetadataLog, textCodec } from "./log/metadata-log.fixture.ts";
 import {
   beginRequest,
   election,
@@ -21,7 +21,7 @@ import {
   withoutDirectory,
 } from "./node.fixture.ts";
 import { defaultTimeouts } from "./raft-options.ts";
-import { VoterSet } from "./voter-set.ts";
+import { VoterSet } from "./voters/voter-set.ts";
 
 const BOOTSTRAP = { offset: 0, epoch: 0 };
 const LIMITS = { maxWaitMs: 500, maxBytes: 10_000 };

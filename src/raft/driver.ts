@@ -8,7 +8,7 @@ import { BatchBuilder } from "../records/build.ts";
 import type { RefusedAppend } from "../storage/append.ts";
 import type { Log } from "../storage/log.ts";
 import type { Logger } from "../logging/logger.ts";
-import { buildControlRecords, type ControlRecord } from "./control-records.ts";
+import { buildControlRecords, type ControlRecord } from "./log/control-records.ts";
 import { LogOutline, type OffsetAndEpoch } from "./epochs.ts";
 import {
   changeTooLarge,
@@ -17,9 +17,9 @@ import {
   NotLeaderError,
 } from "./errors.ts";
 import { EventQueue } from "./event-queue.ts";
-import { LogLoader } from "./log-loader.ts";
-import { LogServer, type FetchLimits } from "./log-server.ts";
-import { LogWriter, type DiskReserve, type LeaderAppend } from "./log-writer.ts";
+import { LogLoader } from "./log/log-loader.ts";
+import { LogServer, type FetchLimits } from "./log/log-server.ts";
+import { LogWriter, type DiskReserve, type LeaderAppend } from "./log/log-writer.ts";
 import type {
   FetchRequest,
   FetchSnapshotRequest,
@@ -27,29 +27,29 @@ import type {
   RaftRequest,
   RaftResponse,
 } from "./messages.ts";
-import { MetadataDirectory } from "./metadata-directory.ts";
+import { MetadataDirectory } from "./log/metadata-directory.ts";
 import { describeQuorum, type QuorumDescription } from "./quorum-description.ts";
 import type { ElectionState } from "./quorum-state.ts";
-import type { AnsweredFetch, FetchedSnapshotBytes } from "./peer-fetch-messages.ts";
-import type { AnsweringReplica } from "./peer-requests.ts";
-import type { Peers } from "./peers.ts";
-import { OwnVoterEntry } from "./own-voter-entry.ts";
+import type { AnsweredFetch, FetchedSnapshotBytes } from "./peers/peer-fetch-messages.ts";
+import type { AnsweringReplica } from "./peers/peer-requests.ts";
+import type { Peers } from "./peers/peers.ts";
+import { OwnVoterEntry } from "./voters/own-voter-entry.ts";
 import { defaultTimeouts, type RaftTimeouts } from "./raft-options.ts";
 import { Raft } from "./raft.ts";
 import type { Elected } from "./ready.ts";
-import { Replicator } from "./replicator.ts";
-import { BATCH_BYTES_MAX, type Snapshot } from "./snapshot.ts";
-import { SnapshotCleaner, type SnapshotRetention } from "./snapshot-cleaner.ts";
+import { Replicator } from "./log/replicator.ts";
+import { BATCH_BYTES_MAX, type Snapshot } from "./log/snapshot.ts";
+import { SnapshotCleaner, type SnapshotRetention } from "./log/snapshot-cleaner.ts";
 import type { RaftBatch, RaftListener, RecordCodec } from "./state-machine.ts";
 import type { Transition } from "./transitions.ts";
-import { supportedKraftVersions, VoterChanges } from "./voter-changes.ts";
+import { supportedKraftVersions, VoterChanges } from "./voters/voter-changes.ts";
 import {
   VoterHistory,
   type ReplicaKey,
   type Voter,
   type VoterEndpoint,
   type VoterSet,
-} from "./voter-set.ts";
+} from "./voters/voter-set.ts";
 
 export interface RaftDriverOptions<T> {
   readonly platform: { readonly disk: Disk; readonly clock: Clock; readonly random: Random };

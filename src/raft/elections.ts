@@ -20,7 +20,7 @@ import {
   type ReplicaKey,
   type VoterEndpoint,
   type VoterHistory,
-} from "./voter-set.ts";
+} from "./voters/voter-set.ts";
 
 /** Enough for an election on slow disks, so that votes are not split. */
 const STAND_INTERVAL_MS = 100;

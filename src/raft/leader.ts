@@ -3,7 +3,7 @@ import type { LogOutline } from "./epochs.ts";
 import type { FetchRequest, FetchResponse, LeaderView, RaftError } from "./messages.ts";
 import type { RaftTimeouts } from "./raft-options.ts";
 import type { Leader, Progress, RaftState } from "./states.ts";
-import type { ReplicaKey, VoterSet } from "./voter-set.ts";
+import type { ReplicaKey, VoterSet } from "./voters/voter-set.ts";
 
 /** A majority must fetch within this many fetch timeouts, as in Kafka. */
 const CHECK_QUORUM_FACTOR = 1.5;

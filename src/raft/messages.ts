@@ -1,5 +1,5 @@
 import type { OffsetAndEpoch } from "./epochs.ts";
-import type { ReplicaKey, VoterEndpoint } from "./voter-set.ts";
+import type { ReplicaKey, VoterEndpoint } from "./voters/voter-set.ts";
 
 /**
  * The requests of KRaft as the consensus uses them (KIP-595, 853, 996). `peer-messages.ts` translates them to

@@ -24,7 +24,7 @@ import {
   type ReplicaKey,
   type Voter,
   type VoterEndpoint,
-} from "./voter-set.ts";
+} from "./voters/voter-set.ts";
 
 /** When the node has entered its state. */
 export const NOW = 10_000;

@@ -2,7 +2,7 @@ import type { LogOutline } from "./epochs.ts";
 import type { OutboundRequest, RaftRequest, RaftResponse } from "./messages.ts";
 import type { FetchedSnapshot, RaftState } from "./states.ts";
 import { progressOf } from "./leader.ts";
-import type { ReplicaKey, VoterEndpoint, VoterHistory, VoterSet } from "./voter-set.ts";
+import type { ReplicaKey, VoterEndpoint, VoterHistory, VoterSet } from "./voters/voter-set.ts";
 
 /** The parts of the consensus that requests need. */
 export interface Sender {

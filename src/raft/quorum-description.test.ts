@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SimClock } from "../simulator/sim-clock.ts";
 import { catchUp, endpointsOf, fetchRequest, key, nodes, onNewDisk } from "./node.fixture.ts";
 import { describeQuorum } from "./quorum-description.ts";
-import type { ReplicaKey } from "./voter-set.ts";
+import type { ReplicaKey } from "./voters/voter-set.ts";
 
 const START_MS = 1_700_000_000_000;
 const voterNodes = [1, 2, 3].map((id) => ({ id, endpoints: endpointsOf(id) }));

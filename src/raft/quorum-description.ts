@@ -3,7 +3,7 @@ import type { Clock } from "../platform/clock.ts";
 import { progressOf } from "./leader.ts";
 import type { Raft } from "./raft.ts";
 import type { Progress } from "./states.ts";
-import type { VoterEndpoint } from "./voter-set.ts";
+import type { VoterEndpoint } from "./voters/voter-set.ts";
 
 /** How far a replica of the metadata log is, as the leader knows it. */
 export interface ReplicaDescription {

@@ -1,7 +1,7 @@
 import { MoldauError, messageOf } from "../core/errors.ts";
 import { ZERO_UUID, uuidBytes } from "../core/uuid.ts";
 import type { RaftState } from "./states.ts";
-import { sameReplica, type ReplicaKey } from "./voter-set.ts";
+import { sameReplica, type ReplicaKey } from "./voters/voter-set.ts";
 
 /** The content of the file `quorum-state`: what a node must not forget about elections. */
 export interface ElectionState {

@@ -5,7 +5,7 @@ import type { FetchRequest, OutboundRequest, RaftRequest, RaftResponse } from ".
 import type { ElectionState } from "./quorum-state.ts";
 import { defaultTimeouts, type RaftTimeouts } from "./raft-options.ts";
 import { Raft } from "./raft.ts";
-import { VoterHistory, VoterSet } from "./voter-set.ts";
+import { VoterHistory, VoterSet } from "./voters/voter-set.ts";
 
 /** An entry of a simulated log. */
 export interface Entry {

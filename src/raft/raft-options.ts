@@ -1,6 +1,6 @@
 import type { LogOutline } from "./epochs.ts";
 import type { ElectionState } from "./quorum-state.ts";
-import type { ReplicaKey, VoterEndpoint, VoterHistory } from "./voter-set.ts";
+import type { ReplicaKey, VoterEndpoint, VoterHistory } from "./voters/voter-set.ts";
 
 /** The timeouts of elections (`controller.quorum.*`). */
 export interface RaftTimeouts {

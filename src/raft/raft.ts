@@ -27,7 +27,7 @@ import { defaultTimeouts, type RaftOptions, type RaftTimeouts } from "./raft-opt
 import type { Elected, Ready } from "./ready.ts";
 import type { Follower, Leader, Progress, RaftState } from "./states.ts";
 import type { Transition } from "./transitions.ts";
-import type { ReplicaKey, VoterEndpoint, VoterHistory } from "./voter-set.ts";
+import type { ReplicaKey, VoterEndpoint, VoterHistory } from "./voters/voter-set.ts";
 
 /**
  * The consensus of one node as a pure state machine: it takes events with their time, and {@link Ready} says

@@ -1,5 +1,5 @@
 import type { OffsetAndEpoch } from "./epochs.ts";
-import type { ReplicaKey, VoterEndpoint } from "./voter-set.ts";
+import type { ReplicaKey, VoterEndpoint } from "./voters/voter-set.ts";
 
 /**
  * The states of a KRaft node. Times are monotonic milliseconds; `undefined` means that no timer runs.

@@ -1,6 +1,6 @@
 import { electionStateOf, type ElectionState } from "./quorum-state.ts";
 import type { RaftState } from "./states.ts";
-import { namesReplica, type ReplicaKey } from "./voter-set.ts";
+import { namesReplica, type ReplicaKey } from "./voters/voter-set.ts";
 
 /** The kind of a state. A process is `starting` until it has taken up the content of the file quorum-state. */
 export type StateKind = RaftState["kind"] | "starting";

@@ -1,7 +1,7 @@
 import type { LogOutline } from "./epochs.ts";
 import type { VoteRequest } from "./messages.ts";
 import type { RaftState } from "./states.ts";
-import { namesReplica } from "./voter-set.ts";
+import { namesReplica } from "./voters/voter-set.ts";
 
 /** Whether the request contradicts itself; the answer is INVALID_REQUEST. */
 export function illegalVote(request: VoteRequest): boolean {

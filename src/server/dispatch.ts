@@ -19,7 +19,7 @@ import {
 import { apiVersionsResponse } from "../protocol/messages/api-versions.ts";
 import { ProtocolError } from "../protocol/protocol-error.ts";
 import { Reader } from "../protocol/reader.ts";
-import type { Exchange, FrameHandler, Outcome, Reply } from "./connection.ts";
+import type { Exchange, FrameHandler, Outcome, Reply } from "./connections/connection.ts";
 import type { RepeatedLines } from "./repeated-lines.ts";
 import type { RequestMetrics } from "./request-metrics.ts";
 import { countMore, throttleMsOf } from "./request-quotas.ts";

@@ -11,8 +11,13 @@ import {
 } from "../broker/metadata/internal-topics.ts";
 import { sendMarker } from "../broker/transactions/write-marker.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
-import { enabledMechanisms, plainUsers, usesSasl, usesTls } from "../config/listener-security.ts";
-import { principalMapping } from "../config/principal-mapping.ts";
+import {
+  enabledMechanisms,
+  plainUsers,
+  usesSasl,
+  usesTls,
+} from "../config/security/listener-security.ts";
+import { principalMapping } from "../config/security/principal-mapping.ts";
 import {
   isWholeCluster,
   nodeListeners,
@@ -44,33 +49,33 @@ import {
 import type { Clock } from "../platform/clock.ts";
 import type { Platform } from "../platform/platform.ts";
 import { randomUuid } from "../platform/random.ts";
-import type { VoterEndpoint } from "../raft/voter-set.ts";
+import type { VoterEndpoint } from "../raft/voters/voter-set.ts";
 import { scramMechanisms } from "../security/sasl/scram-mechanisms.ts";
-import type { FormatOptions } from "../storage/log-directories.ts";
-import type { ConfigLookup } from "../storage/log-folders.ts";
+import type { FormatOptions } from "../storage/directories/log-directories.ts";
+import type { ConfigLookup } from "../storage/directories/log-folders.ts";
 import { LogManager } from "../storage/log-manager.ts";
 import { storageSettingsOf } from "../storage/storage-settings.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { StandardAuthorizer } from "../security/authorizer/standard-authorizer.ts";
-import { aclListener, authorizerOf } from "./node-authorizer.ts";
-import { Acceptor, UNREAD_ANSWERS_MS_MAX, UNREAD_RECORDS_MS_MAX } from "./acceptor.ts";
-import { ConnectionFiles } from "./connection-files.ts";
-import type { FrameHandler } from "./connection.ts";
-import { ConnectionGate } from "./connection-gate.ts";
-import { ConnectionRates } from "./connection-rates.ts";
-import { connectionBoundsOf, ConnectionLimits } from "./connection-limits.ts";
+import { aclListener, authorizerOf } from "./security/node-authorizer.ts";
+import { Acceptor, UNREAD_ANSWERS_MS_MAX, UNREAD_RECORDS_MS_MAX } from "./connections/acceptor.ts";
+import { ConnectionFiles } from "./connections/connection-files.ts";
+import type { FrameHandler } from "./connections/connection.ts";
+import { ConnectionGate } from "./connections/connection-gate.ts";
+import { ConnectionRates } from "./connections/connection-rates.ts";
+import { connectionBoundsOf, ConnectionLimits } from "./connections/connection-limits.ts";
 import { makeDispatcher } from "./dispatch.ts";
-import { tokenVerifierOf } from "./listener-tokens.ts";
-import { ListenerTls } from "./listener-tls.ts";
-import { SaslAuthenticator } from "./sasl-authenticator.ts";
-import { nodeSecurityOf, type NodeSecurity } from "./node-security.ts";
+import { tokenVerifierOf } from "./security/listener-tokens.ts";
+import { ListenerTls } from "./security/listener-tls.ts";
+import { SaslAuthenticator } from "./security/sasl-authenticator.ts";
+import { nodeSecurityOf, type NodeSecurity } from "./security/node-security.ts";
 import { NodeRoles } from "./node-roles.ts";
 import { brokerWatchOf, otherControllersOf } from "./other-controllers.ts";
 import { controllerRoutes } from "./controller-routes.ts";
 import { electionRoutes, metadataLogRoutes } from "./quorum-routes.ts";
-import { ReceiveBuffers } from "./receive-buffers.ts";
-import { TokenCredentials } from "./token-credentials.ts";
-import { UnreadAnswers } from "./unread-answers.ts";
+import { ReceiveBuffers } from "./connections/receive-buffers.ts";
+import { TokenCredentials } from "./security/token-credentials.ts";
+import { UnreadAnswers } from "./connections/unread-answers.ts";
 import { RepeatedLines } from "./repeated-lines.ts";
 import { RequestMetrics } from "./request-metrics.ts";
 

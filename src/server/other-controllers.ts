@@ -7,11 +7,11 @@ import {
 } from "../config/listeners.ts";
 import type { TlsOptions } from "../platform/network.ts";
 import type { Platform } from "../platform/platform.ts";
-import { PeerConnections } from "../raft/peer-connections.ts";
-import { Peers } from "../raft/peers.ts";
+import { PeerConnections } from "../raft/peers/peer-connections.ts";
+import { Peers } from "../raft/peers/peers.ts";
 import type { Logger } from "../logging/logger.ts";
 import { ProcessWatch, type WatchProcess } from "../wire/process-watch.ts";
-import type { NodeSecurity } from "./node-security.ts";
+import type { NodeSecurity } from "./security/node-security.ts";
 import type { OtherControllers } from "./node-roles.ts";
 
 /** Creating thousands of partitions takes some seconds. */

@@ -14,7 +14,7 @@ import {
 import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { voteRequest, voteResponse } from "../protocol/messages/vote.ts";
 import { NotLeaderError } from "../raft/errors.ts";
-import type { PeerRequests } from "../raft/peer-requests.ts";
+import type { PeerRequests } from "../raft/peers/peer-requests.ts";
 
 /** The APIs with which the controllers of a quorum elect a leader. */
 export function electionRoutes(requests: PeerRequests): readonly Route[] {

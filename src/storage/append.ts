@@ -27,8 +27,8 @@ import {
   type InvalidBatch,
   type ValidBatch,
 } from "../records/validate.ts";
-import { greatestTimestampAt } from "./batch-scan.ts";
-import type { AppendFacts } from "./log-segment.ts";
+import { greatestTimestampAt } from "./segments/batch-scan.ts";
+import type { AppendFacts } from "./segments/log-segment.ts";
 
 /**
  * Who wrote the batches. Those of a client are validated record by record and checked for their

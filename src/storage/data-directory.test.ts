@@ -8,11 +8,11 @@ import type { LogConfig } from "../config/log-config.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
 import { batchesIn, type RecordBatchView } from "../records/record-batch.ts";
 import { unpackSamples } from "../simulator/sample-archive.fixture.ts";
-import { OffsetIndex } from "./offset-index.ts";
-import { decodeProducerSnapshot } from "./producer-snapshot.ts";
-import { readMetaProperties } from "./meta-properties.ts";
-import { LogSegment } from "./log-segment.ts";
-import { OpenFiles } from "./log-file.ts";
+import { OffsetIndex } from "./indexes/offset-index.ts";
+import { decodeProducerSnapshot } from "./producers/producer-snapshot.ts";
+import { readMetaProperties } from "./directories/meta-properties.ts";
+import { LogSegment } from "./segments/log-segment.ts";
+import { OpenFiles } from "./segments/log-file.ts";
 import type { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
 import {
@@ -23,7 +23,7 @@ import {
   temporaryFolder,
 } from "./storage.fixture.ts";
 import { silentLogger } from "../logging/logger.ts";
-import { TimeIndex } from "./time-index.ts";
+import { TimeIndex } from "./indexes/time-index.ts";
 
 /**
  * Two directories of Apache Kafka 4.4, one after a clean stop and one after a kill, with what Kafka

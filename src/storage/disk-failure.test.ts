@@ -7,7 +7,7 @@ import { SimTrace } from "../simulator/sim-trace.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
-import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "./space-reserve.ts";
+import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "./disk-space/space-reserve.ts";
 import { OfflineDirectoryError } from "./storage-error.ts";
 import { batchOf, logConfig, marker, settings, TOPIC_ID } from "./storage.fixture.ts";
 

@@ -2,12 +2,12 @@ import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Random } from "../platform/random.ts";
 import type { Logger } from "../logging/logger.ts";
-import type { LogDirectory } from "./log-directory.ts";
-import type { OpenFiles } from "./log-file.ts";
-import type { PrefetchedReads } from "./prefetched-reads.ts";
-import type { ReadAhead } from "./read-ahead.ts";
-import type { ReadBuffers } from "./read-buffers.ts";
-import type { TailCache } from "./tail-cache.ts";
+import type { LogDirectory } from "./directories/log-directory.ts";
+import type { OpenFiles } from "./segments/log-file.ts";
+import type { PrefetchedReads } from "./reading/prefetched-reads.ts";
+import type { ReadAhead } from "./reading/read-ahead.ts";
+import type { ReadBuffers } from "./reading/read-buffers.ts";
+import type { TailCache } from "./reading/tail-cache.ts";
 
 /** A log with bytes that are not flushed. */
 export interface UnflushedLog {

@@ -5,18 +5,23 @@ import type { LogConfig } from "../config/log-config.ts";
 import { isTemporaryDiskError } from "../platform/disk-problem.ts";
 import { leaderEpochAt, magicAt } from "../records/record-batch.ts";
 import { CorruptRecordsError } from "../records/errors.ts";
-import { BatchScan } from "./batch-scan.ts";
+import { BatchScan } from "./segments/batch-scan.ts";
 import { offsetOfFileName, SegmentSuffix, segmentFileName } from "./file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
-import type { LogDirectory } from "./log-directory.ts";
+import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogEnvironment } from "./log-environment.ts";
-import { LogProducers, type SegmentList } from "./log-producers.ts";
-import { LogSegment, rollJitter, SEGMENT_OFFSETS_MAX, type SegmentPlace } from "./log-segment.ts";
-import { LogSegments } from "./log-segments.ts";
+import { LogProducers, type SegmentList } from "./producers/log-producers.ts";
+import {
+  LogSegment,
+  rollJitter,
+  SEGMENT_OFFSETS_MAX,
+  type SegmentPlace,
+} from "./segments/log-segment.ts";
+import { LogSegments } from "./segments/log-segments.ts";
 import type { LogParts } from "./log-parts.ts";
 import { Log } from "./log.ts";
 import { writePartitionMetadata } from "./partition-metadata.ts";
-import { ProducerSnapshots } from "./producer-snapshot.ts";
+import { ProducerSnapshots } from "./producers/producer-snapshot.ts";
 import { DamagedFileError } from "./storage-error.ts";
 import { settleTemporaryFiles } from "./temporary-files.ts";
 

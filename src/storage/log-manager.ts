@@ -8,23 +8,27 @@ import { diskProblemOf, isDiskFull } from "../platform/disk-problem.ts";
 import { fileBudget } from "../platform/file-budget.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { Logger } from "../logging/logger.ts";
-import { BackgroundFlush } from "./background-flush.ts";
+import { BackgroundFlush } from "./flushing/background-flush.ts";
 import type { OffsetCheckpoint } from "./checkpoint-file.ts";
 import { LogCleaner } from "./cleaner/log-cleaner.ts";
-import { DiskShortage } from "./disk-shortage.ts";
-import { FileRemover } from "./file-remover.ts";
+import { DiskShortage } from "./disk-space/disk-shortage.ts";
+import { FileRemover } from "./disk-space/file-remover.ts";
 import {
   asideFolderName,
   DELETE_FOLDER_SUFFIX,
   FUTURE_FOLDER_SUFFIX,
   uniqueOf,
 } from "./file-names.ts";
-import { chooseLog, MOVED_FILE } from "./duplicate-logs.ts";
-import { GroupCommit } from "./group-commit.ts";
-import { openDirectories, type FormatOptions, type OpenedDirectories } from "./log-directories.ts";
-import type { LogDirectory } from "./log-directory.ts";
+import { chooseLog, MOVED_FILE } from "./directories/duplicate-logs.ts";
+import { GroupCommit } from "./flushing/group-commit.ts";
+import {
+  openDirectories,
+  type FormatOptions,
+  type OpenedDirectories,
+} from "./directories/log-directories.ts";
+import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogEnvironment } from "./log-environment.ts";
-import { OpenFiles } from "./log-file.ts";
+import { OpenFiles } from "./segments/log-file.ts";
 import { createLog, loadLog } from "./log-loader.ts";
 import {
   loadDirectory,
@@ -32,17 +36,17 @@ import {
   putAside,
   type ConfigLookup,
   type DirectoryLookup,
-} from "./log-folders.ts";
+} from "./directories/log-folders.ts";
 import type { Log } from "./log.ts";
 import { PeriodicTask } from "./periodic-task.ts";
-import { PrefetchedReads } from "./prefetched-reads.ts";
-import { ReadAhead } from "./read-ahead.ts";
-import { ReadBuffers } from "./read-buffers.ts";
-import { SparingDisk } from "./sparing-disk.ts";
-import { SpaceReserve } from "./space-reserve.ts";
+import { PrefetchedReads } from "./reading/prefetched-reads.ts";
+import { ReadAhead } from "./reading/read-ahead.ts";
+import { ReadBuffers } from "./reading/read-buffers.ts";
+import { SparingDisk } from "./disk-space/sparing-disk.ts";
+import { SpaceReserve } from "./disk-space/space-reserve.ts";
 import { LogDirectoryError } from "./storage-error.ts";
 import type { StorageSettings } from "./storage-settings.ts";
-import { TailCache } from "./tail-cache.ts";
+import { TailCache } from "./reading/tail-cache.ts";
 
 export interface LogManagerOptions {
   readonly platform: Platform;

@@ -6,9 +6,9 @@ import { batchesIn } from "../records/record-batch.ts";
 import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
 import type { SimRandom } from "../simulator/sim-random.ts";
 import { silentLogger } from "../logging/logger.ts";
-import { OpenFiles } from "./log-file.ts";
+import { OpenFiles } from "./segments/log-file.ts";
 import { LogManager } from "./log-manager.ts";
-import { LogSegment } from "./log-segment.ts";
+import { LogSegment } from "./segments/log-segment.ts";
 import type { Log } from "./log.ts";
 import { foundNow, logConfig, settings, TOPIC_ID } from "./storage.fixture.ts";
 

@@ -2,10 +2,10 @@ import type { LogConfig } from "../config/log-config.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import type { Uuid } from "../core/uuid.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
-import type { LogDirectory } from "./log-directory.ts";
-import type { LogProducers } from "./log-producers.ts";
-import type { LogSegment, SegmentPlace } from "./log-segment.ts";
-import type { LogSegments } from "./log-segments.ts";
+import type { LogDirectory } from "./directories/log-directory.ts";
+import type { LogProducers } from "./producers/log-producers.ts";
+import type { LogSegment, SegmentPlace } from "./segments/log-segment.ts";
+import type { LogSegments } from "./segments/log-segments.ts";
 
 /** The parts of a log that was loaded or created. */
 export interface LogParts {

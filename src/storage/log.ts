@@ -21,13 +21,18 @@ import {
   type RefusedAppend,
 } from "./append.ts";
 import { CLEANED_SUFFIX, SWAP_SUFFIX } from "./file-names.ts";
-import type { LogDirectory } from "./log-directory.ts";
+import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogEnvironment } from "./log-environment.ts";
-import { LogFlusher } from "./log-flusher.ts";
+import { LogFlusher } from "./flushing/log-flusher.ts";
 import type { LogParts } from "./log-parts.ts";
-import { emptyRead, LogReader, type ReadOptions, type ReadResult } from "./log-reader.ts";
-import { LogSegment, rollJitter, type AppendFacts, type SegmentPlace } from "./log-segment.ts";
-import type { LogSegments } from "./log-segments.ts";
+import { emptyRead, LogReader, type ReadOptions, type ReadResult } from "./reading/log-reader.ts";
+import {
+  LogSegment,
+  rollJitter,
+  type AppendFacts,
+  type SegmentPlace,
+} from "./segments/log-segment.ts";
+import type { LogSegments } from "./segments/log-segments.ts";
 import type { EpochEndOffset, LeaderEpochCache } from "./leader-epoch-cache.ts";
 import {
   findMaxTimestamp,
@@ -35,12 +40,12 @@ import {
   lookUp,
   type TimestampLookup,
   type TimestampSearch,
-} from "./log-timestamps.ts";
-import type { LogProducers } from "./log-producers.ts";
+} from "./reading/log-timestamps.ts";
+import type { LogProducers } from "./producers/log-producers.ts";
 import { expiredSegments } from "./retention.ts";
 import { FlushRefusedError, OfflineDirectoryError } from "./storage-error.ts";
-import type { ActiveProducer, ProducerState } from "./producer-state.ts";
-import type { AbortedTransaction } from "./transaction-index.ts";
+import type { ActiveProducer, ProducerState } from "./producers/producer-state.ts";
+import type { AbortedTransaction } from "./indexes/transaction-index.ts";
 
 /**
  * The records of one partition on this node. Appends and reads are synchronous; only a flush is

@@ -1,5 +1,5 @@
-import type { LogSegment } from "./log-segment.ts";
-import type { LogSegments } from "./log-segments.ts";
+import type { LogSegment } from "./segments/log-segment.ts";
+import type { LogSegments } from "./segments/log-segments.ts";
 
 /** The settings of a topic that concern retention. */
 export interface RetentionConfig {

@@ -13,9 +13,9 @@ import {
   segmentFileName,
 } from "./file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
-import { OpenFiles } from "./log-file.ts";
-import { parseMetaProperties } from "./meta-properties.ts";
-import { decodeProducerSnapshot, encodeProducerSnapshot } from "./producer-snapshot.ts";
+import { OpenFiles } from "./segments/log-file.ts";
+import { parseMetaProperties } from "./directories/meta-properties.ts";
+import { decodeProducerSnapshot, encodeProducerSnapshot } from "./producers/producer-snapshot.ts";
 import { DamagedFileError } from "./storage-error.ts";
 import { settleTemporaryFiles } from "./temporary-files.ts";
 

@@ -13,7 +13,7 @@ import { promisesSettled } from "../simulator/sim-clock.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { LogManager, type LogManagerOptions } from "./log-manager.ts";
-import type { TimestampLookup } from "./log-timestamps.ts";
+import type { TimestampLookup } from "./reading/log-timestamps.ts";
 import type { StorageSettings } from "./storage-settings.ts";
 
 export const TOPIC_ID = "HE14e3UeSH6ELAgpE2hYkQ";

@@ -1,5 +1,5 @@
 import type { Disk } from "../platform/disk.ts";
-import { BatchScan } from "./batch-scan.ts";
+import { BatchScan } from "./segments/batch-scan.ts";
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
@@ -7,7 +7,7 @@ import {
   SegmentSuffix,
   SWAP_SUFFIX,
 } from "./file-names.ts";
-import { LogFile, type OpenFiles } from "./log-file.ts";
+import { LogFile, type OpenFiles } from "./segments/log-file.ts";
 
 /**
  * Cleans up a partition folder after a crash during deletion or compaction. It deletes `.deleted`

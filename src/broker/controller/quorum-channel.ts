@@ -6,7 +6,7 @@ import type { Clock } from "../../platform/clock.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { envelopeRequest, envelopeResponse } from "../../protocol/messages/envelope.ts";
-import type { PeerConnections } from "../../raft/peer-connections.ts";
+import type { PeerConnections } from "../../raft/peers/peer-connections.ts";
 import type { BrokerAddress } from "../../wire/address.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { WireError } from "../../wire/wire-error.ts";

@@ -5,7 +5,7 @@ import {
   type AlterReplicaLogDirsRequest,
   type AlterReplicaLogDirsResponseInput,
 } from "../../protocol/messages/alter-replica-log-dirs.ts";
-import type { LogDirectory } from "../../storage/log-directory.ts";
+import type { LogDirectory } from "../../storage/directories/log-directory.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";

@@ -10,7 +10,7 @@ import {
 } from "../../protocol/messages/fetch.ts";
 import { buildBatch } from "../../records/build.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
-import { PrefetchedReads } from "../../storage/prefetched-reads.ts";
+import { PrefetchedReads } from "../../storage/reading/prefetched-reads.ts";
 
 const UNKNOWN_ID = "HE14e3UeSH6ELAgpE2hYkQ";
 

@@ -5,7 +5,7 @@ import {
   type ListOffsetsRequest,
   type ListOffsetsResponseInput,
 } from "../../protocol/messages/list-offsets.ts";
-import type { TimestampLookup } from "../../storage/log-timestamps.ts";
+import type { TimestampLookup } from "../../storage/reading/log-timestamps.ts";
 import type { Answer } from "../request/answer.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { RequestContext } from "../request/request-context.ts";

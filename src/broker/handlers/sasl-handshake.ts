@@ -6,7 +6,7 @@ import {
 import { route } from "./route.ts";
 
 /**
- * SaslHandshake, versions 0 and 1. On a listener with SASL it is part of the login (`server/sasl-authenticator.ts`); here
+ * SaslHandshake, versions 0 and 1. On a listener with SASL it is part of the login (`server/security/sasl-authenticator.ts`); here
  * it comes to another listener, or after the login.
  */
 export const saslHandshake = route(saslHandshakeRequest, saslHandshakeResponse, () => ({

@@ -6,7 +6,7 @@ import type { Platform } from "../../platform/platform.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import { batchesIn } from "../../records/record-batch.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
-import type { LogDirectory } from "../../storage/log-directory.ts";
+import type { LogDirectory } from "../../storage/directories/log-directory.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
 import { batchOf, logConfig, settings, TOPIC_ID } from "../../storage/storage.fixture.ts";

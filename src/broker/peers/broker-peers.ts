@@ -2,7 +2,7 @@ import type { Clock } from "../../platform/clock.ts";
 import type { Network } from "../../platform/network.ts";
 import type { Random } from "../../platform/random.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../protocol/schema.ts";
-import { PeerConnections } from "../../raft/peer-connections.ts";
+import { PeerConnections } from "../../raft/peers/peer-connections.ts";
 import type { ApiCall } from "../../wire/api-call.ts";
 import type { ConnectionSecurity } from "../../wire/authentication.ts";
 import { WireError } from "../../wire/wire-error.ts";

@@ -2,7 +2,7 @@ import type { BrokerConfig } from "../../config/broker-config.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { DiskError } from "../../platform/disk.ts";
-import type { LogDirectory } from "../../storage/log-directory.ts";
+import type { LogDirectory } from "../../storage/directories/log-directory.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
 import type { Logger } from "../../logging/logger.ts";

@@ -1,5 +1,5 @@
 import type { RE2JS } from "re2js";
-import { clientMetricsSettingsByName } from "../../config/client-settings.ts";
+import { clientMetricsSettingsByName } from "../../config/settings/client-settings.ts";
 import { crc32c } from "../../core/crc32c.ts";
 import { ConfigResourceType, type MetadataImage } from "../../metadata/image.ts";
 

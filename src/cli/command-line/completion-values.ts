@@ -33,7 +33,7 @@ export async function valuesOf(
     return new ProfileStore(terminal).names().map((word) => ({ word, about: "" }));
   }
   if (completes === "topic-configs") {
-    const { topicSettings } = await import("../../config/topic-settings.ts");
+    const { topicSettings } = await import("../../config/settings/topic-settings.ts");
     return [...topicSettings.values()].map(({ name, about }) => ({ word: name, about }));
   }
   const ask = questions[completes];

@@ -4,7 +4,7 @@ import { messageOf } from "../../core/errors.ts";
 import { openKeyStore, type KeyStoreContent } from "../../security/java-key-store.ts";
 import { readBytes, readText } from "../files/read-file.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
-import { parseJaas } from "../../config/jaas.ts";
+import { parseJaas } from "../../config/security/jaas.ts";
 import { SECURITY_PROTOCOLS } from "./properties.ts";
 
 type Properties = ReadonlyMap<string, string>;

@@ -2,7 +2,7 @@ import { addRaftVoter } from "../../client/admin/quorum.ts";
 import { metadataLogDirOf } from "../../config/config-checks.ts";
 import { nodeListeners } from "../../config/listeners.ts";
 import { loadNodeConfig } from "../../config/node-config.ts";
-import { readMetaProperties } from "../../storage/meta-properties.ts";
+import { readMetaProperties } from "../../storage/directories/meta-properties.ts";
 import { readPropertiesText } from "../files/read-file.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import type { Options } from "../specs/command-spec.ts";

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { parseProperties } from "../../config/properties.ts";
-import { parseJaas } from "../../config/jaas.ts";
+import { parseJaas } from "../../config/security/jaas.ts";
 import type { Random } from "../../platform/random.ts";
 import type { SecureFolder } from "./secure-folder.ts";
 

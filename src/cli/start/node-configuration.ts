@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { listenerSetting } from "../../config/broker-config.ts";
-import { brokerSettingsByName } from "../../config/broker-settings.ts";
+import { brokerSettingsByName } from "../../config/settings/broker-settings.ts";
 import { ConfigError, problemText } from "../../config/config-error.ts";
 import { readEnvironment, type EnvironmentConfig } from "../../config/environment.ts";
 import type { LoadedConfig } from "../../config/load-broker-config.ts";

@@ -3,7 +3,7 @@ import { nodeListeners } from "../../config/listeners.ts";
 import { logDirsOf, metadataLogDirOf } from "../../config/config-checks.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { MoldauError } from "../../core/errors.ts";
-import { META_PROPERTIES_FILE } from "../../storage/meta-properties.ts";
+import { META_PROPERTIES_FILE } from "../../storage/directories/meta-properties.ts";
 import { missingClusterId } from "./cluster-id.ts";
 import { ownerOfFile, ownerOfPort, type OwnerProcess } from "./owner-process.ts";
 import { Problem, problemOf } from "../terminal/problem.ts";

@@ -1,4 +1,7 @@
-import { clientQuotaSettingsByName, ipQuotaSettingsByName } from "../../config/client-settings.ts";
+import {
+  clientQuotaSettingsByName,
+  ipQuotaSettingsByName,
+} from "../../config/settings/client-settings.ts";
 import { ipAddressOf } from "../../core/ip-address.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { quotaKey } from "../../metadata/image.ts";

@@ -1,5 +1,5 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
-import type { VoterChangeResult, VoterChanges } from "../../raft/voter-changes.ts";
+import type { VoterChangeResult, VoterChanges } from "../../raft/voters/voter-changes.ts";
 import type { DecidingController } from "./controller-api.ts";
 
 /** The response to AddRaftVoter and RemoveRaftVoter. */

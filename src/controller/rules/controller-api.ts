@@ -1,5 +1,5 @@
 import type { QuorumDescription } from "../../raft/quorum-description.ts";
-import type { VoterChanges } from "../../raft/voter-changes.ts";
+import type { VoterChanges } from "../../raft/voters/voter-changes.ts";
 import type { ApiError, Decide } from "./decision.ts";
 import type { MutationQuota } from "./mutation-quota.ts";
 import type { RemoteCall } from "./remote-call.ts";

@@ -9,7 +9,7 @@ import {
 } from "../../protocol/framing.ts";
 import type { Reader } from "../../protocol/reader.ts";
 import type { Fields, InputOf, Message } from "../../protocol/schema.ts";
-import type { PeerConnections } from "../../raft/peer-connections.ts";
+import type { PeerConnections } from "../../raft/peers/peer-connections.ts";
 import type { BrokerAddress } from "../../wire/address.ts";
 import { apiCall } from "../../wire/api-call.ts";
 

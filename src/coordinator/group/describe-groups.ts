@@ -3,8 +3,12 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { DescribeGroupsResponseInput } from "../../protocol/messages/describe-groups.ts";
 import type { ElementOf } from "../../protocol/schema.ts";
-import { EMPTY_ASSIGNMENT, type ClassicGroup, type ClassicMember } from "./classic-group.ts";
-import { metadataFor } from "./classic-protocols.ts";
+import {
+  EMPTY_ASSIGNMENT,
+  type ClassicGroup,
+  type ClassicMember,
+} from "./classic/classic-group.ts";
+import { metadataFor } from "./classic/classic-protocols.ts";
 import type { GroupMachine } from "./group-machine.ts";
 
 export type DescribedGroup = ElementOf<DescribeGroupsResponseInput["groups"]>;

@@ -92,7 +92,7 @@ import {
 } from "./consumer/consumer-group-heartbeat.ts";
 import { checkHeartbeat } from "./consumer/heartbeat-request.ts";
 import { TopicPatterns } from "./consumer/topic-patterns.ts";
-import { failedJoin, failedSync } from "./classic-rebalance.ts";
+import { failedJoin, failedSync } from "./classic/classic-rebalance.ts";
 import { ENDLESS_LEASE, type CoordinatorLease } from "./coordinator-lease.ts";
 import { decideDeleteGroups, type DeletedGroup } from "./delete-groups.ts";
 import { describeGroup, undescribedGroup, type DescribedGroup } from "./describe-groups.ts";
@@ -100,9 +100,9 @@ import { membersWaitedFor } from "./members-waited-for.ts";
 import { groupLifecycle } from "./group-lifecycle.ts";
 import { GroupMachine, type GroupInputs, type ShareStateWriter } from "./group-machine.ts";
 import type { GroupRecord } from "./group-records.ts";
-import { decideHeartbeat } from "./heartbeat.ts";
-import { decideJoinGroup } from "./join-group.ts";
-import { decideLeaveGroup } from "./leave-group.ts";
+import { decideHeartbeat } from "./classic/heartbeat.ts";
+import { decideJoinGroup } from "./classic/join-group.ts";
+import { decideLeaveGroup } from "./classic/leave-group.ts";
 import { groupFilters, listGroups, type ListedGroup } from "./list-groups.ts";
 import { describeShareGroup, undescribedShareGroup } from "./share/share-group-describe.ts";
 import {
@@ -120,7 +120,7 @@ import {
   type StreamsHeartbeatReply,
 } from "./streams/streams-group-heartbeat.ts";
 import { checkDescriptionUpdate, updateDescription } from "./streams/topology-description.ts";
-import { decideSyncGroup } from "./sync-group.ts";
+import { decideSyncGroup } from "./classic/sync-group.ts";
 import type { GroupCoordinatorSettings } from "./group-coordinator-settings.ts";
 import type { GroupRequestContext, GroupRuntime, Respond } from "./group-request.ts";
 import { newUuid } from "../../platform/uuid-v4.ts";
@@ -131,7 +131,7 @@ import {
   commitTransactionalOffsets,
   deleteOffsets,
   fetchOffsets,
-} from "./offset-requests.ts";
+} from "./offsets/offset-requests.ts";
 import { Reply } from "../runtime/reply.ts";
 import { CoordinatorRuntime } from "../runtime/coordinator-runtime.ts";
 

@@ -1,8 +1,8 @@
-import { ClassicGroup } from "./classic-group.ts";
-import { onClassicGroupLoaded, onClassicGroupUnloaded } from "./classic-rebalance.ts";
+import { ClassicGroup } from "./classic/classic-group.ts";
+import { onClassicGroupLoaded, onClassicGroupUnloaded } from "./classic/classic-rebalance.ts";
 import { decideRemoval } from "./remove-member.ts";
 import { scheduleAll } from "./member-timers.ts";
-import { scheduleExpiry } from "./expire-offsets.ts";
+import { scheduleExpiry } from "./offsets/expire-offsets.ts";
 import type { GroupLifecycle } from "./group-machine.ts";
 import { decideTopicsDeleted } from "./topics-deleted.ts";
 

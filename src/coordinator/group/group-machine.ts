@@ -12,8 +12,8 @@ import type {
 } from "../runtime/coordinator-machine.ts";
 import type { SharePartitionKey } from "../share/share-state-records.ts";
 import { TimelineMap, type Timeline } from "../runtime/timeline.ts";
-import { groupMetadataValue, loadClassicGroup } from "./classic-group-record.ts";
-import { ClassicGroup, EMPTY_ASSIGNMENT, newClassicGroup } from "./classic-group.ts";
+import { groupMetadataValue, loadClassicGroup } from "./classic/classic-group-record.ts";
+import { ClassicGroup, EMPTY_ASSIGNMENT, newClassicGroup } from "./classic/classic-group.ts";
 import type { CoordinatorLease } from "./coordinator-lease.ts";
 import { ConsumerGroup } from "./consumer/consumer-group.ts";
 import type { ConsumerGroupConfig } from "./consumer/consumer-group-settings.ts";
@@ -25,7 +25,7 @@ import {
 } from "./group-records.ts";
 import { ShareGroup } from "./share/share-group.ts";
 import type { GroupSettings } from "./group-settings.ts";
-import { OffsetStore } from "./offset-store.ts";
+import { OffsetStore } from "./offsets/offset-store.ts";
 import type { StreamsGroupConfig } from "./streams/streams-group-settings.ts";
 import { StreamsGroup } from "./streams/streams-group.ts";
 

@@ -2,7 +2,7 @@
 
 import type { ListGroupsResponseInput } from "../../protocol/messages/list-groups.ts";
 import type { ElementOf } from "../../protocol/schema.ts";
-import { CONSUMER_PROTOCOL_TYPE } from "./classic-protocols.ts";
+import { CONSUMER_PROTOCOL_TYPE } from "./classic/classic-protocols.ts";
 import type { Group, GroupMachine } from "./group-machine.ts";
 
 export type ListedGroup = ElementOf<ListGroupsResponseInput["groups"]>;

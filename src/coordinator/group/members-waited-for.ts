@@ -1,4 +1,4 @@
-import type { ClassicGroup } from "./classic-group.ts";
+import type { ClassicGroup } from "./classic/classic-group.ts";
 
 /**
  * The members that a rebalance waits for. While it prepares: members that have not joined again, and pending

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { writeFileAtomically } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
-import { writeMetaProperties } from "../../storage/meta-properties.ts";
+import { writeMetaProperties } from "../../storage/directories/meta-properties.ts";
 import { brokersIn, openClusterFolder, type ClusterFolder } from "./cluster-folder.ts";
 
 const CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw";

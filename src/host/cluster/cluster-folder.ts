@@ -4,7 +4,10 @@ import { isReservedUuid, uuidBytes } from "../../core/uuid.ts";
 import { writeFileAtomically, type Disk } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { randomUuid, type Random } from "../../platform/random.ts";
-import { META_PROPERTIES_FILE, readMetaProperties } from "../../storage/meta-properties.ts";
+import {
+  META_PROPERTIES_FILE,
+  readMetaProperties,
+} from "../../storage/directories/meta-properties.ts";
 
 /** The file in the folder of a cluster that lists the nodes whose data belongs to it. */
 const CLUSTER_FILE = "cluster.json";

@@ -1,14 +1,14 @@
 /** Decides how the console of a node reaches its cluster: openly, or as the user who logs in. */
 import type { Kafka } from "../../client/kafka.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
-import { enabledMechanisms, usesSasl, usesTls } from "../../config/listener-security.ts";
+import { enabledMechanisms, usesSasl, usesTls } from "../../config/security/listener-security.ts";
 import { LOCAL_HOSTS, nodeListeners, type Listener } from "../../config/listeners.ts";
 import type { IdentityProviderOptions } from "../../console/sessions/identity-provider.ts";
 import type { Credentials, LoggedIn } from "../../console/sessions/sessions.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { ServerCertificate } from "../../platform/http-server.ts";
 import type { TlsOptions } from "../../platform/network.ts";
-import { certificatesOf } from "../../server/key-stores.ts";
+import { certificatesOf } from "../../server/security/key-stores.ts";
 import { isWrongLogin } from "../../console/sessions/wrong-login.ts";
 import type { ConsoleHostOptions } from "./console-options.ts";
 

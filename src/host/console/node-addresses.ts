@@ -1,5 +1,5 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
-import { usesTls } from "../../config/listener-security.ts";
+import { usesTls } from "../../config/security/listener-security.ts";
 import { nodeListeners } from "../../config/listeners.ts";
 import type { RunningNode } from "../../server/node.ts";
 import { CONSOLE_HOST } from "./console-host.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Kafka } from "../../client/kafka.ts";
 import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
-import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/space-reserve.ts";
+import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/disk-space/space-reserve.ts";
 import { connectTo } from "./cluster-client.fixture.ts";
 
 /** Each node reserves its space with its first checkpoint. */

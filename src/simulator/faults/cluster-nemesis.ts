@@ -1,4 +1,4 @@
-import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/space-reserve.ts";
+import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/disk-space/space-reserve.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { ClusterFaultKind, ClusterPlan } from "../knobs/cluster-plan.ts";
 import { CAPACITY_BYTES } from "../sim-disk.ts";

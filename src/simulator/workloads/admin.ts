@@ -24,7 +24,7 @@ import {
   incrementalAlterConfigsResponse,
 } from "../../protocol/messages/incremental-alter-configs.ts";
 import { metadataRequest, metadataResponse } from "../../protocol/messages/metadata.ts";
-import type { ListedTopic } from "../checkers/metadata.ts";
+import type { ListedTopic } from "../checkers/cluster/metadata.ts";
 import { PartitionHistory, TopicHistory } from "../history/history.ts";
 import { LOST, type ActorConnection } from "./actor-connection.ts";
 import { planConfigChange, planTopic, type TopicPlan } from "../knobs/topic-plan.ts";

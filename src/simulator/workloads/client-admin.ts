@@ -1,5 +1,5 @@
 import type { Kafka } from "../../client/kafka.ts";
-import type { ClientGroup } from "../checkers/group-progress.ts";
+import type { ClientGroup } from "../checkers/groups/group-progress.ts";
 import { ClientTopic } from "../history/client-history.ts";
 import type { Scene } from "./scene.ts";
 import type { ClientTopicPlan } from "../knobs/client-plan.ts";

@@ -1,8 +1,8 @@
 import type { Consumer } from "../../client/consumer/consumer.ts";
 import type { ConsumeOptions } from "../../client/consumer/consumer-options.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
-import type { ClientGroup } from "../checkers/group-progress.ts";
-import { ClientReader } from "../checkers/polls.ts";
+import type { ClientGroup } from "../checkers/groups/group-progress.ts";
+import { ClientReader } from "../checkers/client/polls.ts";
 import type { ClientPartition, ClientTopic } from "../history/client-history.ts";
 import type { Scene } from "./scene.ts";
 import type { Assignor, ClientGroupPlan } from "../knobs/client-plan.ts";

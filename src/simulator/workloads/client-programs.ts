@@ -11,7 +11,7 @@ import { ClientProducer } from "./client-producer.ts";
 import { ClientSharer, SHARE_GROUP } from "./client-sharer.ts";
 import { ClientStreamer } from "./client-streamer.ts";
 import { createSourceTopic, streamsTasks } from "./streams-application.ts";
-import type { ClientGroup } from "../checkers/group-progress.ts";
+import type { ClientGroup } from "../checkers/groups/group-progress.ts";
 import type { ClientPartition, ClientTopic } from "../history/client-history.ts";
 import { readRecordId, type RecordId } from "../history/sent-records.ts";
 import type { Scene } from "./scene.ts";

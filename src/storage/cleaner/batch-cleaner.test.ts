@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { buildBatch, type BatchOptions } from "../../records/build.ts";
 import { compressionCodecs } from "../../records/compression.ts";
 import { RecordBatchView } from "../../records/record-batch.ts";
-import { ending, legacyGzip, legacyRecord } from "../producer-batches.fixture.ts";
+import { ending, legacyGzip, legacyRecord } from "../producers/producer-batches.fixture.ts";
 import { NOW_MS, realFilesPlatform } from "../storage.fixture.ts";
 import {
   cleanRecords,

@@ -4,7 +4,7 @@ import {
   batchSizeAt,
   completeBatchSizeAt,
 } from "../../records/record-batch.ts";
-import type { LogSegment } from "../log-segment.ts";
+import type { LogSegment } from "../segments/log-segment.ts";
 import { DamagedFileError } from "../storage-error.ts";
 
 /** Bytes of one read. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
-import { idempotent, transactional } from "../producer-batches.fixture.ts";
+import { idempotent, transactional } from "../producers/producer-batches.fixture.ts";
 import { cleanableRange } from "./cleanable-range.ts";
 import { compactedLog } from "./compacted-log.fixture.ts";
 

@@ -1,5 +1,5 @@
 import type { Log } from "../log.ts";
-import type { LogSegment } from "../log-segment.ts";
+import type { LogSegment } from "../segments/log-segment.ts";
 
 /** The part of a log that can be compacted now. */
 export interface CleanableRange {

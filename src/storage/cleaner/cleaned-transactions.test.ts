@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { control, ending, idempotent, transactional } from "../producer-batches.fixture.ts";
-import type { AbortedTransaction } from "../transaction-index.ts";
+import {
+  control,
+  ending,
+  idempotent,
+  transactional,
+} from "../producers/producer-batches.fixture.ts";
+import type { AbortedTransaction } from "../indexes/transaction-index.ts";
 import { CleanedTransactions } from "./cleaned-transactions.ts";
 
 function aborted(firstOffset: number, lastOffset: number, producerId = 7): AbortedTransaction {

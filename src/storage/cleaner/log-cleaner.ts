@@ -1,6 +1,6 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
-import type { LogDirectory } from "../log-directory.ts";
+import type { LogDirectory } from "../directories/log-directory.ts";
 import type { LogEnvironment } from "../log-environment.ts";
 import type { Log } from "../log.ts";
 import { PeriodicTask } from "../periodic-task.ts";

@@ -10,7 +10,7 @@ import {
   idempotent,
   legacyGzip,
   legacyRecord,
-} from "../producer-batches.fixture.ts";
+} from "../producers/producer-batches.fixture.ts";
 import {
   logConfig,
   NOW_MS,

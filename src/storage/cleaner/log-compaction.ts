@@ -7,8 +7,8 @@ import {
   verifyChecksumAt,
 } from "../../records/record-batch.ts";
 import type { Log } from "../log.ts";
-import { SEGMENT_OFFSETS_MAX, type LogSegment } from "../log-segment.ts";
-import type { SnapshotEntry } from "../producer-entry.ts";
+import { SEGMENT_OFFSETS_MAX, type LogSegment } from "../segments/log-segment.ts";
+import type { SnapshotEntry } from "../producers/producer-entry.ts";
 import { DamagedFileError } from "../storage-error.ts";
 import {
   cleanRecords,

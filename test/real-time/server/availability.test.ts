@@ -9,7 +9,7 @@ import {
   LINGER_MS,
   type Exchange,
   type Reply,
-} from "../../../src/server/connection.ts";
+} from "../../../src/server/connections/connection.ts";
 import { frameOf } from "../../../src/server/raw-client.fixture.ts";
 import { connect, echo, listen, readBytes, SteppedClock } from "./server.fixture.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import fc from "fast-check";
-import { UNREAD_RESPONSE_BYTES_MAX } from "../../../src/server/connection.ts";
+import { UNREAD_RESPONSE_BYTES_MAX } from "../../../src/server/connections/connection.ts";
 import { frameOf } from "../../../src/server/raw-client.fixture.ts";
 import { connect, echo, listen, readBytes } from "./server.fixture.ts";
 

@@ -13,7 +13,7 @@ import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import type { Platform } from "../../../src/platform/platform.ts";
 import { errorName } from "../../../src/protocol/error-code.ts";
 import type { CreateTopicsResponse } from "../../../src/protocol/messages/create-topics.ts";
-import { readControlRecords, type ControlRecord } from "../../../src/raft/control-records.ts";
+import { readControlRecords, type ControlRecord } from "../../../src/raft/log/control-records.ts";
 import { batchesIn } from "../../../src/records/record-batch.ts";
 import { LogManager } from "../../../src/storage/log-manager.ts";
 import { storageSettingsOf } from "../../../src/storage/storage-settings.ts";

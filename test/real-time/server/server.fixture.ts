@@ -12,14 +12,14 @@ import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import type { WaitClock } from "../../../src/simulator/eventually.fixture.ts";
 import { SimClock } from "../../../src/simulator/sim-clock.ts";
 import { silentLogger } from "../../../src/logging/logger.ts";
-import { Acceptor, UNREAD_ANSWERS_MS_MAX } from "../../../src/server/acceptor.ts";
-import { ConnectionLimits } from "../../../src/server/connection-limits.ts";
-import type { FrameHandler } from "../../../src/server/connection.ts";
+import { Acceptor, UNREAD_ANSWERS_MS_MAX } from "../../../src/server/connections/acceptor.ts";
+import { ConnectionLimits } from "../../../src/server/connections/connection-limits.ts";
+import type { FrameHandler } from "../../../src/server/connections/connection.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { frameOf, RawClient } from "../../../src/server/raw-client.fixture.ts";
-import { ReceiveBuffers } from "../../../src/server/receive-buffers.ts";
+import { ReceiveBuffers } from "../../../src/server/connections/receive-buffers.ts";
 import { RepeatedLines } from "../../../src/server/repeated-lines.ts";
-import { UnreadAnswers } from "../../../src/server/unread-answers.ts";
+import { UnreadAnswers } from "../../../src/server/connections/unread-answers.ts";
 
 const FRAME_BYTES_MAX = 8 * 1024 * 1024;
 

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import type { BrokerConfig } from "../../../config/broker-config.ts";
-import type { BrokerSettingName } from "../../../config/broker-settings.ts";
+import type { BrokerSettingName } from "../../../config/settings/broker-settings.ts";
 import { addressText } from "../../../host/console/node-addresses.ts";
 import { ClusterInsight } from "../../../host/console/insight/cluster-insight.ts";
 import type { Logger } from "../../../logging/logger.ts";

@@ -13,7 +13,7 @@ import type {
 } from "../../specs/profile.ts";
 import { knownNames, shownValue } from "../../connection/properties.ts";
 import { readClientProperties } from "../../connection/property-file.ts";
-import { jaasText } from "../../../config/jaas.ts";
+import { jaasText } from "../../../config/security/jaas.ts";
 import { completeLogin, passwordIn } from "../../connection/secure.ts";
 import { loginOf, protocolOf } from "../../connection/security.ts";
 import { propertiesOfOptions } from "../../connection/settings.ts";

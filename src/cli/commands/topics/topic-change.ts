@@ -92,7 +92,7 @@ function settledBy(
 
 /** The names of all topic settings. */
 async function topicSettingNames(): Promise<readonly string[]> {
-  const { topicSettings } = await import("../../../config/topic-settings.ts");
+  const { topicSettings } = await import("../../../config/settings/topic-settings.ts");
   return topicSettings.map(({ name }) => name);
 }
 

@@ -1,7 +1,7 @@
 /** What every request of a member does to its group: updates the member, the epochs, and the assignments. */
 
 import type { Uuid } from "../../../core/uuid.ts";
-import { sameProtocols } from "../classic-protocols.ts";
+import { sameProtocols } from "../classic/classic-protocols.ts";
 import type { FoundMember } from "../find-member.ts";
 import type { GroupMachine } from "../group-machine.ts";
 import { MemberState } from "../member-state.ts";

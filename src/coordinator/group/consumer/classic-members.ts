@@ -16,12 +16,12 @@ import type {
   SyncGroupResponseInput,
 } from "../../../protocol/messages/sync-group.ts";
 import type { Reply } from "../../runtime/reply.ts";
-import { CONSUMER_PROTOCOL_TYPE, type JoinProtocol } from "../classic-protocols.ts";
-import { failedJoin, failedSync, type RebalanceDecision } from "../classic-rebalance.ts";
+import { CONSUMER_PROTOCOL_TYPE, type JoinProtocol } from "../classic/classic-protocols.ts";
+import { failedJoin, failedSync, type RebalanceDecision } from "../classic/classic-rebalance.ts";
 import type { GroupMachine } from "../group-machine.ts";
 import type { GroupRecord } from "../group-records.ts";
 import type { GroupRequestContext } from "../group-request.ts";
-import type { LeavingMember, LeftMember } from "../leaving-member.ts";
+import type { LeavingMember, LeftMember } from "../classic/leaving-member.ts";
 import { MemberState } from "../member-state.ts";
 import { awaitRequest, endAwaiting, isRequestAwaited, scheduleSession } from "../member-timers.ts";
 import { advanceMember, refreshAssignment } from "./advance-member.ts";

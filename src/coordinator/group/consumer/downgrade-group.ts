@@ -1,13 +1,13 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { ClassicGroup, EMPTY_ASSIGNMENT } from "../classic-group.ts";
-import { CONSUMER_PROTOCOL_TYPE } from "../classic-protocols.ts";
-import { onClassicGroupLoaded, prepareRebalance } from "../classic-rebalance.ts";
+import { ClassicGroup, EMPTY_ASSIGNMENT } from "../classic/classic-group.ts";
+import { CONSUMER_PROTOCOL_TYPE } from "../classic/classic-protocols.ts";
+import { onClassicGroupLoaded, prepareRebalance } from "../classic/classic-rebalance.ts";
 import type { GroupMachine } from "../group-machine.ts";
 import { encodeAssignment } from "./classic-bytes.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import type { GroupChange } from "./group-change.ts";
 import { scheduleAll } from "../member-timers.ts";
-import { writeGroup } from "../stored-members.ts";
+import { writeGroup } from "../classic/stored-members.ts";
 
 /**
  * Makes a group whose members all use the classic protocol a classic group again. `joining` is a member that has just got

@@ -1,12 +1,12 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import type { ClassicGroup, ClassicMember } from "../classic-group.ts";
-import { metadataFor } from "../classic-protocols.ts";
+import type { ClassicGroup, ClassicMember } from "../classic/classic-group.ts";
+import { metadataFor } from "../classic/classic-protocols.ts";
 import {
   failedJoin,
   failSyncs,
   onClassicGroupLoaded,
   rebalanceOrComplete,
-} from "../classic-rebalance.ts";
+} from "../classic/classic-rebalance.ts";
 import type { GroupMachine } from "../group-machine.ts";
 import { groupTombstone, type GroupRecord } from "../group-records.ts";
 import { decodeAssignment, decodeSubscription, withTopicIds } from "./classic-bytes.ts";

@@ -1,0 +1,124 @@
+import { assert } from "../../core/assert.ts";
+import type { Clock, Timer } from "../../platform/clock.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import type { Log } from "../../storage/log.ts";
+import type { FetchRequest, FetchResponse, FetchSnapshotRequest } from "../messages.ts";
+import type { MetadataDirectory } from "./metadata-directory.ts";
+import type { AnsweredFetch, FetchedSnapshotBytes } from "../peers/peer-fetch-messages.ts";
+import type { Raft } from "../raft.ts";
+import { BOOTSTRAP_SNAPSHOT, compareSnapshots } from "./snapshot.ts";
+
+/** What a fetch may take, besides what the consensus decides. */
+export interface FetchLimits {
+  readonly maxWaitMs: number;
+  readonly maxBytes: number;
+}
+
+interface WaitingFetch {
+  readonly request: FetchRequest;
+  readonly limits: FetchLimits;
+  readonly answer: (answered: AnsweredFetch) => void;
+  readonly timer: Timer;
+}
+
+const NO_BYTES = Buffer.alloc(0);
+
+/**
+ * Gives the log and its snapshots to the other replicas. A fetch that has nothing to get waits until the
+ * log or the high watermark moves.
+ */
+export class LogServer {
+  readonly #raft: Raft;
+  readonly #log: Log;
+  readonly #directory: MetadataDirectory;
+  readonly #clock: Clock;
+  #waiting: WaitingFetch[] = [];
+
+  constructor(raft: Raft, log: Log, directory: MetadataDirectory, clock: Clock) {
+    this.#raft = raft;
+    this.#log = log;
+    this.#directory = directory;
+    this.#clock = clock;
+  }
+
+  get hasWaitingFetches(): boolean {
+    return this.#waiting.length > 0;
+  }
+
+  /** Answers a fetch now, or when there is something for it, at the latest after its maximum wait. */
+  fetch(
+    request: FetchRequest,
+    limits: FetchLimits,
+    answer: (answered: AnsweredFetch) => void,
+  ): void {
+    const response = this.#raft.receive(request, this.#clock.monotonicMs());
+    if (response?.kind === "fetch") {
+      answer(this.#withBatches(response, limits));
+      return;
+    }
+    const timer = this.#clock.setTimer(limits.maxWaitMs, () => {
+      this.#waiting = this.#waiting.filter((other) => other !== waiting);
+      answer(this.#withBatches(this.#raft.answerParked(request), limits));
+    });
+    const waiting: WaitingFetch = { request, limits, answer, timer };
+    this.#waiting.push(waiting);
+  }
+
+  /** The log, the high watermark or the leader changed: answers the waiting fetches that this concerns. */
+  retryFetches(): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const fetch of waiting) {
+      const response = this.#raft.receive(fetch.request, this.#clock.monotonicMs());
+      if (response?.kind !== "fetch") {
+        this.#waiting.push(fetch);
+        continue;
+      }
+      fetch.timer.cancel();
+      fetch.answer(this.#withBatches(response, fetch.limits));
+    }
+  }
+
+  fetchSnapshot(request: FetchSnapshotRequest, maxBytes: number): FetchedSnapshotBytes {
+    const response = this.#raft.receive(request, this.#clock.monotonicMs());
+    assert(response?.kind === "fetch-snapshot", "the fetch of a snapshot has another answer");
+    if (response.error !== "NONE") return { answer: response, bytes: NO_BYTES };
+    const { snapshot, position } = request;
+    // The snapshot of formatting is no part of the log: the first leader appends its records.
+    const isBootstrap = compareSnapshots(snapshot, BOOTSTRAP_SNAPSHOT) === 0;
+    const read = isBootstrap ? undefined : this.#directory.readBytes(snapshot, position, maxBytes);
+    if (read === undefined) {
+      return { answer: { ...response, error: "SNAPSHOT_NOT_FOUND" }, bytes: NO_BYTES };
+    }
+    const { bytes, sizeBytes } = read;
+    if (bytes.length === 0) {
+      return { answer: { ...response, error: "POSITION_OUT_OF_RANGE" }, bytes: NO_BYTES };
+    }
+    return { answer: { ...response, sizeBytes, endPosition: position + bytes.length }, bytes };
+  }
+
+  /** This node stops: the waiting replicas look for the next leader. */
+  close(): void {
+    for (const { request, timer, answer } of this.#waiting.splice(0)) {
+      timer.cancel();
+      const response = this.#raft.answerParked(request);
+      answer(this.#withoutBatches({ ...response, error: "BROKER_NOT_AVAILABLE" }));
+    }
+  }
+
+  #withBatches(response: FetchResponse, { maxBytes }: FetchLimits): AnsweredFetch {
+    const { fromOffset, toOffset } = response;
+    if (toOffset <= fromOffset) return this.#withoutBatches(response);
+    const read = this.#log.read(fromOffset, { maxBytes, upToOffset: toOffset, minOneBatch: true });
+    if (read.errorCode !== ErrorCode.NONE) {
+      return this.#withoutBatches({ ...response, error: "BROKER_NOT_AVAILABLE" });
+    }
+    const batches = Buffer.concat(read.chunks);
+    read.release?.();
+    return { answer: response, batches, logStartOffset: this.#log.logStartOffset };
+  }
+
+  #withoutBatches(answer: FetchResponse): AnsweredFetch {
+    return { answer, batches: NO_BYTES, logStartOffset: this.#log.logStartOffset };
+  }
+}

@@ -1,0 +1,106 @@
+import { MoldauError } from "../../core/errors.ts";
+import type { Clock } from "../../platform/clock.ts";
+import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
+import { batchesIn } from "../../records/record-batch.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { OffsetAndEpoch } from "../epochs.ts";
+import type { LogLoader } from "./log-loader.ts";
+import type { LogWriter } from "./log-writer.ts";
+import type { FetchSnapshotRequest, OutboundRequest } from "../messages.ts";
+import type { MetadataDirectory } from "./metadata-directory.ts";
+import type { PeerAnswer } from "../peers/peers.ts";
+import type { Raft } from "../raft.ts";
+
+export interface ReplicatorOptions<T> {
+  readonly raft: Raft;
+  readonly loader: LogLoader<T>;
+  readonly writer: LogWriter;
+  readonly directory: MetadataDirectory;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Takes the answers of other replicas, and brings what a follower fetched onto its own disk. */
+export class Replicator<T> {
+  readonly #options: ReplicatorOptions<T>;
+
+  constructor(options: ReplicatorOptions<T>) {
+    this.#options = options;
+  }
+
+  /**
+   * Hands an answer to the consensus, fetched records after they are on disk. Returns a promise if that
+   * takes an fsync; nothing else may happen to the log until it resolves.
+   */
+  take(sent: OutboundRequest, answer: PeerAnswer | undefined): void | Promise<void> {
+    const { raft } = this.#options;
+    const { request } = sent;
+    const response = answer?.response;
+    if (request.kind === "fetch" && response?.kind === "fetch") {
+      if (raft.acceptsRecords(request, response)) return this.#append(sent, answer!);
+    } else if (request.kind === "fetch-snapshot" && response?.kind === "fetch-snapshot") {
+      const isNext = raft.acceptsSnapshotBytes(request, response);
+      if (isNext && !this.#writeSnapshotBytes(request, answer!.bytes)) {
+        this.#answered(sent, undefined);
+        return;
+      }
+    }
+    this.#answered(sent, answer);
+  }
+
+  #answered({ to, request }: OutboundRequest, answer: PeerAnswer | undefined): void {
+    const { raft, clock } = this.#options;
+    raft.answered(to, request, answer?.response, clock.monotonicMs());
+  }
+
+  async #append(sent: OutboundRequest, answer: PeerAnswer): Promise<void> {
+    const { raft, loader, writer, clock } = this.#options;
+    // The response shares its memory with others; the state machine keeps parts of it for long.
+    const bytes = Buffer.from(answer.bytes);
+    // Decoded before the append, so that records unknown to this program stay out of the log.
+    const batches = Array.from(batchesIn(bytes), (batch) => loader.decode(batch));
+    if (writer.appendAsFollower(bytes, clock.nowMs()) !== undefined) {
+      // The disk is full: the same records are fetched again after a pause.
+      this.#answered(sent, undefined);
+      return;
+    }
+    for (const batch of batches) loader.apply(batch);
+    await writer.durable();
+    if (writer.isClosed) return;
+    for (const { epoch, lastOffset } of batches) raft.replicated(epoch, lastOffset + 1);
+    this.#answered(sent, answer);
+  }
+
+  /** False if the disk is full. */
+  #writeSnapshotBytes({ snapshot, position }: FetchSnapshotRequest, bytes: Buffer): boolean {
+    try {
+      this.#options.directory.writeFetched(snapshot, position, bytes);
+      return true;
+    } catch (error) {
+      if (!isTemporaryDiskError(error)) throw error;
+      return false;
+    }
+  }
+
+  /** Replaces log and state by a snapshot that was fetched to its end. */
+  async loadSnapshot(id: OffsetAndEpoch): Promise<void> {
+    const { raft, loader, writer, directory, logger } = this.#options;
+    const isWanted = (): boolean => {
+      const { state } = raft;
+      return state.kind === "follower" && state.snapshot?.id.offset === id.offset;
+    };
+    if (!isWanted()) return;
+    try {
+      await directory.finishFetched(id);
+    } catch (error) {
+      if (!(error instanceof MoldauError) || error.code !== "SNAPSHOT_DAMAGED") throw error;
+      logger.warn(`the snapshot of the leader is fetched again: ${error.message}`);
+      raft.snapshotRefused();
+      return;
+    }
+    if (writer.isClosed) return;
+    loader.replaceBySnapshot(id);
+    raft.snapshotLoaded(id);
+    logger.info(`loaded the leader's metadata snapshot at offset ${id.offset}`);
+  }
+}

@@ -1,0 +1,97 @@
+import type { Clock } from "../../platform/clock.ts";
+import type { Network } from "../../platform/network.ts";
+import type { Random } from "../../platform/random.ts";
+import type { Fields, InputOf, Message, ValueOf } from "../../protocol/schema.ts";
+import { addressText, type BrokerAddress } from "../../wire/address.ts";
+import type { ApiCall } from "../../wire/api-call.ts";
+import type { ConnectionSecurity } from "../../wire/authentication.ts";
+import { backoffMs, type BackoffBounds } from "../../wire/backoff.ts";
+import { BrokerConnection } from "../../wire/connection.ts";
+import { WireError } from "../../wire/wire-error.ts";
+
+/** Between attempts to connect to a controller that does not answer, as in Kafka's quorum. */
+const RECONNECT_BACKOFF: BackoffBounds = { firstMs: 50, maxMs: 500 };
+
+export interface PeerConnectionsOptions {
+  readonly network: Network;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly clientId: string;
+  /** For connecting, and for each response. */
+  readonly requestTimeoutMs: number;
+  /** Default: plaintext. */
+  readonly security?: ConnectionSecurity | undefined;
+}
+
+interface Peer {
+  opening: Promise<BrokerConnection> | undefined;
+  connection: BrokerConnection | undefined;
+  /** Attempts to connect that failed in a row. */
+  failures: number;
+  retryAtMs: number;
+}
+
+/** One connection to each other controller, opened with the first request to it. */
+export class PeerConnections {
+  readonly #options: PeerConnectionsOptions;
+  readonly #peers = new Map<string, Peer>();
+  #isClosed = false;
+
+  constructor(options: PeerConnectionsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Sends a request and resolves with the response.
+   * @throws WireError, at once during the pause after a failed attempt to connect
+   */
+  async request<Req extends Fields, Res extends Fields>(
+    address: BrokerAddress,
+    call: ApiCall<Req, Res>,
+    body: InputOf<Message<Req>>,
+  ): Promise<ValueOf<Message<Res>>> {
+    const peer = this.#peerAt(address);
+    if (peer.connection?.isOpen !== true) {
+      if (this.#isClosed || this.#options.clock.monotonicMs() < peer.retryAtMs) {
+        throw new WireError("CONNECTION_FAILED", `not connecting to ${addressText(address)} now`);
+      }
+      peer.opening ??= this.#open(address, peer);
+      peer.connection = await peer.opening;
+    }
+    return peer.connection.request(call, body, { timeoutMs: this.#options.requestTimeoutMs });
+  }
+
+  /** Closes all connections; requests under way are rejected. */
+  close(): void {
+    this.#isClosed = true;
+    for (const { connection } of this.#peers.values()) connection?.close();
+  }
+
+  #peerAt(address: BrokerAddress): Peer {
+    const name = addressText(address);
+    let peer = this.#peers.get(name);
+    if (peer === undefined) {
+      peer = { opening: undefined, connection: undefined, failures: 0, retryAtMs: 0 };
+      this.#peers.set(name, peer);
+    }
+    return peer;
+  }
+
+  async #open(address: BrokerAddress, peer: Peer): Promise<BrokerConnection> {
+    const { network, clock, random, clientId, security } = this.#options;
+    const { requestTimeoutMs: timeoutMs } = this.#options;
+    try {
+      const options = { network, clock, clientId, timeoutMs, security, isNode: true };
+      const connection = await BrokerConnection.open(address, options);
+      peer.failures = 0;
+      if (this.#isClosed) connection.close();
+      return connection;
+    } catch (thrown) {
+      peer.failures++;
+      peer.retryAtMs = clock.monotonicMs() + backoffMs(random, peer.failures, RECONNECT_BACKOFF);
+      throw thrown;
+    } finally {
+      peer.opening = undefined;
+    }
+  }
+}

@@ -1,0 +1,179 @@
+import { messageOf } from "../../core/errors.ts";
+import { ApiKey } from "../../protocol/apis.ts";
+import {
+  beginQuorumEpochRequest,
+  beginQuorumEpochResponse,
+} from "../../protocol/messages/begin-quorum-epoch.ts";
+import {
+  endQuorumEpochRequest,
+  endQuorumEpochResponse,
+} from "../../protocol/messages/end-quorum-epoch.ts";
+import {
+  fetchSnapshotRequest,
+  fetchSnapshotResponse,
+} from "../../protocol/messages/fetch-snapshot.ts";
+import { fetchRequest, fetchResponse } from "../../protocol/messages/fetch.ts";
+import { voteRequest, voteResponse } from "../../protocol/messages/vote.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { Logger } from "../../logging/logger.ts";
+import { apiCall } from "../../wire/api-call.ts";
+import type { ProcessWatch, WatchProcess } from "../../wire/process-watch.ts";
+import type { OutboundRequest, RaftResponse, VoteRequest } from "../messages.ts";
+import type { PeerConnections } from "./peer-connections.ts";
+import {
+  fetchBody,
+  fetchSnapshotBody,
+  readFetchResponse,
+  readFetchSnapshotResponse,
+} from "./peer-fetch-messages.ts";
+import {
+  beginQuorumEpochBody,
+  endQuorumEpochBody,
+  readQuorumEpochResponse,
+  readVoteResponse,
+  voteBody,
+} from "./peer-messages.ts";
+import { VoterRequests } from "../voters/voter-requests.ts";
+import type { VoterEndpoint } from "../voters/voter-set.ts";
+
+const vote = apiCall(ApiKey.VOTE, voteRequest, voteResponse);
+const beginQuorumEpoch = apiCall(
+  ApiKey.BEGIN_QUORUM_EPOCH,
+  beginQuorumEpochRequest,
+  beginQuorumEpochResponse,
+);
+const endQuorumEpoch = apiCall(
+  ApiKey.END_QUORUM_EPOCH,
+  endQuorumEpochRequest,
+  endQuorumEpochResponse,
+);
+const fetch = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
+const fetchSnapshot = apiCall(ApiKey.FETCH_SNAPSHOT, fetchSnapshotRequest, fetchSnapshotResponse);
+
+export interface PeersOptions {
+  readonly connections: PeerConnections;
+  readonly clusterId: string;
+  /** Name of the listener on which the controllers talk to each other. */
+  readonly listenerName: string;
+  /** Asked for the leader by a node that does not know it. */
+  readonly bootstrapServers: readonly VoterEndpoint[];
+  readonly logger: Logger;
+  /** `controller.quorum.fetch.timeout.ms` */
+  readonly fetchTimeoutMs: number;
+  /** Notices the end of a leader's process. Without it an election waits for the fetch timeout. */
+  readonly watch?: WatchProcess | undefined;
+}
+
+/** What came back for a request. */
+export interface PeerAnswer {
+  readonly response: RaftResponse;
+  /** Whole batches of a Fetch, or bytes of a FetchSnapshot. */
+  readonly bytes: Buffer;
+}
+
+const NO_BYTES = Buffer.alloc(0);
+/** Bootstrap servers have no ids; like in Kafka they are numbered downwards from here. */
+const BOOTSTRAP_ID_MAX = -2;
+
+/** Sends the requests that the consensus asks for to other controllers. */
+export class Peers {
+  /** Requests that are not part of the consensus. */
+  readonly voters: VoterRequests;
+  readonly #options: PeersOptions;
+  #leaderWatch: ProcessWatch | undefined;
+
+  constructor(options: PeersOptions) {
+    const { connections, clusterId, listenerName } = options;
+    this.#options = options;
+    this.voters = new VoterRequests(connections, clusterId, listenerName);
+  }
+
+  /** The ids under which the consensus addresses the bootstrap servers. */
+  get bootstrapIds(): number[] {
+    return this.#options.bootstrapServers.map((_server, index) => BOOTSTRAP_ID_MAX - index);
+  }
+
+  /** Sends a request. Resolves with `undefined` when no usable response arrives. */
+  async send(outbound: OutboundRequest): Promise<PeerAnswer | undefined> {
+    const { to, request } = outbound;
+    const endpoint = this.#endpointOf(outbound);
+    if (endpoint === undefined) return undefined;
+    try {
+      return await this.#exchange(endpoint, outbound);
+    } catch (thrown) {
+      if (thrown instanceof ProtocolError && request.kind === "vote" && request.preVote) {
+        return { response: preVoteUnsupported(request), bytes: NO_BYTES };
+      }
+      this.#options.logger.debug(`no response from controller ${to}: ${messageOf(thrown)}`);
+      return undefined;
+    }
+  }
+
+  /** Watches the process of the leader; `undefined` stops that. */
+  watchLeader(endpoints: readonly VoterEndpoint[] | undefined, onEnded: () => void): void {
+    this.#leaderWatch?.close();
+    const address = endpoints === undefined ? undefined : this.#ownListener(endpoints);
+    this.#leaderWatch =
+      address === undefined ? undefined : this.#options.watch?.({ address, onEnded });
+  }
+
+  close(): void {
+    this.#leaderWatch?.close();
+    this.#options.connections.close();
+  }
+
+  #endpointOf({ to, endpoints }: OutboundRequest): VoterEndpoint | undefined {
+    if (to <= BOOTSTRAP_ID_MAX) return this.#options.bootstrapServers[BOOTSTRAP_ID_MAX - to];
+    return this.#ownListener(endpoints);
+  }
+
+  #ownListener(endpoints: readonly VoterEndpoint[]): VoterEndpoint | undefined {
+    const { listenerName } = this.#options;
+    return endpoints.find(({ name }) => name === listenerName) ?? endpoints[0];
+  }
+
+  async #exchange(
+    endpoint: VoterEndpoint,
+    { request }: OutboundRequest,
+  ): Promise<PeerAnswer | undefined> {
+    const { connections, clusterId, listenerName, fetchTimeoutMs } = this.#options;
+    switch (request.kind) {
+      case "vote": {
+        const body = await connections.request(endpoint, vote, voteBody(request, clusterId));
+        return withoutBytes(readVoteResponse(body, listenerName));
+      }
+      case "begin-quorum-epoch": {
+        const asked = beginQuorumEpochBody(request, clusterId);
+        const body = await connections.request(endpoint, beginQuorumEpoch, asked);
+        return withoutBytes(readQuorumEpochResponse(request.kind, body, listenerName));
+      }
+      case "end-quorum-epoch": {
+        const asked = endQuorumEpochBody(request, clusterId);
+        const body = await connections.request(endpoint, endQuorumEpoch, asked);
+        return withoutBytes(readQuorumEpochResponse(request.kind, body, listenerName));
+      }
+      case "fetch": {
+        const asked = fetchBody(request, clusterId, fetchTimeoutMs);
+        const body = await connections.request(endpoint, fetch, asked);
+        const fetched = readFetchResponse(request, body, listenerName);
+        return fetched && { response: fetched.answer, bytes: fetched.batches };
+      }
+      case "fetch-snapshot": {
+        const asked = fetchSnapshotBody(request, clusterId);
+        const body = await connections.request(endpoint, fetchSnapshot, asked);
+        const fetched = readFetchSnapshotResponse(body, listenerName);
+        return fetched && { response: fetched.answer, bytes: fetched.bytes };
+      }
+    }
+  }
+}
+
+function withoutBytes(response: RaftResponse | undefined): PeerAnswer | undefined {
+  return response && { response, bytes: NO_BYTES };
+}
+
+/** The answer of a voter whose Vote has no pre-votes: Kafka before 4.0. */
+function preVoteUnsupported({ epoch }: VoteRequest): RaftResponse {
+  const view = { epoch, leaderId: undefined, leaderEndpoints: [] };
+  return { kind: "vote", error: "UNSUPPORTED_VERSION", granted: false, ...view };
+}

@@ -1,0 +1,490 @@
+import type { Disk } from "../../platform/disk.ts";
+import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
+import type { Random } from "../../platform/random.ts";
+import { batchSizeAt, lastOffsetAt } from "../../records/record-batch.ts";
+import type { Logger } from "../../logging/logger.ts";
+import { BatchScan, greatestTimestampAt } from "./batch-scan.ts";
+import { DELETED_SUFFIX, SegmentSuffix, segmentFileName } from "../file-names.ts";
+import { LogFile, type OpenFiles } from "./log-file.ts";
+import { OffsetIndex, type OffsetPosition } from "../indexes/offset-index.ts";
+import { DamagedFileError } from "../storage-error.ts";
+import { TimeIndex, type TimestampOffset } from "../indexes/time-index.ts";
+import { TransactionIndex } from "../indexes/transaction-index.ts";
+
+/**
+ * The greatest offset in a segment relative to its base offset. Index entries have 31 bits for it.
+ */
+export const SEGMENT_OFFSETS_MAX = 2 ** 31 - 1;
+
+/** The settings of a topic that concern its segments. */
+export interface SegmentConfig {
+  readonly segmentBytes: number;
+  readonly segmentMs: number;
+  readonly segmentJitterMs: number;
+  readonly segmentIndexBytes: number;
+  readonly indexIntervalBytes: number;
+  readonly preallocate: boolean;
+}
+
+/** The folder and the settings that all segments of a log share. */
+export interface SegmentPlace {
+  readonly disk: Disk;
+  readonly openFiles: OpenFiles;
+  readonly logger: Logger;
+  /** The folder of the partition. */
+  readonly folder: string;
+  /** Changes while the log is in use. */
+  config: SegmentConfig;
+}
+
+/** The offsets, size and greatest timestamp of batches that are appended in one write. */
+export interface AppendFacts {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  /** −1 when no batch has a timestamp. */
+  readonly maxTimestamp: number;
+  readonly sizeBytes: number;
+}
+
+/** The result of a search for a batch. */
+export interface FoundBatch {
+  readonly position: number;
+  readonly baseOffset: number;
+  readonly sizeBytes: number;
+}
+
+/** A segment of a log: the records from {@link baseOffset} on in one file, and their indexes. */
+export class LogSegment {
+  readonly baseOffset: number;
+  readonly file: LogFile;
+  readonly offsetIndex: OffsetIndex;
+  readonly timeIndex: TimeIndex;
+  readonly transactionIndex: TransactionIndex;
+  readonly #place: SegmentPlace;
+  readonly #disk: Disk;
+  readonly #rollJitterMs: number;
+  #sizeBytes = 0;
+  #bytesSinceIndexEntry = 0;
+  #createdMs: number;
+  /**
+   * The greatest timestamp of the first batch, from which `segment.ms` counts. −1 without
+   * timestamps.
+   */
+  #firstBatchTimestamp: number | undefined;
+  #maxTimestamp: TimestampOffset | undefined;
+  /** The file was preallocated and is longer than its records. */
+  #isPreallocated = false;
+  /** A failed write may have left bytes behind the records. They are cut before the next write. */
+  #isCutDue = false;
+
+  constructor(
+    place: SegmentPlace,
+    baseOffset: number,
+    options: {
+      readonly createdMs: number;
+      readonly rollJitterMs: number;
+      /** What the names of its files end in, as long as it is none of the log's. */
+      readonly suffix?: string;
+    },
+  ) {
+    const path = `${place.folder}/${segmentFileName(baseOffset, "")}`;
+    const suffix = options.suffix ?? "";
+    const { segmentIndexBytes } = place.config;
+    this.baseOffset = baseOffset;
+    this.#place = place;
+    this.#disk = place.disk;
+    this.file = new LogFile(place.disk, place.openFiles, path + SegmentSuffix.log + suffix);
+    this.offsetIndex = new OffsetIndex(
+      place.disk,
+      path + SegmentSuffix.offsetIndex + suffix,
+      baseOffset,
+      segmentIndexBytes,
+    );
+    this.timeIndex = new TimeIndex(
+      place.disk,
+      path + SegmentSuffix.timeIndex + suffix,
+      baseOffset,
+      segmentIndexBytes,
+    );
+    this.transactionIndex = new TransactionIndex(
+      place.disk,
+      path + SegmentSuffix.transactionIndex + suffix,
+    );
+    this.#createdMs = options.createdMs;
+    this.#rollJitterMs = options.rollJitterMs;
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  get createdMs(): number {
+    return this.#createdMs;
+  }
+
+  /** Creates the files of an empty segment. `isFresh` promises that none of them exists. */
+  create(isFresh = false): void {
+    const { preallocate, segmentBytes } = this.#place.config;
+    this.#sizeBytes = 0;
+    this.#isPreallocated = preallocate;
+    if (preallocate) this.file.truncate(segmentBytes);
+    else if (isFresh) this.file.create();
+    else this.file.truncate(0);
+    this.offsetIndex.file.create(isFresh);
+    this.timeIndex.file.create(isFresh);
+    this.#maxTimestamp = { timestamp: -1, offset: this.baseOffset };
+  }
+
+  /** Loads a segment whose records need no check. */
+  loadFile(sizeBytes: number): void {
+    this.#sizeBytes = sizeBytes;
+    this.#maxTimestamp = undefined;
+    this.#firstBatchTimestamp = undefined;
+  }
+
+  /**
+   * Loads the indexes. False when their sizes or last entries cannot be right, so that the segment
+   * must be recovered. `.timeindex` may be missing.
+   */
+  loadIndexes(): boolean {
+    if (!this.offsetIndex.load()) return false;
+    if (this.#disk.status(this.timeIndex.file.path) === undefined) this.timeIndex.reset();
+    else if (!this.timeIndex.load()) return false;
+    // After a clean stop a power failure may restore indexes of the full size.
+    if (this.#sizeBytes === 0 && this.offsetIndex.file.count > 0) this.resetIndexes();
+    return this.transactionIndex.load(this.baseOffset);
+  }
+
+  /** Prepares a loaded segment for appends: continues counting from the last index entry. */
+  resumeAppends(): void {
+    const { position } = this.offsetIndex.lastEntry;
+    this.#bytesSinceIndexEntry = this.#sizeBytes - position;
+  }
+
+  /** Bytes after the last index entry, which decide when the next one is due. */
+  set bytesSinceIndexEntry(bytes: number) {
+    this.#bytesSinceIndexEntry = bytes;
+  }
+
+  /**
+   * Whether to roll the segment before batches are appended: it or an index is full, it is too old,
+   * or the offsets are too far from its base.
+   */
+  shouldRoll(facts: AppendFacts, nowMs: number): boolean {
+    const { config } = this.#place;
+    return (
+      this.#sizeBytes > config.segmentBytes - facts.sizeBytes ||
+      (this.#sizeBytes > 0 && this.#waitedMs(facts.maxTimestamp, nowMs) > this.#ageMax(config)) ||
+      this.offsetIndex.isFull ||
+      this.timeIndex.isFull ||
+      facts.lastOffset - this.baseOffset > SEGMENT_OFFSETS_MAX
+    );
+  }
+
+  /** Reads what {@link appended} needs, so that it cannot fail after the records are written. */
+  prepareAppend(): void {
+    void this.maxTimestamp;
+    void this.offsetIndex.lastEntry;
+    void this.timeIndex.lastEntry;
+  }
+
+  /**
+   * Writes whole batches at the end, in one write; {@link appended} follows. After a failure the
+   * segment is as before, and {@link cutToSize} removes what may be left of the batches.
+   */
+  write(batches: Buffer): void {
+    if (this.#isCutDue) this.cutToSize();
+    this.#isCutDue = true;
+    this.file.write(batches, 0, batches.length, this.#sizeBytes);
+    this.#isCutDue = false;
+  }
+
+  /** Updates timestamps and indexes after {@link write}. */
+  appended(batches: Buffer): void {
+    for (let at = 0; at < batches.length;) {
+      const size = batchSizeAt(batches, at);
+      this.indexBatch(batches, at, this.#sizeBytes);
+      this.#sizeBytes += size;
+      at += size;
+    }
+    if (this.offsetIndex.file.isWriteDue) this.#tryWriteIndexes();
+  }
+
+  /** Updates the timestamps for a batch at `position`, and adds index entries when they are due. */
+  indexBatch(bytes: Buffer, at: number, position: number): void {
+    const lastOffset = lastOffsetAt(bytes, at);
+    const timestamp = greatestTimestampAt(bytes, at);
+    if (position === 0) this.#firstBatchTimestamp = timestamp;
+    if (timestamp > this.maxTimestamp.timestamp) {
+      this.#maxTimestamp = { timestamp, offset: lastOffset };
+    }
+    const { indexIntervalBytes } = this.#place.config;
+    if (this.#bytesSinceIndexEntry > indexIntervalBytes && !this.offsetIndex.isFull) {
+      this.offsetIndex.append(lastOffset, position);
+      this.timeIndex.maybeAppend(this.maxTimestamp.timestamp, this.maxTimestamp.offset);
+      this.#bytesSinceIndexEntry = 0;
+    }
+    this.#bytesSinceIndexEntry += batchSizeAt(bytes, at);
+  }
+
+  /** Cuts the bytes that a failed write may have left. */
+  cutToSize(): void {
+    const { preallocate, segmentBytes } = this.#place.config;
+    this.file.truncate(this.#sizeBytes);
+    if (preallocate) this.file.truncate(Math.max(this.#sizeBytes, segmentBytes));
+    this.#isPreallocated = preallocate;
+    this.#isCutDue = false;
+  }
+
+  /** Whether {@link maxTimestamp} is known without reading from disk. */
+  get isMaxTimestampKnown(): boolean {
+    return this.#maxTimestamp !== undefined;
+  }
+
+  /** The greatest timestamp of the records and its offset. −1 without timestamps. */
+  get maxTimestamp(): TimestampOffset {
+    this.#maxTimestamp ??= this.#readMaxTimestamp();
+    return this.#maxTimestamp;
+  }
+
+  /** The greatest timestamp of the records, else the time at which the file was last changed. */
+  largestTimestampMs(): number {
+    const { timestamp } = this.maxTimestamp;
+    if (timestamp >= 0) return timestamp;
+    return Math.floor(this.#disk.status(this.file.path)?.modifiedMs ?? this.#createdMs);
+  }
+
+  /**
+   * The greatest timestamp of the first batch, from which `segment.ms` counts. −1 without
+   * timestamps.
+   */
+  firstTimestampMs(): number {
+    this.#firstBatchTimestamp ??= this.#readFirst();
+    return this.#firstBatchTimestamp >= 0 ? this.#firstBatchTimestamp : this.#createdMs;
+  }
+
+  /**
+   * The position of the first batch that ends at `offset` or above; `undefined` if there is none.
+   * Rebuilds an index that does not match the records. Throws {@link DamagedFileError} for damaged
+   * records.
+   */
+  findBatch(offset: number): FoundBatch | undefined {
+    const entry = this.offsetIndex.lookup(offset);
+    try {
+      return this.#findFrom(entry, offset);
+    } catch (error) {
+      if (!(error instanceof DamagedFileError) || entry.position === 0) throw error;
+      this.#place.logger.warn(
+        `rebuilding the indexes of ${this.file.path}: they do not match its records`,
+      );
+      this.rebuildIndexes();
+      this.finish();
+      return this.#findFrom(this.offsetIndex.lookup(offset), offset);
+    }
+  }
+
+  /** Rebuilds the offset and time index from the records. */
+  rebuildIndexes(): void {
+    this.offsetIndex.reset();
+    this.timeIndex.reset();
+    this.#beginIndexing();
+    const scan = new BatchScan(this.file, 0, this.#sizeBytes, "headers");
+    while (scan.next()) this.indexBatch(scan.bytes, scan.at, scan.position);
+    if (scan.scanEnd !== "whole") throw damaged(this.file.path, scan.position);
+  }
+
+  /** Drops the batches from `offset` on, where a batch must begin. */
+  truncateTo(offset: number, nowMs: number): void {
+    const found = this.findBatch(offset);
+    this.offsetIndex.truncateTo(offset);
+    this.timeIndex.truncateTo(offset);
+    this.transactionIndex.truncateTo(offset);
+    if (found !== undefined) this.#sizeBytes = found.position;
+    this.file.truncate(this.#sizeBytes);
+    if (this.#sizeBytes === 0) {
+      this.#createdMs = nowMs;
+      this.#firstBatchTimestamp = undefined;
+    }
+    this.#maxTimestamp = undefined;
+    this.offsetIndex.file.maxBytes = this.#place.config.segmentIndexBytes;
+    this.timeIndex.file.maxBytes = this.#place.config.segmentIndexBytes;
+    this.resumeAppends();
+  }
+
+  /** Cuts the file behind the last good batch, after recovery. */
+  truncateFile(sizeBytes: number): void {
+    this.file.truncate(sizeBytes);
+    this.#sizeBytes = sizeBytes;
+  }
+
+  /**
+   * Finishes a segment after its last append: adds the last time entry and cuts the files to their
+   * content.
+   */
+  finish(): void {
+    const { timestamp, offset } = this.maxTimestamp;
+    this.timeIndex.maybeAppend(timestamp, offset);
+    this.trimIndexes();
+  }
+
+  /** Writes the indexes, and cuts their files to the size of a finished segment. */
+  trimIndexes(): void {
+    this.offsetIndex.file.trim();
+    this.timeIndex.file.trim();
+    this.transactionIndex.writePending();
+  }
+
+  /** Writes the index entries that are in memory. */
+  writeIndexes(): void {
+    this.offsetIndex.file.writePending();
+    this.timeIndex.file.writePending();
+    this.transactionIndex.writePending();
+  }
+
+  /** Cuts the file to its records. */
+  trimFile(): void {
+    if (!this.#isPreallocated && !this.#isCutDue) return;
+    this.file.truncate(this.#sizeBytes);
+    this.#isPreallocated = false;
+    this.#isCutDue = false;
+  }
+
+  /**
+   * After a crash, keeps the index entries for records below `offset`, which were on the disk
+   * before. Returns the last of these entries, where recovery continues; `undefined` if the indexes
+   * are unusable.
+   */
+  keepIndexesBelow(offset: number): OffsetPosition | undefined {
+    const isUsable =
+      this.offsetIndex.keepBelow(offset) &&
+      this.timeIndex.keepBelow(offset) &&
+      this.offsetIndex.file.count > 0;
+    const entry = this.offsetIndex.lastEntry;
+    if (!isUsable || entry.position >= this.#sizeBytes) return undefined;
+    this.transactionIndex.truncateTo(offset);
+    this.#beginIndexing();
+    this.#maxTimestamp = this.timeIndex.lastEntry;
+    return entry;
+  }
+
+  /** Empties the indexes before they are rebuilt. */
+  resetIndexes(): void {
+    this.offsetIndex.reset();
+    this.timeIndex.reset();
+    this.transactionIndex.reset();
+    this.#beginIndexing();
+  }
+
+  /** Resolves when the records are on the disk. */
+  datasync(): Promise<void> {
+    return this.file.datasync();
+  }
+
+  /** Resolves when the records and the written index entries are on the disk. */
+  async datasyncAll(): Promise<void> {
+    await this.file.datasync();
+    await this.offsetIndex.file.datasync();
+    await this.timeIndex.file.datasync();
+    await this.transactionIndex.datasync();
+  }
+
+  close(): void {
+    this.file.close();
+  }
+
+  /** Deletes the files of a segment that could not be created completely. */
+  remove(): void {
+    this.file.close();
+    for (const file of this.#files()) this.#disk.remove(file.path);
+  }
+
+  /** Renames the files to `.deleted`. Returns the new names, for a later deletion. */
+  renameToDeleted(): string[] {
+    this.file.close();
+    const files = this.#files();
+    for (const file of files) file.rename(file.path + DELETED_SUFFIX);
+    return files.map((file) => file.path);
+  }
+
+  /** Replaces what the names of its files end in, in the order in which the next start looks at them. */
+  renameSuffix(from: string, to: string): void {
+    for (const file of this.#files()) file.rename(file.path.slice(0, -from.length) + to);
+  }
+
+  #files() {
+    return [this.file, this.offsetIndex.file, this.timeIndex.file, this.transactionIndex] as const;
+  }
+
+  /** The indexes need not be on disk before the next flush, and the disk may have space by then. */
+  #tryWriteIndexes(): void {
+    try {
+      this.writeIndexes();
+    } catch (error) {
+      if (!isTemporaryDiskError(error)) throw error;
+    }
+  }
+
+  #beginIndexing(): void {
+    this.#bytesSinceIndexEntry = 0;
+    this.#maxTimestamp = { timestamp: -1, offset: this.baseOffset };
+    this.#firstBatchTimestamp = undefined;
+  }
+
+  #findFrom(entry: OffsetPosition, offset: number): FoundBatch | undefined {
+    const { position } = entry;
+    const scan = new BatchScan(this.file, position, this.#sizeBytes, "headers");
+    while (scan.next()) {
+      const { lastOffset } = scan;
+      if (scan.position === position && position > 0 && lastOffset > entry.offset) {
+        throw damaged(this.file.path, position);
+      }
+      if (lastOffset >= offset) {
+        return {
+          position: scan.position,
+          baseOffset: scan.baseOffset,
+          sizeBytes: scan.sizeBytes,
+        };
+      }
+    }
+    if (scan.scanEnd !== "whole") throw damaged(this.file.path, scan.position);
+    return undefined;
+  }
+
+  #ageMax(config: SegmentConfig): number {
+    return config.segmentMs - Math.min(this.#rollJitterMs, config.segmentMs);
+  }
+
+  #waitedMs(timestamp: number, nowMs: number): number {
+    this.#firstBatchTimestamp ??= this.#readFirst();
+    return this.#firstBatchTimestamp >= 0
+      ? timestamp - this.#firstBatchTimestamp
+      : nowMs - this.#createdMs;
+  }
+
+  #readFirst(): number {
+    const scan = new BatchScan(this.file, 0, this.#sizeBytes, "headers");
+    return scan.next() ? scan.maxTimestamp : -1;
+  }
+
+  /** The last time entry covers all batches up to the last offset entry. The others are read. */
+  #readMaxTimestamp(): TimestampOffset {
+    let greatest = this.timeIndex.lastEntry;
+    const { position } = this.offsetIndex.lastEntry;
+    const scan = new BatchScan(this.file, position, this.#sizeBytes, "headers");
+    while (scan.next()) {
+      const timestamp = scan.maxTimestamp;
+      if (timestamp > greatest.timestamp) greatest = { timestamp, offset: scan.lastOffset };
+    }
+    return greatest;
+  }
+}
+
+function damaged(path: string, position: number): DamagedFileError {
+  return new DamagedFileError(path, `no valid batch at ${position}`);
+}
+
+/** By how much a segment is rolled earlier than `segment.ms` says. */
+export function rollJitter(random: Random, config: SegmentConfig): number {
+  const bound = Math.min(config.segmentJitterMs, config.segmentMs);
+  return bound <= 0 ? 0 : random.below(Math.min(bound, 2 ** 32));
+}
