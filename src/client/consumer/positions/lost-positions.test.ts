@@ -294,3 +294,23 @@ for (const kind of ["start", "validate"] as const) {
     assert.equal(stateOf(partition), `wants ${kind}`);
   });
 }
+
+policyTest(
+  "a consumer that is closed during a validation does not use the answer",
+  "fail",
+  async (scene) => {
+    const partition = withNewLeader(scene);
+    scene.meanwhile = () => scene.stop.abort();
+    await scene.place();
+    assert.equal(stateOf(partition), "wants validate");
+  },
+);
+
+policyTest("a consumer that is closed does not wait for a silent broker", "fail", async (scene) => {
+  letKnow(scene, [5, "silent"]);
+  withNewLeader(scene, "t-0", 6);
+  await scene.place();
+  scene.stop.abort();
+  await scene.pass(1);
+  assert.equal(scene.fetcherWakes, 1, "the round has ended");
+});

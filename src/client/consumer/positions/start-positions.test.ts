@@ -361,3 +361,15 @@ for (const when of ["before", "during"] as const) {
     },
   );
 }
+
+startTest(
+  "a new start drops the records that were fetched for the old position",
+  {},
+  async (scene) => {
+    scene.committed = [commit(30)];
+    const partition = scene.add();
+    scene.fill(partition);
+    await scene.place();
+    assert.deepEqual([stateOf(partition), scene.buffer.bytes], ["at 30", 0]);
+  },
+);

@@ -55,10 +55,10 @@ test("a new batch is open, was never sent, and has no place in the sequence", ()
   assert.throws(() => batch.bytes, /a batch is sealed before it is sent/);
 });
 
-for (const [how, close] of Object.entries({
-  closed: (batch: ProducerBatch) => void (batch.isClosed = true),
-  sealed: (batch: ProducerBatch) => batch.seal(identity, 0, new BufferPool(BATCH_BYTES)),
-  read: (batch: ProducerBatch) => void batch.records(),
+for (const [how, close] of Object.entries<(batch: ProducerBatch) => void>({
+  closed: (batch) => void (batch.isClosed = true),
+  sealed: (batch) => batch.seal(identity, 0, new BufferPool(BATCH_BYTES)),
+  read: (batch) => void batch.records(),
 })) {
   test(`a batch that was ${how} takes no more records`, () => {
     const { batch } = batchOf("A");

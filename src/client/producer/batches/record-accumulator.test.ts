@@ -61,6 +61,24 @@ test("records without a key change their partition only with a new batch", () =>
   assert.ok(withRoom.length <= topic.queues.length);
 });
 
+for (const [beyond, batches] of [
+  [0, 1],
+  [1, 2],
+] as const) {
+  test(`after its share, the sticky partition ${beyond === 0 ? "fills its batch" : "changes when its batch is full"}`, () => {
+    const scene = new AccumulatorScene();
+    const { sticky, queues } = scene.topic;
+    scene.append(valueOfBound(450), {});
+    scene.append(valueOfBound(200), {});
+    assert.equal(sticky.isDone, false, "only the bytes of each record count");
+    const batch = scene.batches(sticky.partition)[0]!;
+    sticky.took(1_000);
+    scene.append(valueOfBound(1_000 - batch.sizeBytes + beyond), {});
+    assert.equal(sticky.isDone, beyond === 0);
+    assert.equal(queues.flatMap(({ pending }) => pending).length, batches);
+  });
+}
+
 test("records with a partition do not count towards the change of the sticky partition", () => {
   const scene = new AccumulatorScene();
   scene.append("v", {});

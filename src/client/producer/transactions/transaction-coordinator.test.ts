@@ -236,3 +236,20 @@ coordinatorTest("closing ends its own connections, and no others", async (scene)
   await broker.pass();
   assert.equal(broker.broker.connections.length, all - 1);
 });
+
+for (const [api, group] of [
+  ["EndTxn", undefined],
+  ["TxnOffsetCommit", "g"],
+] as const) {
+  coordinatorTest(
+    `the error of a lost connection for ${api} names its coordinator`,
+    async (scene) => {
+      scene.broker.plan({ [api]: Array.from({ length: 9 }, () => "close") });
+      await assert.rejects(calls[api](scene), ({ cause }: KafkaError) => {
+        const { context } = cause as KafkaError;
+        assert.deepEqual([context.transactionalId, context.group], ["id", group]);
+        return true;
+      });
+    },
+  );
+}

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import type { Deadline } from "../../cluster/deadline.ts";
+import { Deadline } from "../../cluster/deadline.ts";
 import { brokerError, clientError, KafkaError } from "../../errors.ts";
 import { resolveOptions } from "../producer-options.ts";
 import {
@@ -564,5 +564,32 @@ managerTest(
     manager.close();
     await broker.pass();
     assert.equal(broker.broker.connections.length, length - 1);
+  },
+);
+
+managerTest(
+  "the outcome of a cancelled commit is unknown",
+  { state: "committing", hasWritten: true },
+  async ({ manager, broker, deadline }) => {
+    broker.plan({ EndTxn: ["silent"] });
+    const stop = new AbortController();
+    const ending = manager.end(true, new Deadline(deadline.clock, 5_000, stop.signal));
+    deadline.clock.setTimer(100, () => stop.abort());
+    await assert.rejects(ending, {
+      code: "CANCELLED",
+      fatal: true,
+      message: /it is unknown whether/,
+    });
+  },
+);
+
+managerTest(
+  "version 2 needs no new epoch for a batch that was never sent",
+  { state: "open" },
+  async ({ manager, broker, deadline }) => {
+    manager.gaveUp(lost);
+    manager.beginAbort();
+    await manager.end(false, deadline);
+    assert.deepEqual(broker.takeAsked(), []);
   },
 );
