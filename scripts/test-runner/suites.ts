@@ -5,8 +5,14 @@ import { filesBelow } from "../lib.ts";
 export const SUITES = ["quick", "ci", "release", "interop"] as const;
 export type Suite = (typeof SUITES)[number];
 
-/** Tests in the first folders take longest, so they begin first and no process ends long after the others. */
-const FOLDERS = ["test/real-time", "test", "docker", "scripts", "bench", "src/simulator", "src"];
+/**
+ * Tests that go through large buffers begin first: they cause many full garbage collections, which cost more with each
+ * file that a process has loaded. The long files follow, so that no process ends long after the others.
+ */
+const FOLDERS = [
+  ...["src/records", "src/protocol", "src/wire", "src/storage", "src/server"],
+  ...["src/simulator", "test/real-time", "test", "docker", "scripts", "bench", "src"],
+];
 
 export function suiteOf(file: string): Suite {
   return SUITES.find((suite) => file.endsWith(`.${suite}.test.ts`)) ?? "quick";

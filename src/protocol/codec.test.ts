@@ -1,7 +1,6 @@
 import { deepEqual, equal, notEqual, ok, throws } from "node:assert/strict";
 import { test } from "node:test";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { liveMemory } from "../simulator/live-memory.fixture.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
 import {
   codecOf,
@@ -281,9 +280,6 @@ test("an array has at most a million elements, as in Kafka", () => {
 });
 
 const FRAME_BYTES = 2 << 20;
-setFlagsFromString("--expose-gc");
-const collect = runInNewContext("gc") as () => void;
-
 /** A frame of list elements, each the same bytes, under its list's count. */
 function crowd(head: string, element: string, tail: string, version: "compact" | "plain"): Buffer {
   const one = Buffer.from(element, "hex");
@@ -318,16 +314,14 @@ test("CVE-2026-111115: no request needs more memory than four times its size", (
   ];
   for (const [schema, version, bytes] of frames) {
     const codec = specialCodecOf(schema, version, {});
-    collect();
-    const before = process.memoryUsage().heapUsed;
+    const before = liveMemory().heapUsed;
     let decoded: unknown;
     try {
       decoded = codec.decode(new Reader(bytes, 0, bytes.length, heapFactorOf(schema)));
     } catch (error) {
       ok(error instanceof ProtocolError, String(error));
     }
-    collect();
-    const grown = process.memoryUsage().heapUsed - before;
+    const grown = liveMemory().heapUsed - before;
     ok(grown <= 4 * bytes.length, `${schema.name} ${version}: ${grown} for ${bytes.length}`);
     ok(decoded === undefined || typeof decoded === "object");
   }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { liveMemory } from "../simulator/live-memory.fixture.ts";
 import { promisesSettled } from "../simulator/sim-clock.ts";
 import * as zlib from "node:zlib";
 import { ErrorCode } from "../protocol/error-code.ts";
@@ -111,16 +112,22 @@ test("a record larger than the memory limit is read in parts", async () => {
   encoder.write(varint(size + 10));
   encoder.write(Buffer.from([0, 0, 0, 1]));
   encoder.write(varint(size));
-  for (let i = 0; i < 300; i++) encoder.write(Buffer.alloc(MIB));
+  const zeros = Buffer.alloc(MIB);
+  for (let i = 0; i < 300; i++) encoder.write(zeros);
   encoder.end(Buffer.from([0]));
   await new Promise((resolve) => encoder.on("end", resolve));
   const batch = Buffer.concat([head, ...chunks]);
   stampCodec(batch, 4);
-  const before = process.memoryUsage().rss;
-  const result = await validateLargeBatch(batch, rules, NOW_MS, new Turns().pause);
+  const held = [liveMemory().arrayBuffers];
+  const turns = new Turns();
+  const result = await validateLargeBatch(batch, rules, NOW_MS, () => {
+    // The last of these looks comes in the second half of the record.
+    if (Number.isInteger(Math.log2(turns.count + 1))) held.push(liveMemory().arrayBuffers);
+    return turns.pause();
+  });
   assert.ok(result.ok, JSON.stringify(result));
   assert.ok(result.recordBytes > size);
-  assert.ok(process.memoryUsage().rss - before < 150 * MIB);
+  assert.ok(held.length > 3 && Math.max(...held) - held[0]! < 50 * MIB, held.join(", "));
 });
 
 function varint(value: number): Buffer {

@@ -12,8 +12,6 @@ import { join } from "node:path";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import { ApiKey } from "../../../src/protocol/apis.ts";
@@ -34,6 +32,7 @@ import { metadataRequest, metadataResponse } from "../../../src/protocol/message
 import { produceRequest, produceResponse } from "../../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../../src/records/build.ts";
 import { batchesIn } from "../../../src/records/record-batch.ts";
+import { liveMemory } from "../../../src/simulator/live-memory.fixture.ts";
 import { SimRandom } from "../../../src/simulator/sim-random.ts";
 import { silentLogger, type LogFields } from "../../../src/logging/logger.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
@@ -152,12 +151,12 @@ class FuzzRun {
     await this.#prepare();
     // Code and caches of the first use don't count as growth.
     await this.#runCases(Math.min(CASES_PER_CHECK, this.#options.cases));
-    const before = usedHeap();
+    const before = liveMemory().heapUsed;
     while (this.#taken < this.#options.cases) {
       await this.#runCases(Math.min(this.#options.cases, this.#taken + CASES_PER_CHECK));
     }
     this.#client?.close();
-    const heapGrowthBytes = usedHeap() - before;
+    const heapGrowthBytes = liveMemory().heapUsed - before;
     return { cases: this.#taken, ...this.#counts, heapGrowthBytes };
   }
 
@@ -412,14 +411,6 @@ class FuzzSocket {
     }
     this.#wake?.();
   }
-}
-
-setFlagsFromString("--expose-gc");
-const collect: () => void = runInNewContext("gc");
-
-function usedHeap(): number {
-  collect();
-  return process.memoryUsage().heapUsed;
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
