@@ -10,8 +10,18 @@ export type Suite = (typeof SUITES)[number];
  * file that a process has loaded. The long files follow, so that no process ends long after the others.
  */
 const FOLDERS = [
-  ...["src/records", "src/protocol", "src/wire", "src/storage", "src/server"],
-  ...["src/simulator", "test/real-time", "test", "docker", "scripts", "bench", "src"],
+  "src/records",
+  "src/protocol",
+  "src/wire",
+  "src/storage",
+  "src/server",
+  "src/simulator",
+  "test/real-time",
+  "test",
+  "docker",
+  "scripts",
+  "bench",
+  "src",
 ];
 
 export function suiteOf(file: string): Suite {

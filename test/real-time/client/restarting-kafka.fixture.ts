@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import type { RestartingBroker } from "../../client/restarting-broker.ts";
 import { realTarget, uniqueName, type Target } from "../../client/target.ts";
 import type { Broker } from "../../interop/broker.ts";
 import { SMALL_HEAP, startKafkaForTest } from "../../interop/kafka.ts";
@@ -13,7 +12,7 @@ const SETTINGS = {
 };
 
 /** A process of Apache Kafka. Its ports are chosen beforehand, because it has to come back at the same address. */
-export class RestartingKafka implements RestartingBroker {
+export class RestartingKafka implements AsyncDisposable {
   readonly target: Target;
   readonly #dataDir: string;
   readonly #port: number;
