@@ -9,6 +9,8 @@ import { uniqueName, type Target } from "./target.ts";
 import { withThreeBrokers, type ThreeNodes } from "./three-brokers.ts";
 
 const REQUEST_ENDS = "tracing:moldau:client:request:asyncEnd";
+/** For calls while brokers are away: each silent broker that a call tries takes half of the default timeout. */
+const PATIENT = { timeoutMs: 120_000 };
 
 interface Scene {
   readonly target: Target;
@@ -304,8 +306,8 @@ clusterTest(
     const name = uniqueName("unclean");
     await admin.createTopic({ name, assignments: [[second.id, third.id]] });
     const partition = { topic: name, partition: 0 };
-    const found = async () => (await admin.describeTopic(name)).partitions[0];
-    const brokers = async () => (await admin.describeCluster()).brokers.length;
+    const found = async () => (await admin.describeTopic(name, PATIENT)).partitions[0];
+    const brokers = async () => (await admin.describeCluster(PATIENT)).brokers.length;
     await eventually(
       clock,
       "both replicas are in sync",
@@ -335,12 +337,12 @@ clusterTest(
       third.thaw();
       await eventually(clock, "two brokers are in service", async () => (await brokers()) === 2);
       // Admin calls go to a broker that responds.
-      await kafka.cluster.metadataOf([]);
+      await kafka.cluster.metadataOf([], PATIENT);
       // A clean election waits for the replica that has all records.
-      const [clean] = await admin.electLeaders("preferred", [partition]);
+      const [clean] = await admin.electLeaders("preferred", [partition], PATIENT);
       assert.equal(clean?.error?.code, "PREFERRED_LEADER_NOT_AVAILABLE");
       assert.equal((await found())?.leader, null);
-      const [elected] = await admin.electLeaders("unclean", [partition]);
+      const [elected] = await admin.electLeaders("unclean", [partition], PATIENT);
       assert.equal(elected?.value?.elected, true);
       await eventually(
         clock,
@@ -348,7 +350,7 @@ clusterTest(
         async () => (await found())?.leader === third.id,
       );
       // Until the new leader knows that it leads, it would still fetch the missing records from the old one.
-      await admin.topicOffsets(name);
+      await admin.topicOffsets(name, PATIENT);
     } finally {
       third.thaw();
       second.thaw();
@@ -367,7 +369,7 @@ clusterTest(
     // A consumer that has read lost records gets an error (KIP-320).
     await assert.rejects(reading, { code: "LOG_TRUNCATED" });
     await consumer.close();
-    const [again] = await admin.electLeaders("unclean", [partition]);
+    const [again] = await admin.electLeaders("unclean", [partition], PATIENT);
     assert.equal(again?.value?.elected, false);
     await admin.deleteTopic(name);
     // Both brokers lead their earlier partitions again after catching up.
@@ -394,7 +396,7 @@ clusterTest(
     third.stop();
     // During the change no record is lost and no request fails.
     for (let round = 0; round < 20; round++) {
-      const lags = valuesOf(await admin.groupLagOf(groups, { timeoutMs: 60_000 }));
+      const lags = valuesOf(await admin.groupLagOf(groups, PATIENT));
       assert.ok(lags.every(({ partitions }) => partitions[0]?.end === 0));
     }
     await eventually(
@@ -402,7 +404,7 @@ clusterTest(
       "two brokers are in service",
       async () => (await admin.describeCluster()).brokers.length === 2,
     );
-    const again = valuesOf(await admin.describeGroups(groups, { timeoutMs: 60_000 }));
+    const again = valuesOf(await admin.describeGroups(groups, PATIENT));
     assert.ok(again.every(({ coordinatorId }) => coordinatorId !== third.id));
     assert.equal((await admin.describeTopic(name)).partitions[0]?.leader, second.id);
     const [gone] = await admin.describeLogDirs([third.id]);
@@ -422,6 +424,6 @@ clusterTest(
       const thrown = await unregister();
       return isKafkaError(thrown) && thrown.code === "CONTROLLER_ID_NOT_REGISTERED";
     });
-    valuesOf(await admin.deleteGroups(groups));
+    valuesOf(await admin.deleteGroups(groups, PATIENT));
   },
 );
