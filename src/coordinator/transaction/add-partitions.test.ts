@@ -113,3 +113,19 @@ for (const [name, partition, answer] of [
     assert.equal(errorName(verifyPartition(machine, writer, partition)), answer);
   });
 }
+
+// prettier-ignore
+const uncommitted: [string, TransactionMetadata | undefined, TransactionMetadata, string][] = [
+  ["the id", undefined, idIn("Ongoing"), "INVALID_PRODUCER_ID_MAPPING"],
+  ["the start of the transaction", idIn("Empty"), idIn("Ongoing"), "TRANSACTION_ABORTABLE"],
+  ["the partition", idIn("Ongoing", { partitions: [INVOICES] }), idIn("Ongoing"), "TRANSACTION_ABORTABLE"],
+  ["the end of the previous transaction", idIn("PrepareCommit"), idIn("Ongoing"), "CONCURRENT_TRANSACTIONS"],
+  ["the abort", idIn("Ongoing"), idIn("PrepareAbort", { producerEpoch: EPOCH + 1 }), "NONE"],
+];
+for (const [name, committed, value, answer] of uncommitted) {
+  test(`a partition is verified while ${name} is not committed: ${answer}`, () => {
+    const { machine } = new LoadedMachine(committed);
+    machine.replay({ transactionalId: ID, value });
+    assert.equal(errorName(verifyPartition(machine, writer, ORDERS)), answer);
+  });
+}

@@ -33,6 +33,7 @@ for (const [name, known] of [
   ["the id has expired", undefined],
   ["it is complete already", idIn("CompleteCommit")],
   ["the next transaction is open", idIn("Ongoing")],
+  ["the next transaction of the same epoch is being completed", idIn("PrepareCommit")],
   ["the next epoch is being completed", idIn("PrepareCommit", { producerEpoch: EPOCH + 1 })],
   ["another producer id is being completed", idIn("PrepareCommit", { producerId: 11 })],
 ] as const) {

@@ -2,12 +2,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { NO_PRODUCER_ID } from "../../records/record-batch.ts";
 import { NO_DECISION, type Decision } from "../runtime/coordinator-machine.ts";
 import type { TransactionMachine } from "./transaction-machine.ts";
-import {
-  isExhausted,
-  isPrepared,
-  LAST_EPOCH,
-  type TransactionMetadata,
-} from "./transaction-metadata.ts";
+import { isExhausted, LAST_EPOCH, type TransactionMetadata } from "./transaction-metadata.ts";
 import type { TransactionRecord } from "./transaction-records.ts";
 
 /** The greatest epoch. Only markers have it, and the next transaction has another producer id. */
@@ -22,7 +17,6 @@ export interface Outcome {
   readonly bumpsEpoch: boolean;
   /** A new producer id, after the first decision returned {@link NEEDS_PRODUCER_ID}. */
   readonly newProducerId: number | undefined;
-  readonly clientVersion?: number;
   readonly nowMs: number;
 }
 
@@ -54,7 +48,9 @@ export function decideOutcome(
       ? { producerEpoch: Math.min(producerEpoch + 1, EPOCH_MAX), lastProducerEpoch: producerEpoch }
       : {}),
     nextProducerId,
-    clientVersion: outcome.clientVersion ?? transaction.clientVersion,
+    // With version 2 a leader refuses a marker without a new epoch. That keeps a repeated marker from ending the next
+    // transaction, but a marker that keeps the epoch would never be written.
+    clientVersion: outcome.bumpsEpoch ? 2 : 0,
     startMs: transaction.state === "Ongoing" ? transaction.startMs : outcome.nowMs,
     lastUpdateMs: outcome.nowMs,
   };
@@ -78,10 +74,8 @@ export function decideCompletion(
 ): Decision<TransactionRecord, undefined> {
   const { transactionalId } = decided;
   const known = machine.get(transactionalId);
-  if (known === undefined || !isPrepared(known)) return NO_DECISION;
-  if (known.producerId !== decided.producerId || known.producerEpoch !== decided.producerEpoch) {
-    return NO_DECISION;
-  }
+  // The next transaction may have the same id and epoch. If it were completed here, its markers could be lost.
+  if (known !== decided) return NO_DECISION;
   const isLast = known.producerEpoch === EPOCH_MAX && known.nextProducerId !== NO_PRODUCER_ID;
   const value: TransactionMetadata = {
     ...known,

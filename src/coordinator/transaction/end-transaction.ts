@@ -95,8 +95,6 @@ function conclude(
     commit,
     bumpsEpoch: hasEpochs,
     newProducerId,
-    // Kafka refuses a marker of version 2 without a new epoch, and the transaction would never end.
-    clientVersion: hasEpochs ? 2 : 0,
     nowMs,
   });
   if (decision.reply === NEEDS_PRODUCER_ID) return { records: [], reply: NEEDS_PRODUCER_ID };

@@ -82,6 +82,7 @@ test("a transaction that has timed out is aborted with the next epoch", () => {
     idIn("PrepareAbort", {
       producerEpoch: EPOCH + 1,
       lastProducerEpoch: EPOCH,
+      clientVersion: 2,
       lastUpdateMs: NOW_MS,
     }),
   ]);
@@ -94,6 +95,7 @@ test("a timeout in the last epoch gives up the producer id, so that no producer 
     producerEpoch: 32_767,
     lastProducerEpoch: 32_766,
     nextProducerId: 11,
+    clientVersion: 2,
     lastUpdateMs: NOW_MS,
   };
   assert.deepEqual(timeOut(known, known, 11).written, [idIn("PrepareAbort", aborted)]);

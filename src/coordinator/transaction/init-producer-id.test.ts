@@ -85,6 +85,7 @@ for (const producerEpoch of [LAST, LAST + 1]) {
       producerEpoch: 32_767,
       lastProducerEpoch: producerEpoch,
       nextProducerId: 11,
+      clientVersion: 2,
       lastUpdateMs: NOW_MS,
     };
     assert.deepEqual(init(known, { newProducerId: 11 }), {

@@ -89,6 +89,14 @@ for (const error of [ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.TRANSACTION_COO
   });
 }
 
+for (const error of [ErrorCode.UNSUPPORTED_VERSION, ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT]) {
+  test(`after ${errorName(error)} the transaction is complete without that marker`, async () => {
+    const { isWritten, attempts, lines } = await send([error]);
+    assert.deepEqual([isWritten, attempts], [true, ["orders at 0", "invoices at 0"]]);
+    assert.deepEqual(lines, [["info", `orders-0 needs no marker: ${errorName(error)}`]]);
+  });
+}
+
 test("a marker whose write throws is reported, and sent again", async () => {
   const { isWritten, lines } = await send([new Error("broken")]);
   assert.equal(isWritten, true);

@@ -70,8 +70,14 @@ export class MarkerSender {
         logger.error("cannot write the marker of a transaction", { error: messageOf(thrown) });
         return ErrorCode.UNKNOWN_SERVER_ERROR;
       });
+      const { topic, partition: index } = partition;
       switch (error) {
         case ErrorCode.NONE:
+          return true;
+        case ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT:
+        case ErrorCode.UNSUPPORTED_VERSION:
+          // A partition that cannot take a marker has taken no batch of the transaction either.
+          logger.info(`${topic}-${index} needs no marker: ${errorName(error)}`);
           return true;
         case ErrorCode.INVALID_PRODUCER_EPOCH:
         case ErrorCode.TRANSACTION_COORDINATOR_FENCED:
@@ -79,7 +85,6 @@ export class MarkerSender {
         default:
       }
       if (!isLogged) {
-        const { topic, partition: index } = partition;
         logger.info(`the marker for ${topic}-${index} is sent again: ${errorName(error)}`);
         isLogged = true;
       }

@@ -424,6 +424,37 @@ for (const [name, change, epochs] of changesOfRole) {
   });
 }
 
+test("a completion that is tried again does not complete the next transaction of the same epoch", async () => {
+  const setting = await inTransaction();
+  const { log } = setting;
+  setting.refuseMarkers();
+  await setting.end(1000, 0, { hasEpochs: false });
+  log.commitAtOnce = false;
+  setting.markerErrors.length = 0;
+  // The marker is written after 100 ms. The completion times out after 5 s, and is tried again 100 ms later.
+  await setting.pass(5150);
+  log.commitAtOnce = true;
+  log.commit(0);
+  setting.refuseMarkers();
+  assert.equal(await setting.add(1000, 0), "NONE");
+  await setting.end(1000, 0, { hasEpochs: false });
+  await setting.pass(1000);
+  assert.equal(setting.state, "PrepareCommit");
+});
+
+test("a coordinator that is elected again sends each marker once", async () => {
+  const setting = await inTransaction();
+  setting.refuseMarkers();
+  await setting.end(1000, 0, { hasEpochs: false });
+  setting.coordinator.onResigned(0, 6);
+  setting.coordinator.onElected(0, 7);
+  // The check for markers that were given up runs after 10 s.
+  await setting.pass(11_000);
+  setting.markerErrors.length = 0;
+  await setting.pass(1000);
+  assert.deepEqual([setting.state, setting.markers.length], ["CompleteCommit", 1]);
+});
+
 test("a closed coordinator leaves no timer, also if it was aborting a transaction", async () => {
   const setting = await inTransaction();
   setting.log.commitAtOnce = false;

@@ -66,8 +66,11 @@ export class TransactionCoordinator {
   /** Leader epochs of the partitions that this broker leads. */
   readonly #leaderEpochs = new Map<number, number>();
   readonly #timers = new Set<Timer>();
-  /** Transactional ids whose markers are being written. */
-  readonly #completing = new Set<string>();
+  /**
+   * The attempt that writes the markers of each transactional id. A second one would go on after the first has completed
+   * the transaction, and its markers would end the next.
+   */
+  readonly #completing = new Map<string, symbol>();
   #isClosed = false;
 
   constructor(options: TransactionCoordinatorOptions) {
@@ -232,10 +235,12 @@ export class TransactionCoordinator {
   #complete(partition: number, transaction: TransactionMetadata): void {
     const leaderEpoch = this.#leaderEpochs.get(partition);
     if (leaderEpoch === undefined) return;
-    const isCurrent = (): boolean =>
-      !this.#isClosed && this.#leaderEpochs.get(partition) === leaderEpoch;
     const { transactionalId } = transaction;
-    this.#completing.add(transactionalId);
+    const attempt = Symbol(transactionalId);
+    this.#completing.set(transactionalId, attempt);
+    const isLatest = (): boolean => this.#completing.get(transactionalId) === attempt;
+    const isCurrent = (): boolean =>
+      this.#leaderEpochs.get(partition) === leaderEpoch && !this.#isClosed && isLatest();
     const run = async (): Promise<void> => {
       if (!(await this.#markers.send(transaction, leaderEpoch, isCurrent))) return;
       while (isCurrent()) {
@@ -251,7 +256,9 @@ export class TransactionCoordinator {
       .catch((error: unknown) => {
         this.#options.logger.error("a transaction cannot be completed", { error });
       })
-      .finally(() => this.#completing.delete(transactionalId));
+      .finally(() => {
+        if (isLatest()) this.#completing.delete(transactionalId);
+      });
   }
 
   /**

@@ -56,6 +56,8 @@ export class LoadedMachine {
       if (value !== undefined)
         this.machine.replay({ transactionalId: value.transactionalId, value });
     }
+    this.timeline.seal();
+    this.timeline.commitOldest();
   }
 
   /** Makes a decision, and commits its records. */

@@ -49,6 +49,11 @@ export class TransactionMachine implements CoordinatorMachine<TransactionRecord>
     return this.#ids.getCommitted(transactionalId);
   }
 
+  /** The machine without the changes that are not committed yet. */
+  asCommitted(): Pick<TransactionMachine, "get"> {
+    return { get: (transactionalId) => this.getCommitted(transactionalId) };
+  }
+
   committed(): Iterable<TransactionMetadata> {
     return Array.from(this.#ids.committedEntries(), ([, transaction]) => transaction);
   }

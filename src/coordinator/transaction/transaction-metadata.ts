@@ -48,7 +48,7 @@ export interface TransactionMetadata {
   readonly lastUpdateMs: number;
   /** {@link NO_START_TIME} without a transaction. */
   readonly startMs: number;
-  /** `transaction.version` of the client. With 2 each transaction has its own epoch (KIP-890). */
+  /** `transaction.version` of the client, and then of the markers. With 2 they raise the epoch (KIP-890). */
   readonly clientVersion: number;
 }
 
