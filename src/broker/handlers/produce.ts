@@ -1,8 +1,7 @@
 import { assert } from "../../core/assert.ts";
 import { UnsafeIntegerError } from "../../core/bytes.ts";
-import type { TransactionalWriter } from "../../coordinator/transaction/add-partitions.ts";
 import { AclOperation } from "../../protocol/constants.ts";
-import { ErrorCode, errorName } from "../../protocol/error-code.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   produceRequest,
   produceResponse,
@@ -11,6 +10,7 @@ import {
 } from "../../protocol/messages/produce.ts";
 import type { AllowedBatches } from "../../records/batch-rules.ts";
 import {
+  baseSequenceAt,
   BATCH_HEADER_BYTES,
   isTransactionalAt,
   producerEpochAt,
@@ -31,7 +31,8 @@ import { RequestRecords } from "../produce/request-records.ts";
 import { PendingResponse, settled, type Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
-import { joinTransaction, writeErrorOf } from "../transactions/join-transaction.ts";
+import { writeErrorOf } from "../transactions/join-transaction.ts";
+import { TransactionCheck, type BatchProducer } from "../transactions/transaction-check.ts";
 import { route, type Uses } from "./route.ts";
 
 type Parts = Uses<
@@ -121,8 +122,8 @@ class Appends {
   /** The topics to which the client may write; `undefined` for all. */
   readonly #writable: ReadonlySet<string> | undefined;
   #failed = false;
-  /** Why partitions could not join the producer's transaction. */
-  #joinError: ErrorCode = ErrorCode.NONE;
+  /** `undefined` without a transaction, or if transactions are not verified. */
+  #transaction: TransactionCheck | undefined;
 
   constructor(request: ProduceRequest, context: RequestContext, broker: Parts) {
     this.#broker = broker;
@@ -202,55 +203,36 @@ class Appends {
     return this.#context.apiVersion >= JOINS_VERSION;
   }
 
-  /**
-   * Adds the partitions to the transaction in which the producer has not written to them yet. Producers of older versions
-   * have added them; a coordinator on another broker is asked for that here, and one on this broker before each append.
-   */
+  /** Asks the coordinator for the partitions in which the producer's transaction is not open yet. */
   *#joinTransaction(transactionalId: string): Steps<void> {
-    const { config, transactionPeers } = this.#broker;
-    const isAskedLater = transactionPeers.isCoordinator(transactionalId);
-    const isVerified = config.get("transaction.partition.verification.enable") && !isAskedLater;
-    if (!this.#joins && !isVerified) return;
-    const partitions: Partition[] = [];
-    let writer: TransactionalWriter | undefined;
+    const joins = this.#joins;
+    if (!joins && !this.#broker.config.get("transaction.partition.verification.enable")) return;
+    const transaction = new TransactionCheck(this.#broker, transactionalId, { joins });
+    this.#transaction = transaction;
     for (const [i, { partitionData }] of this.#request.topicData.entries()) {
       for (const { index, records } of partitionData) {
         const producer = records === null ? undefined : transactionalProducer(records);
         if (producer === undefined) continue;
         const partition = this.#findPartition(i, index);
-        if (!(partition instanceof Partition)) continue;
-        const { producerId, producerEpoch } = producer;
-        if (partition.log.producerState.isInTransaction(producerId, producerEpoch)) continue;
-        writer ??= { transactionalId, producerId, producerEpoch };
-        partitions.push(partition);
+        if (partition instanceof Partition) transaction.add(partition, producer);
       }
     }
-    if (writer === undefined) return;
+    const answered = transaction.ask();
+    if (answered === undefined) return;
     this.keepRecords();
-    const added = partitions.map(({ topic, partition }) => ({ topic, partition }));
-    const joined = this.#joins
-      ? joinTransaction(this.#broker, writer, added)
-      : transactionPeers.verify({ ...writer, partitions: added });
-    yield joined.then((error) => {
-      this.#joinError = error;
-    });
+    yield answered;
   }
 
-  /** Whether the batch may be written in the producer's transaction: NONE, or the error of its coordinator. */
-  #checkTransaction(partition: Partition, records: Buffer): ErrorCode {
-    const { transactionalId } = this.#request;
-    const producer = transactionalId === null ? undefined : transactionalProducer(records);
-    if (transactionalId === null || producer === undefined) return ErrorCode.NONE;
-    const { producerId, producerEpoch } = producer;
-    if (partition.log.producerState.isInTransaction(producerId, producerEpoch))
-      return ErrorCode.NONE;
-    const { config, transactionPeers } = this.#broker;
-    if (!this.#joins && !config.get("transaction.partition.verification.enable"))
-      return ErrorCode.NONE;
-    // The transaction may have ended since its partitions were added.
-    return this.#joinError === ErrorCode.NONE && transactionPeers.isCoordinator(transactionalId)
-      ? this.#broker.transactions.verify({ transactionalId, producerId, producerEpoch }, partition)
-      : this.#joinError;
+  /** The answer for a batch that does not belong to an open transaction at this moment. */
+  #checkTransaction(partition: Partition, records: Buffer): PartitionAnswer | undefined {
+    if (this.#transaction === undefined) return undefined;
+    const producer = transactionalProducer(records);
+    if (producer === undefined) return undefined;
+    const refusal = this.#transaction.refusalOf(partition, producer);
+    if (refusal === undefined) return undefined;
+    const errorCode = writeErrorOf(refusal.errorCode, this.#joins);
+    const { apiVersion } = this.#context;
+    return refuse(partition.partition, errorInVersion(errorCode, apiVersion), refusal.message);
   }
 
   /** `undefined` when the client has closed its connection before the check began. */
@@ -294,12 +276,8 @@ class Appends {
     if (isInternalTopic(partition.topic) && clientId !== ADMIN_CLIENT_ID) {
       return refuse(index, ErrorCode.INVALID_TOPIC_EXCEPTION);
     }
-    const transactionError = this.#checkTransaction(partition, records);
-    if (transactionError !== ErrorCode.NONE) {
-      const reason = `the transaction coordinator answers ${errorName(transactionError)}`;
-      const errorCode = writeErrorOf(transactionError, this.#joins);
-      return refuse(index, errorInVersion(errorCode, apiVersion), reason);
-    }
+    const outside = this.#checkTransaction(partition, records);
+    if (outside !== undefined) return outside;
     const nowMs = this.#broker.clock.nowMs();
     const valid = checked ?? partition.checkBatch(records, nowMs, acks, this.#allowed);
     if (valid instanceof LargeBatch) return { partition, large: valid };
@@ -402,12 +380,14 @@ function refuseTransactional(request: ProduceRequest): ProduceResponseInput {
 }
 
 /** The producer of a transactional batch. An impossible id is left to the check of the batch, which refuses it. */
-function transactionalProducer(
-  records: Buffer,
-): { readonly producerId: number; readonly producerEpoch: number } | undefined {
+function transactionalProducer(records: Buffer): BatchProducer | undefined {
   if (!isTransactionalBatch(records)) return undefined;
   try {
-    return { producerId: producerIdAt(records, 0), producerEpoch: producerEpochAt(records, 0) };
+    return {
+      producerId: producerIdAt(records, 0),
+      producerEpoch: producerEpochAt(records, 0),
+      baseSequence: baseSequenceAt(records, 0),
+    };
   } catch (error) {
     if (error instanceof UnsafeIntegerError) return undefined;
     throw error;

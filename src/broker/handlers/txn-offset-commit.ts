@@ -5,10 +5,14 @@ import {
   type TxnOffsetCommitRequest,
   type TxnOffsetCommitResponseInput,
 } from "../../protocol/messages/txn-offset-commit.ts";
+import { NO_SEQUENCE } from "../../records/record-batch.ts";
 import { GROUP_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import { groupContext, type RequestContext } from "../request/request-context.ts";
-import { joinTransaction } from "../transactions/join-transaction.ts";
+import type { Partition } from "../partition/partition.ts";
+import { TransactionCheck } from "../transactions/transaction-check.ts";
 import { route, type Uses } from "./route.ts";
+
+type Parts = Uses<"clock" | "config" | "groups" | "replicas" | "transactionPeers" | "transactions">;
 
 /** From here a client knows the error that makes it abort its transaction. */
 const ABORTABLE_VERSION = 4;
@@ -24,34 +28,39 @@ const JOINS_VERSION = 5;
 async function handle(
   request: TxnOffsetCommitRequest,
   context: RequestContext,
-  broker: Uses<"clock" | "config" | "groups" | "transactionPeers">,
+  broker: Parts,
 ): Promise<TxnOffsetCommitResponseInput> {
   const { apiVersion } = context;
-  const error = await errorOf(request, apiVersion, broker);
-  if (error !== ErrorCode.NONE) return refuse(request, error);
+  const { transactionalId, producerId, producerEpoch, groupId } = request;
+  if (transactionalId === "") return refuse(request, ErrorCode.INVALID_REQUEST);
+  const partition = partitionOf(groupId, broker);
+  if (typeof partition === "number") return refuse(request, partition);
+  const producer = { producerId, producerEpoch, baseSequence: NO_SEQUENCE };
+  const joins = apiVersion >= JOINS_VERSION;
+  const transaction = new TransactionCheck(broker, transactionalId, { joins });
+  transaction.add(partition, producer);
+  await transaction.ask();
+  // The group coordinator appends the offsets in this same step, so no marker can come between.
+  const current = partitionOf(groupId, broker);
+  if (typeof current === "number") return refuse(request, current);
+  const refusal = transaction.refusalOf(current, producer);
+  if (refusal !== undefined) return refuse(request, errorInVersion(refusal.errorCode, apiVersion));
   return new Promise((resolve) => {
     broker.groups.txnOffsetCommit(groupContext(context), request, resolve);
   });
 }
 
-/** NONE when the group's partition is in the producer's transaction. */
-async function errorOf(
-  { transactionalId, producerId, producerEpoch, groupId }: TxnOffsetCommitRequest,
-  apiVersion: number,
-  broker: Uses<"clock" | "config" | "groups" | "transactionPeers">,
-): Promise<ErrorCode> {
-  if (transactionalId === "") return ErrorCode.INVALID_REQUEST;
+/** The partition of `__consumer_offsets` that has the group, or why this broker does not serve it. */
+function partitionOf(groupId: string, { groups, replicas }: Parts): Partition | ErrorCode {
   if (groupId === "") return ErrorCode.INVALID_GROUP_ID;
-  const index = broker.groups.partitionFor(groupId);
+  const index = groups.partitionFor(groupId);
   if (index === undefined) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-  const availability = broker.groups.availability(groupId);
+  const availability = groups.availability(groupId);
   if (availability !== ErrorCode.NONE) return availability;
-  const writer = { transactionalId, producerId, producerEpoch };
-  const partition = { topic: GROUP_METADATA_TOPIC, partition: index };
-  const error =
-    apiVersion >= JOINS_VERSION
-      ? await joinTransaction(broker, writer, [partition])
-      : await broker.transactionPeers.verify({ ...writer, partitions: [partition] });
+  return replicas.partitionOf(GROUP_METADATA_TOPIC, index) ?? ErrorCode.NOT_COORDINATOR;
+}
+
+function errorInVersion(error: ErrorCode, apiVersion: number): ErrorCode {
   switch (error) {
     case ErrorCode.PRODUCER_FENCED:
       return ErrorCode.INVALID_PRODUCER_EPOCH;

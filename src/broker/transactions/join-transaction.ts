@@ -5,10 +5,10 @@ import type { Clock } from "../../platform/clock.ts";
 import type { TransactionPeers } from "./transaction-peers.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 
-interface Parts {
+export interface JoiningParts {
   readonly clock: Clock;
   readonly config: BrokerConfig;
-  readonly transactionPeers: TransactionPeers;
+  readonly transactionPeers: Pick<TransactionPeers, "addPartitions" | "isCoordinator" | "verify">;
 }
 
 /** Producers of this `transaction.version` have an epoch for each transaction (KIP-890). */
@@ -19,7 +19,7 @@ export const EPOCH_PER_TRANSACTION = 2;
  * previous transaction is being completed it tries again, up to `add.partitions.to.txn.retry.backoff.max.ms`.
  */
 export async function joinTransaction(
-  { clock, config, transactionPeers }: Parts,
+  { clock, config, transactionPeers }: JoiningParts,
   writer: TransactionalWriter,
   partitions: readonly TransactionPartition[],
 ): Promise<ErrorCode> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorName } from "../../protocol/error-code.ts";
+import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
@@ -11,7 +11,7 @@ import {
 } from "../../protocol/messages/find-coordinator.ts";
 import { SimulatedCluster } from "../../simulator/simulated-cluster.fixture.ts";
 import { GROUP_METADATA_TOPIC } from "../metadata/internal-topics.ts";
-import { sendMarker, writeMarker } from "./write-marker.ts";
+import { markerErrorOf, sendMarker, writeMarker } from "./write-marker.ts";
 
 const marker = {
   producerId: 7,
@@ -96,4 +96,25 @@ test("only a leader writes a marker, a deleted partition needs none, and one wit
       () => broker.metadata.image.partition("invoices", 0)?.leader === -1,
     );
     assert.equal(errorName(await sendMarker(broker, ELSEWHERE, marker)), "LEADER_NOT_AVAILABLE");
+  }));
+
+for (const [error, answer] of [
+  [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "NOT_LEADER_OR_FOLLOWER"],
+  [ErrorCode.COORDINATOR_NOT_AVAILABLE, "NOT_LEADER_OR_FOLLOWER"],
+  [ErrorCode.NOT_COORDINATOR, "NOT_LEADER_OR_FOLLOWER"],
+  [ErrorCode.INVALID_PRODUCER_EPOCH, "INVALID_PRODUCER_EPOCH"],
+] as const) {
+  test(`a marker that the group coordinator refuses with ${errorName(error)} is answered ${answer}`, () => {
+    assert.equal(errorName(markerErrorOf(error)), answer);
+  });
+}
+
+test("a marker for a group coordinator that has stopped gets an error that Kafka's coordinator retries", () =>
+  withBrokers(async (cluster) => {
+    const { broker } = cluster.running[0]!;
+    for (const partition of [0, 1]) {
+      broker.groups.onResigned(partition, undefined);
+      const error = await writeMarker(broker, { topic: GROUP_METADATA_TOPIC, partition }, marker);
+      assert.equal(errorName(error), "NOT_LEADER_OR_FOLLOWER");
+    }
   }));

@@ -8,6 +8,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { GROUP_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
+import { EPOCH_PER_TRANSACTION } from "./join-transaction.ts";
 import type { TransactionPeers } from "./transaction-peers.ts";
 import { ACKS_ALL } from "../partition/waiting-appends.ts";
 
@@ -54,13 +55,19 @@ export async function writeMarker(
   if (partition === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
   const leaderError = partition.checkLeader(-1);
   if (leaderError !== ErrorCode.NONE) return leaderError;
+  const { producerId, producerEpoch, transactionVersion } = marker;
+  const raisesEpoch = transactionVersion >= EPOCH_PER_TRANSACTION;
+  // The version is not in the batch, so the log cannot check this. Both appends below happen in this same step.
+  if (raisesEpoch && partition.log.producerState.isLateMarker(producerId, producerEpoch)) {
+    return ErrorCode.INVALID_PRODUCER_EPOCH;
+  }
   if (topic === GROUP_METADATA_TOPIC) {
     // The coordinator of the groups has the offsets of the transaction, and keeps the order of its log.
     return new Promise((resolve) => {
       groups.endTransaction(index, {
         ...marker,
         succeed: () => resolve(ErrorCode.NONE),
-        fail: resolve,
+        fail: (error) => resolve(markerErrorOf(error)),
       });
     });
   }
@@ -72,4 +79,19 @@ export async function writeMarker(
   });
   if (appended.errorCode !== ErrorCode.NONE) return appended.errorCode;
   return (await appended.acknowledged) ?? ErrorCode.NONE;
+}
+
+/**
+ * The error of a group coordinator as that of a partition. Apache Kafka's transaction coordinator takes the others for
+ * a bug and does not send the marker again, so the transaction would stay open.
+ */
+export function markerErrorOf(error: ErrorCode): ErrorCode {
+  switch (error) {
+    case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
+    case ErrorCode.COORDINATOR_NOT_AVAILABLE:
+    case ErrorCode.NOT_COORDINATOR:
+      return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    default:
+      return error;
+  }
 }

@@ -18,6 +18,7 @@ import {
   RecordBatchView,
 } from "../../records/record-batch.ts";
 import { ProducerEntry, type KnownBatch, type SnapshotEntry } from "./producer-entry.ts";
+import { TransactionVerifications, type Verification } from "./transaction-verifications.ts";
 
 /** Why a batch is refused. The message is for the log of the client. */
 export interface ProducerRefusal {
@@ -55,12 +56,15 @@ export interface EndMarker {
 const CONTROL_ABORT = 0;
 const CONTROL_COMMIT = 1;
 const NO_OFFSET = -1;
+const EPOCH_MAX = 32_767;
 
 /**
  * The producers of a log with their sequences, epochs and open transactions (KIP-98). The state
  * follows from the batches of the log, and is rebuilt from a snapshot and the batches after it.
  */
 export class ProducerState {
+  /** Only in memory: after a restart the coordinator is asked again. */
+  readonly verifications = new TransactionVerifications();
   readonly #entries = new Map<number, ProducerEntry>();
   /** The producers of open transactions by their first offset, in rising order. */
   readonly #ongoing = new Map<number, number>();
@@ -117,7 +121,11 @@ export class ProducerState {
     if (producerId <= NO_PRODUCER_ID) return undefined;
     const epoch = producerEpochAt(bytes, at);
     const entry = this.#entries.get(producerId);
-    if (entry === undefined) return undefined;
+    if (entry === undefined) {
+      if (origin !== "client") return undefined;
+      const verification = this.verifications.of(producerId);
+      return checkFirstSequence(producerId, verification, baseSequenceAt(bytes, at));
+    }
     if (epoch < entry.epoch) return staleEpoch(producerId, epoch, entry.epoch);
     if (isControlAt(bytes, at)) return this.#checkMarker(bytes, at, entry);
     if (origin === "client") {
@@ -131,6 +139,35 @@ export class ProducerState {
       };
     }
     return undefined;
+  }
+
+  /**
+   * Why a batch cannot open a transaction that its coordinator has confirmed, or `undefined`. `verification` is from
+   * before the coordinator was asked; there is none if the transaction was open then.
+   */
+  checkVerified(
+    producerId: number,
+    epoch: number,
+    verification: Verification | undefined,
+  ): ProducerRefusal | undefined {
+    const known = this.#entries.get(producerId)?.epoch ?? epoch;
+    if (epoch < known) return staleEpoch(producerId, epoch, known);
+    if (verification !== undefined && verification === this.verifications.of(producerId)) {
+      return undefined;
+    }
+    return {
+      errorCode: ErrorCode.INVALID_TXN_STATE,
+      message: `the transaction of producer ${producerId} has ended before this batch was appended`,
+    };
+  }
+
+  /**
+   * Whether a marker that raises the epoch (`transaction.version` 2) comes again while the next transaction is open
+   * (KIP-1228). It would commit records that are to be aborted, or abort records that are to be committed. A
+   * transaction with the greatest epoch can get no higher one, so its marker is taken.
+   */
+  isLateMarker(producerId: number, markerEpoch: number): boolean {
+    return markerEpoch !== EPOCH_MAX && this.isInTransaction(producerId, markerEpoch);
   }
 
   /** Applies the batch at `at`, which is in the log. Returns the transaction that it ends. */
@@ -175,6 +212,7 @@ export class ProducerState {
     for (const [producerId, entry] of this.#entries) {
       if (entry.isExpired(nowMs, expirationMs)) this.#entries.delete(producerId);
     }
+    this.verifications.removeExpired(nowMs, expirationMs);
   }
 
   clear(endOffset: number): void {
@@ -235,6 +273,7 @@ export class ProducerState {
   ): CompletedTransaction | undefined {
     const entry = this.#entryOf(producerId);
     const firstOffset = entry.currentTxnFirstOffset;
+    this.verifications.onMarker(producerId, producerEpochAt(bytes, at));
     entry.endTransaction(
       producerEpochAt(bytes, at),
       marker.coordinatorEpoch,
@@ -258,6 +297,7 @@ export class ProducerState {
       const firstOffset = baseOffsetAt(bytes, at);
       entry.currentTxnFirstOffset = firstOffset;
       this.#ongoing.set(firstOffset, producerId);
+      this.verifications.onBatch(producerId);
     }
   }
 
@@ -269,6 +309,24 @@ export class ProducerState {
     }
     return entry;
   }
+}
+
+/**
+ * A producer that the log does not know may have been forgotten, so it may begin with any sequence. But if its first
+ * batch was refused for a reason that passes, the second must not be appended: the first could never follow.
+ *
+ * Kafka compares the lowest sequence for known producers too. Their last sequence decides that already, and a late
+ * copy of an old batch would make the log refuse their next transaction.
+ */
+function checkFirstSequence(
+  producerId: number,
+  verification: Verification | undefined,
+  sequence: number,
+): ProducerRefusal | undefined {
+  if (verification === undefined) return undefined;
+  const first = verification.hasEpochs ? 0 : verification.lowestSequence;
+  if (sequence <= first) return undefined;
+  return outOfOrder({ producerId }, `its transaction begins with ${first}, not ${sequence}`);
 }
 
 /** A gap means that an earlier batch is missing. If this one were appended, that one could never follow. */
@@ -286,7 +344,7 @@ function checkSequence(
   return outOfOrder(entry, `${firstSequence} follows sequence ${last}`);
 }
 
-function outOfOrder(entry: ProducerEntry, what: string): ProducerRefusal {
+function outOfOrder(entry: { readonly producerId: number }, what: string): ProducerRefusal {
   return {
     errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
     message: `Out of order sequence number of producer ${entry.producerId}: ${what}`,
