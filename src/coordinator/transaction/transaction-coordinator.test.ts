@@ -455,6 +455,20 @@ test("a coordinator that is elected again sends each marker once", async () => {
   assert.deepEqual([setting.state, setting.markers.length], ["CompleteCommit", 1]);
 });
 
+test("a partition that cannot be loaded does not hold up the timeouts of the others", async () => {
+  const setting = new Setting(new MemoryLog(), { isElected: false });
+  const { coordinator, log } = setting;
+  coordinator.start(2);
+  const own = coordinator.partitionFor(ID)!;
+  log.put(1 - own, buildBatch([{ timestamp: 0, key: Buffer.alloc(2), value: Buffer.alloc(1) }]));
+  coordinator.onElected(1 - own, 5);
+  coordinator.onElected(own, 5);
+  await setting.init();
+  assert.equal(await setting.add(1000, 0), "NONE");
+  await setting.pass(TIMEOUT_MS + 20_000);
+  assert.equal(setting.state, "CompleteAbort");
+});
+
 test("a closed coordinator leaves no timer, also if it was aborting a transaction", async () => {
   const setting = await inTransaction();
   setting.log.commitAtOnce = false;
