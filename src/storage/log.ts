@@ -20,6 +20,7 @@ import {
   type LargeBatch,
   type RefusedAppend,
 } from "./append.ts";
+import { CutRecords } from "./segments/cut-records.ts";
 import { CLEANED_SUFFIX, SWAP_SUFFIX } from "./file-names.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogEnvironment } from "./log-environment.ts";
@@ -66,6 +67,7 @@ export class Log implements TopicPartition {
   readonly #producers: LogProducers;
   readonly #reader: LogReader;
   readonly #flusher: LogFlusher;
+  readonly #cutRecords: CutRecords;
   #config: LogConfig;
   #validator: AppendValidator;
   #logStartOffset: number;
@@ -97,6 +99,7 @@ export class Log implements TopicPartition {
     this.#logStartOffset = parts.logStartOffset;
     this.#logEndOffset = parts.logEndOffset;
     this.#highWatermark = parts.highWatermark;
+    this.#cutRecords = new CutRecords(environment, parts.logEndOffset);
     this.#reader = new LogReader(parts.segments, environment);
     this.#flusher = new LogFlusher(
       environment,
@@ -362,6 +365,11 @@ export class Log implements TopicPartition {
 
   activeProducers(): ActiveProducer[] {
     return this.#producers.state.activeProducers();
+  }
+
+  /** Like {@link truncateTo}, but copies records that may be committed first. False if it cannot, and has cut nothing. */
+  truncateKeepingCommitted(offset: number): boolean {
+    return this.#cutRecords.truncate(this, offset, (keep) => this.#guard(undefined, keep));
   }
 
   /**

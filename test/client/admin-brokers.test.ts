@@ -21,12 +21,16 @@ interface Scene {
 }
 
 /** All tests share the brokers of Apache Kafka, so the one that stops a broker is the last. */
-function clusterTest(name: string, work: (scene: Scene) => Promise<void>): void {
+function clusterTest(
+  name: string,
+  work: (scene: Scene) => Promise<void>,
+  expectedError?: RegExp,
+): void {
   test(name, () =>
     withThreeBrokers(async (target, nodes) => {
       const kafka = await target.connect();
       await work({ target, clock: target.clock, nodes, kafka, admin: kafka.admin });
-    }),
+    }, expectedError),
   );
 }
 
@@ -377,6 +381,7 @@ clusterTest(
       (await admin.electLeaders("preferred", null)).every(({ error }) => error === undefined);
     await eventually(clock, "every preferred replica leads", isAllElected);
   },
+  /the leader lacks the offsets [12] to 3, and those below 4 were committed/,
 );
 
 clusterTest(

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import type { ClientPlatform } from "../../src/client/cluster/cluster.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
 import { ANY_HOST, type SimNetwork } from "../../src/simulator/sim-network.ts";
@@ -43,11 +44,11 @@ const SETTINGS = [
 
 /**
  * Runs a test with three brokers, of which the first is the quorum's only voter: those of Apache Kafka if they are
- * configured, or new simulated ones.
+ * configured, or new simulated ones. Those must log `expectedError` once, and no other error.
  */
-export function withThreeBrokers(work: Work): Promise<void> {
+export function withThreeBrokers(work: Work, expectedError?: RegExp): Promise<void> {
   const given = readClusterTarget();
-  return given === undefined ? withSimulated(work) : withProcesses(given, work);
+  return given === undefined ? withSimulated(work, expectedError) : withProcesses(given, work);
 }
 
 function withProcesses({ nodes }: ClusterTarget, work: Work): Promise<void> {
@@ -61,7 +62,7 @@ function withProcesses({ nodes }: ClusterTarget, work: Work): Promise<void> {
   return run(controlled, () => machinePlatform, work);
 }
 
-function withSimulated(work: Work): Promise<void> {
+function withSimulated(work: Work, expectedError: RegExp | undefined): Promise<void> {
   const options = { roles: "broker,controller", voters: [1], set: SETTINGS };
   return SimulatedCluster.run(options, async (cluster) => {
     const { world } = cluster;
@@ -89,6 +90,7 @@ function withSimulated(work: Work): Promise<void> {
     });
     let clients = 0;
     await run(nodes, () => world.host(`client-${clients++}`).start().platform, work);
+    if (expectedError !== undefined) assert.match(cluster.errors.shift() ?? "", expectedError);
   });
 }
 

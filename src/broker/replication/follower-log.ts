@@ -23,23 +23,26 @@ export function lastRecordEpoch(log: Log): number | undefined {
 /**
  * Cuts the part of a follower's log that the leader does not have. `leaderEnd` is the end of the greatest epoch
  * in the leader's log up to that of the follower's last record (KIP-595). If the follower does not know that epoch, more than
- * one fetch may be needed until the logs agree.
+ * one fetch may be needed until the logs agree. Returns false if it has to be tried again later.
  */
-export function truncateToLeader(log: Log, leaderEnd: EpochEndOffset): void {
+export function truncateToLeader(log: Log, leaderEnd: EpochEndOffset): boolean {
   const ownEnd = log.endOffsetForEpoch(leaderEnd.epoch);
-  log.truncateTo(Math.min(leaderEnd.endOffset, ownEnd?.endOffset ?? log.logEndOffset));
+  return log.truncateKeepingCommitted(
+    Math.min(leaderEnd.endOffset, ownEnd?.endOffset ?? log.logEndOffset),
+  );
 }
 
 /**
  * Brings a follower's log within the offsets that the leader has. A log that ends below the leader's start has nothing that
- * the leader could continue.
+ * the leader could continue. Returns false if it has to be tried again later.
  */
 export function moveIntoRange(
   log: Log,
   leader: { readonly start: number; readonly end: number },
-): void {
-  if (log.logEndOffset > leader.end) log.truncateTo(leader.end);
+): boolean {
+  if (log.logEndOffset > leader.end) return log.truncateKeepingCommitted(leader.end);
   if (log.logEndOffset < leader.start) log.truncateFullyAndStartAt(leader.start);
+  return true;
 }
 
 /**

@@ -97,6 +97,26 @@ for (const [behaviour, answer, { epochs, highWatermark, pauseMs, warning }] of a
   });
 }
 
+for (const [reason, answer] of [
+  ["a diverging epoch", { divergingEpoch: { epoch: 3, endOffset: 1 } }],
+  ["an offset out of range", outOfRange],
+] as const) {
+  test(`after ${reason} a follower that cannot keep its committed records cuts nothing, and tries again`, async () => {
+    const { host, leader, follow } = await fetcherWith();
+    const partition = follow({ records: UNCHANGED, highWatermark: 3 });
+    leader.server.serve(listOffsetsRequest, listOffsetsResponse, () => ({
+      topics: [{ name: "orders", partitions: [{ offset: 1 }] }],
+    }));
+    host.disk.faults.plan({ operation: "write", path: "-stray/", kind: "full" });
+    await (await leader.next()).answer(answer);
+    const again = await leader.next();
+    assert.deepEqual([again.atMs, again.wanted], [20, ["0@3"]]);
+    await again.answer(answer);
+    const { atMs, wanted } = await leader.next();
+    assert.deepEqual([atMs, wanted, epochsOf(partition.log)], [20, ["0@1"], [3]]);
+  });
+}
+
 test("the pause after errors doubles up to replica.fetch.backoff.ms, and begins anew after a success", async () => {
   const { leader, follow } = await fetcherWith(["replica.fetch.backoff.ms=100"]);
   follow();

@@ -336,7 +336,7 @@ export class LeaderFetcher {
       return;
     }
     if (divergingEpoch.epoch >= 0 || divergingEpoch.endOffset >= 0) {
-      truncateToLeader(partition.log, divergingEpoch);
+      if (!truncateToLeader(partition.log, divergingEpoch)) this.#postpone(followed);
       return;
     }
     if (records !== null && records.length > 0) {
@@ -380,7 +380,7 @@ export class LeaderFetcher {
         const start = await this.#leaderOffset(connection, followed, EARLIEST);
         if (this.#current(topicId, answer, due) === undefined) continue;
         if (start === undefined || end === undefined) this.#postpone(followed);
-        else moveIntoRange(followed.partition.log, { start, end });
+        else if (!moveIntoRange(followed.partition.log, { start, end })) this.#postpone(followed);
       }
     }
   }

@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { silentLogger } from "../../logging/logger.ts";
+import { SimWorld } from "../../simulator/sim-platform.ts";
+import { LogManager } from "../log-manager.ts";
+import type { Log } from "../log.ts";
+import { batchOf, logConfig, settings, TOPIC_ID } from "../storage.fixture.ts";
+
+const place = { topic: "orders", partition: 0 };
+const stored = (baseOffset: number): Buffer => batchOf(2, { baseOffset, partitionLeaderEpoch: 1 });
+const config = logConfig({ segmentBytes: 2 * stored(0).length, segmentIndexBytes: 1024 });
+
+/** A log with the offsets 0 to 9, two in a batch and four in a segment. */
+class Replica {
+  readonly world = new SimWorld({ seed: 1 });
+  readonly host = this.world.host("broker");
+  readonly lines: string[] = [];
+  log!: Log;
+
+  static async withRecords(): Promise<Replica> {
+    const replica = new Replica();
+    await replica.start();
+    for (const offset of [0, 2, 4, 6, 8]) replica.log.appendAsFollower(stored(offset), 0);
+    await replica.world.clock.wait(replica.log.flush());
+    return replica;
+  }
+
+  /** Starts a process, after killing the one before. */
+  async start(): Promise<void> {
+    const note = (level: string) => (line: string) => {
+      this.lines.push(`${level}: ${line.replace(/[0-9a-f]{32}/, "ID")}`);
+    };
+    const manager = LogManager.open({
+      platform: this.host.start().platform,
+      logger: { ...silentLogger, warn: note("warn"), error: note("error") },
+      settings: settings("/data"),
+      nodeId: 1,
+      format: { clusterId: "kqRcYTpmTYqc3Vb-Q2Zt0A" },
+    });
+    await this.world.clock.wait(manager.loadLogs(() => config));
+    this.log = manager.logOf(place) ?? manager.createLog(place, { topicId: TOPIC_ID, config });
+    this.lines.length = 0;
+  }
+
+  /** The content of the files that were kept, by the offsets in their names. */
+  get kept(): [number, Buffer][] {
+    const { disk } = this.host;
+    return disk.files().flatMap((path): [number, Buffer][] => {
+      const name = /^\/data\/orders-0\.[0-9a-f]{32}-stray\/(\d{20})\.log$/.exec(path)?.[1];
+      return name === undefined ? [] : [[Number(name), disk.readWritten(path)]];
+    });
+  }
+}
+
+const file = (...offsets: number[]) => [offsets[0], Buffer.concat(offsets.map(stored))];
+const KEPT = "They are cut from the log and kept in /data/orders-0.ID-stray";
+
+// prettier-ignore
+for (const [behaviour, { start, highWatermark }, offset, files] of [
+  ["at the high watermark keeps nothing", { start: 0, highWatermark: 6 }, 6, []],
+  ["below the high watermark keeps all that it cuts", { start: 0, highWatermark: 8 }, 6, [file(6), file(8)]],
+  ["within a batch keeps the whole batch", { start: 0, highWatermark: 10 }, 9, [file(8)]],
+  ["to nothing keeps every segment", { start: 0, highWatermark: 2 }, 0, [file(0, 2), file(4, 6), file(8)]],
+  ["below the log start keeps no deleted records", { start: 6, highWatermark: 8 }, 0, [file(6), file(8)]],
+  ["of a log whose committed records were deleted keeps nothing", { start: 6, highWatermark: 6 }, 0, []],
+] as const) {
+  test(`a truncation ${behaviour}`, async () => {
+    const replica = await Replica.withRecords();
+    const { log } = replica;
+    log.advanceHighWatermark(highWatermark);
+    log.advanceLogStartOffset(start);
+    assert.equal(log.truncateKeepingCommitted(offset), true);
+    assert.equal(log.logEndOffset, offset - (offset % 2));
+    const cut = `the leader lacks the offsets ${Math.max(start, offset)} to 9`;
+    const line = `error: orders-0: ${cut}, and those below ${highWatermark} were committed. ${KEPT}`;
+    assert.deepEqual(replica.lines, files.length === 0 ? [] : [line]);
+    replica.host.losePower();
+    await replica.start();
+    assert.deepEqual(replica.kept, files);
+  });
+}
+
+test("records from before a start are kept although the checkpoint of the high watermark lags, and later ones are not", async () => {
+  const replica = await Replica.withRecords();
+  await replica.start();
+  const { log } = replica;
+  log.advanceHighWatermark(8);
+  log.truncateKeepingCommitted(8);
+  log.appendAsFollower(stored(8), 0);
+  log.truncateKeepingCommitted(8);
+  assert.deepEqual(replica.kept, [file(8)]);
+  const cut = "the leader lacks the offsets 8 to 9, which may never have been acknowledged";
+  assert.deepEqual(replica.lines, [`warn: orders-0: ${cut}. ${KEPT}`]);
+});
+
+test("records that cannot be kept are not cut, until there is space", async () => {
+  const replica = await Replica.withRecords();
+  const { log, host } = replica;
+  log.advanceHighWatermark(10);
+  host.disk.faults.plan({ operation: "write", path: "-stray/", kind: "full", skip: 1 });
+  assert.deepEqual(
+    [log.truncateKeepingCommitted(6), log.logEndOffset, replica.kept],
+    [false, 10, []],
+  );
+  const cut = "the leader lacks the offsets 6 to 9, and they cannot be copied";
+  assert.equal(
+    replica.lines.at(-1),
+    `error: orders-0: ${cut}: this replica stays as it is, out of sync`,
+  );
+  assert.deepEqual([log.truncateKeepingCommitted(6), replica.kept], [true, [file(6), file(8)]]);
+});
+
+test("a segment of more than a megabyte is kept byte for byte", async () => {
+  const replica = new Replica();
+  await replica.start();
+  const { log } = replica;
+  log.config = logConfig();
+  const batches = [0, 1, 2, 3, 4, 5].map((i) =>
+    batchOf(15_000, { baseOffset: i * 15_000, partitionLeaderEpoch: 1 }),
+  );
+  const content = Buffer.concat(batches);
+  assert.ok(content.length > 1024 * 1024);
+  log.appendAsFollower(content, 0);
+  log.advanceHighWatermark(1);
+  log.truncateKeepingCommitted(0);
+  assert.ok(replica.kept[0]![1].equals(content));
+});
