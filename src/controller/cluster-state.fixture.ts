@@ -21,6 +21,7 @@ import { CLUSTER_ID, directoryOf, seededRandom } from "./machine.fixture.ts";
 import type { ControllerApi, DecidingController, SubmitOptions } from "./rules/controller-api.ts";
 import { inOneStep, type ControllerState } from "./rules/decision.ts";
 import { emptyChange } from "./rules/partition-change.ts";
+import { Takeover } from "./rules/takeover.ts";
 
 export const ORDERS_ID = "HE14e3UeSH6ELAgpE2hYkQ";
 export const OTHER_ID = "q2fmqyrqXhVZzTXQHipTGQ";
@@ -57,6 +58,10 @@ export interface Cluster {
   readonly other?: readonly Partial<PartitionImage>[];
   /** The settings of `orders`. */
   readonly configs?: Readonly<Record<string, string>>;
+  /** The cluster when the controller became active. Default: the same. */
+  readonly before?: Cluster;
+  /** The brokers of that cluster that have sent no heartbeat since. */
+  readonly silent?: readonly number[];
   readonly metadataVersion?: number;
   /** By default eligible leader replicas are in use where the metadata.version has them. */
   readonly features?: Readonly<Record<string, number>>;
@@ -66,17 +71,27 @@ let defaultConfig: BrokerConfig | undefined;
 
 /** The state of a controller, for tables: it is written down, not reached by decisions as that of a `Machine` is. */
 export function stateWith(cluster: Cluster = {}): ControllerState {
-  const delta = new MetadataDelta(MetadataImage.empty);
-  for (const record of recordsOf(cluster)) delta.applyRecord(record);
+  const image = imageOf(cluster);
+  const takeover = new Takeover(cluster.before === undefined ? image : imageOf(cluster.before));
+  for (const broker of takeover.image.brokers.values()) {
+    if (cluster.silent?.includes(broker.id) !== true) takeover.heard(broker);
+  }
   defaultConfig ??= loadNodeConfig({ dataDirectory: "unused", flags: {} }).config;
   return {
-    image: delta.apply({ offset: NEXT_OFFSET - 1, epoch: 1, timestampMs: 0 }),
+    image,
+    takeover,
     nextOffset: NEXT_OFFSET,
     nowMs: 0,
     clusterId: CLUSTER_ID,
     random: seededRandom(1),
     config: defaultConfig,
   };
+}
+
+function imageOf(cluster: Cluster): MetadataImage {
+  const delta = new MetadataDelta(MetadataImage.empty);
+  for (const record of recordsOf(cluster)) delta.applyRecord(record);
+  return delta.apply({ offset: NEXT_OFFSET - 1, epoch: 1, timestampMs: 0 });
 }
 
 function* recordsOf(cluster: Cluster): IterableIterator<ClusterRecord> {
@@ -190,6 +205,7 @@ export async function answerIn<Request, Response>(
     },
     describeQuorum: () => assert.fail("there is no quorum"),
     heardFrom: (brokerId, brokerEpoch) => void heardFrom.push(`${brokerId}@${brokerEpoch}`),
+    askReplicas: () => Promise.resolve(() => () => ({ logs: new Map(), waitedMs: 0 })),
     submit(decide, submitted) {
       const decision = inOneStep(decide(state));
       records = decision.records.map(describeRecord);

@@ -1,7 +1,9 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { ClusterRecord } from "../metadata/cluster-record.ts";
 import { supports } from "../metadata/features.ts";
+import { MetadataImage } from "../metadata/image.ts";
 import type { MetadataState } from "../metadata/metadata-state.ts";
+import { NO_LEADER } from "../metadata/partition-image.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Random } from "../platform/random.ts";
 import type { ControllerRegistrationRequest } from "../protocol/messages/controller-registration.ts";
@@ -11,12 +13,14 @@ import type { QuorumDescription } from "../raft/quorum-description.ts";
 import type { VoterChanges } from "../raft/voters/voter-changes.ts";
 import { Access } from "../security/authorizer/access.ts";
 import type { StandardAuthorizer } from "../security/authorizer/standard-authorizer.ts";
+import type { Logger } from "../logging/logger.ts";
 import { authorizeRequest } from "./authorization.ts";
 import { BrokerSessions } from "./broker-sessions.ts";
 import { decideBootstrap } from "./decisions/bootstrap.ts";
 import { decideFenceBroker } from "./decisions/fence-broker.ts";
 import type { QuorumListener } from "./quorum-member.ts";
 import { MutationQuotas } from "./mutation-quotas.ts";
+import { PartitionRecoveries, type AskBroker } from "./partition-recoveries.ts";
 import { PeriodicDecisions } from "./periodic-decisions.ts";
 import { refusalOf } from "./refusal.ts";
 import type { ControllerApi, DecidingController, SubmitOptions } from "./rules/controller-api.ts";
@@ -28,6 +32,8 @@ import {
   type Decision,
   type DecisionSteps,
 } from "./rules/decision.ts";
+import { Takeover } from "./rules/takeover.ts";
+import type { FindingsOf } from "./rules/unclean-recovery.ts";
 import { decideControllerRegistration } from "./decisions/controller-registration.ts";
 
 /** The metadata log, to which the leader of the quorum appends. */
@@ -50,6 +56,8 @@ export interface ControllerOptions {
   readonly random: Random;
   readonly config: BrokerConfig;
   readonly clusterId: string;
+  readonly logger: Logger;
+  readonly askBroker: AskBroker;
   /** Fences brokers that send no heartbeat for so long. */
   readonly brokerSessionMs: number;
   /** The broker in this process, if no other controller can fence it: it sends no heartbeats at intervals. */
@@ -119,6 +127,9 @@ export class Controller implements DecidingController, QuorumListener {
   #sessionTimer: Timer | undefined;
   readonly #periodic: PeriodicDecisions;
   readonly #quotas: MutationQuotas;
+  #takeover = new Takeover(MetadataImage.empty);
+  /** While this controller is active. */
+  #recoveries: PartitionRecoveries | undefined;
 
   constructor(options: ControllerOptions) {
     const { clock, config, brokerSessionMs } = options;
@@ -127,6 +138,7 @@ export class Controller implements DecidingController, QuorumListener {
       clock,
       config,
       submit: (decide) => this.submit(decide),
+      recover: () => this.#recoveries?.lookSoon(),
     });
     this.#sessions = new BrokerSessions(clock, brokerSessionMs);
     this.#quotas = new MutationQuotas(options);
@@ -146,6 +158,8 @@ export class Controller implements DecidingController, QuorumListener {
 
   heardFrom(brokerId: number, brokerEpoch: number): void {
     this.#sessions.heard(brokerId, brokerEpoch);
+    const broker = this.#options.state.head.brokers.get(brokerId);
+    if (broker?.epoch === brokerEpoch && this.#takeover.heard(broker)) this.#recoveries?.lookSoon();
     const isRemote = brokerId !== this.#options.localBrokerId;
     if (isRemote && this.#sessionTimer === undefined && this.isActive) this.#checkSessions();
   }
@@ -154,6 +168,11 @@ export class Controller implements DecidingController, QuorumListener {
   brokerEnded(brokerId: number, brokerEpoch: number): void {
     this.#sessions.ended(brokerId, brokerEpoch);
     if (this.isActive) this.#checkSessions();
+  }
+
+  async askReplicas(): Promise<(state: ControllerState) => FindingsOf> {
+    if (this.#recoveries === undefined) throw notActive();
+    return this.#recoveries.askReplicas();
   }
 
   describeQuorum(): QuorumDescription {
@@ -218,7 +237,7 @@ export class Controller implements DecidingController, QuorumListener {
       });
     }
     try {
-      if (!proposer.isLeader) throw new NotLeaderError("this node is not the active controller");
+      if (!proposer.isLeader) throw notActive();
       if (state.inTransaction) proposer.propose([abortTransaction]);
       const decided = decide(this.#state());
       if (!("next" in decided)) return this.#append(decided, options);
@@ -233,6 +252,7 @@ export class Controller implements DecidingController, QuorumListener {
 
   #append<R>({ records, reply }: Decision<R>, options: SubmitOptions): Promise<R> {
     const { proposer } = this.#options;
+    if (records.some(concernsRecoveries)) this.#recoveries?.lookSoon();
     if (options.inSteps === true && records.length > RECORDS_PER_STEP_MAX && this.#canStep) {
       return this.#writeInSteps(records).then(() => this.#whenCommitted(reply));
     }
@@ -317,6 +337,12 @@ export class Controller implements DecidingController, QuorumListener {
       if (error instanceof NotLeaderError) return;
       onFailure(error instanceof Error ? error : new Error(String(error)));
     };
+    this.#takeover = new Takeover(state.head);
+    this.#recoveries = new PartitionRecoveries({
+      ...this.#options,
+      submit: (decide) => this.submit(decide, { inParts: true }),
+    });
+    this.#recoveries.lookSoon();
     this.submit((now) => decideBootstrap(now, proposer.bootstrapRecords)).catch(failed);
     const known = state.head.controllers.get(registration.controllerId);
     if (known?.incarnationId !== registration.incarnationId) {
@@ -335,6 +361,8 @@ export class Controller implements DecidingController, QuorumListener {
     this.#sessionTimer = undefined;
     this.#sessions.clear();
     this.#periodic.stop();
+    this.#recoveries?.stop();
+    this.#recoveries = undefined;
     for (const { fail } of this.#waiting.splice(0)) fail(new NotLeaderError(reason));
   }
 
@@ -355,6 +383,7 @@ export class Controller implements DecidingController, QuorumListener {
       random,
       config,
       clusterId,
+      takeover: this.#takeover,
     };
   }
 
@@ -399,6 +428,18 @@ export class Controller implements DecidingController, QuorumListener {
       this.#scheduleNoOp();
     });
   }
+}
+
+function notActive(): NotLeaderError {
+  return new NotLeaderError("this node is not the active controller");
+}
+
+/** Whether a partition loses its leader by this record, a replica gets a directory, or a broker comes or goes. */
+function concernsRecoveries(record: ClusterRecord): boolean {
+  if (record.kind === "PartitionChangeRecord") {
+    return record.value.leader === NO_LEADER || record.value.directories !== null;
+  }
+  return record.kind === "BrokerRegistrationChangeRecord";
 }
 
 function decideNoOp(): Decision<void> {

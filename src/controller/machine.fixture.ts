@@ -24,6 +24,7 @@ import { decideBrokerRegistration } from "./decisions/broker-registration.ts";
 import { decideIncrementalAlterConfigs } from "./decisions/incremental-alter-configs.ts";
 import { ConfigOperation } from "./rules/config-change.ts";
 import { inOneStep, type ControllerState, type Decide, type Decision } from "./rules/decision.ts";
+import { Takeover } from "./rules/takeover.ts";
 
 export interface TopicChange {
   readonly name?: string;
@@ -80,7 +81,8 @@ export class Machine {
 
   get state(): ControllerState {
     const { image, nextOffset, random, config } = this;
-    return { image, nextOffset, nowMs: 0, clusterId: CLUSTER_ID, random, config };
+    const takeover = new Takeover(MetadataImage.empty);
+    return { image, nextOffset, nowMs: 0, clusterId: CLUSTER_ID, random, config, takeover };
   }
 
   /** Decides, applies the records, checks the image, and returns the reply. */

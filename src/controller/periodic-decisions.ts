@@ -1,10 +1,7 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import { decideRemoveExpiredTokens } from "./decisions/delegation-tokens.ts";
-import {
-  decidePreferredElections,
-  decideUncleanElections,
-} from "./decisions/periodic-elections.ts";
+import { decidePreferredElections } from "./decisions/periodic-elections.ts";
 import type { ControllerState, Decision } from "./rules/decision.ts";
 
 type Decide = (state: ControllerState) => Decision<boolean>;
@@ -13,6 +10,8 @@ export interface PeriodicDecisionsOptions {
   readonly clock: Clock;
   readonly config: BrokerConfig;
   readonly submit: (decide: Decide) => Promise<boolean>;
+  /** Looks for leaders of partitions that have none. */
+  readonly recover: () => void;
 }
 
 /** What the active controller decides by itself, at the intervals of its configuration. */
@@ -31,7 +30,11 @@ export class PeriodicDecisions {
       const intervalMs = config.get("leader.imbalance.check.interval.seconds") * 1000;
       this.#schedule(decidePreferredElections, intervalMs);
     }
-    this.#schedule(decideUncleanElections, config.get("unclean.leader.election.interval.ms"));
+    const recover: Decide = () => {
+      this.#options.recover();
+      return { records: [], reply: false };
+    };
+    this.#schedule(recover, config.get("unclean.leader.election.interval.ms"));
     if (config.get("delegation.token.secret.key") === null) return;
     const expiryCheckMs = config.get("delegation.token.expiry.check.interval.ms");
     this.#schedule(decideRemoveExpiredTokens, expiryCheckMs);

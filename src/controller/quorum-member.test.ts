@@ -76,6 +76,8 @@ async function startNode(
     onFatal,
   });
   const controller = new Controller({
+    logger: silentLogger,
+    askBroker: () => Promise.resolve(new Map()),
     state: member.state,
     proposer: member.driver,
     random: platform.random,

@@ -74,6 +74,7 @@ export class QuorumMember {
   readonly state = new MetadataState();
   readonly #options: QuorumMemberOptions;
   #listener: QuorumListener | undefined;
+  #onLeader: (() => void) | undefined;
 
   private constructor(options: QuorumMemberOptions) {
     const { config, platform } = options;
@@ -101,11 +102,12 @@ export class QuorumMember {
             this.#listener?.committed(endOffset);
             trigger.committed(state.committed, (image) => this.#writeSnapshot(image));
           },
-          leader: (_leaderId, _epoch, isSelf) => {
+          leader: (leaderId, _epoch, isSelf) => {
             if (isSelf && !isLeader) this.#listener?.elected();
             if (!isSelf && isLeader)
               this.#listener?.resigned("another controller leads the quorum");
             isLeader = isSelf;
+            if (leaderId !== undefined) this.#onLeader?.();
           },
         },
       ),
@@ -133,6 +135,11 @@ export class QuorumMember {
   /** Calls back for every committed image, in order, and at once with the present one. */
   onMetadata(listener: MetadataListener): void {
     this.state.onPublish(listener);
+  }
+
+  /** Calls back whenever this node learns of a new leader of the quorum. */
+  onLeader(listener: () => void): void {
+    this.#onLeader = listener;
   }
 
   /** Tells the controller of this node about leadership and commits from now on. */

@@ -8,6 +8,7 @@ import type { BrokerConfig } from "../config/broker-config.ts";
 import { nodeListeners } from "../config/listeners.ts";
 import { BrokerWatches } from "../controller/broker-watches.ts";
 import { Controller } from "../controller/controller.ts";
+import type { AskBroker } from "../controller/partition-recoveries.ts";
 import { QuorumMember } from "../controller/quorum-member.ts";
 import { supportedFeatures } from "../metadata/features.ts";
 import type { EndpointImage } from "../metadata/image.ts";
@@ -44,6 +45,7 @@ export interface NodeRolesOptions {
   readonly others?: OtherControllers;
   /** Notices the end of a broker's process. Without it sessions alone count. */
   readonly watchBroker?: WatchProcess | undefined;
+  readonly askBroker: AskBroker;
   /** Without one every client may do everything. */
   readonly authorizer?: StandardAuthorizer | undefined;
   /** The metadata log failed or can't be understood: the process must end. */
@@ -102,6 +104,8 @@ export class NodeRoles {
       config,
       clusterId: logManager.clusterId,
       registration,
+      logger,
+      askBroker: options.askBroker,
       authorizer: options.authorizer,
       onFailure: options.onFatal,
       brokerSessionMs: config.get("broker.session.timeout.ms"),
@@ -134,6 +138,7 @@ export class NodeRoles {
         ? {}
         : { heartbeats: { clock, intervalMs: config.get("broker.heartbeat.interval.ms") } }),
     });
+    this.quorum.onLeader(() => this.lifecycle?.controllerChanged());
     if (others === undefined) this.lifecycle.register();
   }
 

@@ -403,6 +403,14 @@ export class SimDisk implements Disk {
     this.#recount();
   }
 
+  /** Removes everything, as if the device were replaced while no process runs. */
+  erase(): void {
+    this.faults.clear();
+    this.clearInterruption();
+    for (const name of this.list("/")) this.removeTree(`/${name}`);
+    this.syncDirectory("/");
+  }
+
   /** Flips bits of one byte of a file, on the device and in the page cache. */
   flipBits(path: string, position: number, mask: number): void {
     this.#fileAt(path, "flip").content.flip(position, mask);

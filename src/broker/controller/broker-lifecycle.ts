@@ -4,7 +4,7 @@ import type { Uuid } from "../../core/uuid.ts";
 import { brokerHeartbeat } from "../../controller/decisions/broker-heartbeat.ts";
 import { brokerRegistration } from "../../controller/decisions/broker-registration.ts";
 import { supportedFeatures } from "../../metadata/features.ts";
-import type { BrokerImage, EndpointImage, MetadataImage } from "../../metadata/image.ts";
+import type { EndpointImage, MetadataImage } from "../../metadata/image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import type {
@@ -35,6 +35,8 @@ export interface BrokerLifecycleOptions {
 }
 
 const RETRY_MS = 50;
+/** Heartbeats to a new leader of the quorum that is not active yet, before the usual interval counts again. */
+const QUICK_RETRIES_MAX = 20;
 /**
  * How long a broker that stops waits for an active controller. Controllers that can elect one have done so by then; if
  * they all stop at the same time they can't.
@@ -63,6 +65,7 @@ export class BrokerLifecycle {
   /** The cluster did not know this broker before. */
   #isNew = false;
   #timer: Timer | undefined;
+  #quickRetries = 0;
   #isStopped = false;
   #unfencedAtMs = -Infinity;
   #shutdown: Promise<void> | undefined;
@@ -90,7 +93,9 @@ export class BrokerLifecycle {
     const before = this.#options.metadata().brokers.get(nodeId);
     this.#isNew = before === undefined;
     const logDirs = this.#logDirs(false);
-    if (before?.fenced === false && this.#isPredecessor(before, logDirs)) {
+    // The only node knows that its last process has ended. In a cluster the controller decides that: one of Apache Kafka
+    // would hand the partitions of a broker that fences its predecessor to brokers that have crashed too.
+    if (before?.fenced === false && this.#options.heartbeats === undefined) {
       this.#notify({ brokerEpoch: before.epoch, wantFence: true });
     }
     this.#registration = controller.send(brokerRegistration, {
@@ -166,21 +171,34 @@ export class BrokerLifecycle {
     this.#scheduleHeartbeat();
   }
 
-  #scheduleHeartbeat(): void {
+  /** Another controller is active. It elects only brokers that it has heard from, so the next heartbeat does not wait. */
+  controllerChanged(): void {
+    if (this.#timer === undefined) return;
+    this.#quickRetries = QUICK_RETRIES_MAX;
+    this.#scheduleHeartbeat(0);
+  }
+
+  #scheduleHeartbeat(delayMs?: number): void {
     const { heartbeats } = this.#options;
     if (heartbeats === undefined || this.#isStopped) return;
-    this.#timer = heartbeats.clock.setTimer(heartbeats.intervalMs, () => {
+    this.#timer?.cancel();
+    const timer = heartbeats.clock.setTimer(delayMs ?? heartbeats.intervalMs, () => {
+      const scheduleNext = (isTooEarly: boolean): void => {
+        if (this.#timer !== timer) return;
+        this.#scheduleHeartbeat(isTooEarly && this.#quickRetries-- > 0 ? RETRY_MS : undefined);
+      };
       this.#heartbeat({}).then(
         ({ errorCode }) => {
           if (errorCode !== ErrorCode.NONE && !passing.has(errorCode)) {
             const reason = errorName(errorCode);
             this.#options.logger.warn(`the controller refused a heartbeat: ${reason}`);
           }
-          this.#scheduleHeartbeat();
+          scheduleNext(errorCode === ErrorCode.NOT_CONTROLLER);
         },
-        () => this.#scheduleHeartbeat(),
+        () => scheduleNext(false),
       );
     });
+    this.#timer = timer;
   }
 
   async #pause(): Promise<void> {
@@ -267,15 +285,6 @@ export class BrokerLifecycle {
       this.#unfencedAtMs = Math.max(this.#unfencedAtMs, sentMs);
     }
     return response;
-  }
-
-  /**
-   * Whether a registration is of a crashed process before this one, which holds its directories now. A broker on another
-   * machine can have this id by mistake, and must go on.
-   */
-  #isPredecessor(before: BrokerImage, logDirs: readonly Uuid[]): boolean {
-    const isOnlyNode = this.#options.heartbeats === undefined;
-    return isOnlyNode || before.logDirs.some((id) => logDirs.includes(id));
   }
 
   /** Ids of the log directories that are offline, or of those that are not. */

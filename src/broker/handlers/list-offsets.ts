@@ -89,10 +89,11 @@ function listOffset(
   if (partition === undefined) {
     return refuse(wanted, broker.replicas.missingReplicaError(topic, wanted.partitionIndex));
   }
-  const check = partition.checkLeader(wanted.currentLeaderEpoch);
-  if (check !== ErrorCode.NONE && request.replicaId !== DEBUGGING_REPLICA_ID) {
-    return refuse(wanted, check);
-  }
+  const check =
+    request.replicaId === DEBUGGING_REPLICA_ID
+      ? partition.checkReplica(wanted.currentLeaderEpoch)
+      : partition.checkLeader(wanted.currentLeaderEpoch);
+  if (check !== ErrorCode.NONE) return refuse(wanted, check);
   const isConsumer = request.replicaId === -1;
   const committed = request.isolationLevel === READ_COMMITTED;
   const end = !isConsumer

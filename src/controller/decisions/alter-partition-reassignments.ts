@@ -86,7 +86,6 @@ function intentOf(
   replicas: readonly number[] | null,
   { rules, allowFactorChange }: ReassignmentRules,
 ): PartitionIntent | ApiError {
-  const { image } = state;
   if (topic === undefined) {
     return apiError("UNKNOWN_TOPIC_OR_PARTITION", `Unable to find a topic named ${name}.`);
   }
@@ -100,7 +99,7 @@ function intentOf(
     partitionId: partitionIndex,
     partition,
     rules,
-    isAcceptableLeader: (id: number) => isAcceptableLeader(image, partition, id),
+    isAcceptableLeader: (id: number) => isAcceptableLeader(state, partition, id),
   };
   if (replicas === null) return cancellation(intent, name);
   const refusal = refusalOf(state, partition, replicas, allowFactorChange);

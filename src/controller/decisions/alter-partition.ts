@@ -127,7 +127,6 @@ function changeOf(
   wanted: RequestedPartition,
   isr: readonly InSyncReplica[],
 ): PartitionChange | undefined {
-  const { image } = state;
   return partitionChange({
     topicId: topic.id,
     partitionId: wanted.partitionIndex,
@@ -135,7 +134,7 @@ function changeOf(
     rules: electionRulesOf(state, topic.name),
     targetIsr: isr.map(({ brokerId }) => brokerId),
     hasRecovered: wanted.leaderRecoveryState !== RECOVERING,
-    isAcceptableLeader: (id) => isAcceptableLeader(image, partition, id),
+    isAcceptableLeader: (id) => isAcceptableLeader(state, partition, id),
   });
 }
 

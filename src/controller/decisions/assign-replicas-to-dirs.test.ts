@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { errorName } from "../../protocol/error-code.ts";
+import { answerIn, ORDERS_ID, stateWith, type Cluster } from "../cluster-state.fixture.ts";
 import { directoryOf, Machine } from "../machine.fixture.ts";
-import { decideAssignReplicasToDirs } from "./assign-replicas-to-dirs.ts";
+import { assignReplicasToDirs, decideAssignReplicasToDirs } from "./assign-replicas-to-dirs.ts";
 
 test("a directory is noted for each replica of the broker, other partitions get errors", () => {
   const machine = Machine.withBrokers(2);
@@ -45,3 +46,33 @@ test("a replica in a directory that has failed meanwhile is out of sync", () => 
   const { leader, isr } = machine.image.partition("orders", 0)!;
   assert.deepEqual([leader, isr], [2, [2]]);
 });
+
+const newDisk = { 1: { logDirs: [directoryOf(7)] } };
+const waiting = { leader: -1, isr: [], eligibleLeaderReplicas: [1], lastKnownElr: [1] };
+const MOVED = "directories=[d7,d2,d3]";
+
+// Broker 1 reports its replica in directory 7.
+// prettier-ignore
+const rows: readonly [string, Cluster, string | undefined][] = [
+  ["a replica on a new disk is neither eligible nor the last leader", { brokers: newDisk, orders: [waiting] }, `${MOVED} elr=[] lastKnownElr=[]`],
+  ["a replica on a new disk leaves another last leader alone", { brokers: newDisk, orders: [{ ...waiting, lastKnownElr: [2] }] }, `${MOVED} elr=[]`],
+  ["a replica on a new disk is not in sync", { brokers: newDisk, orders: [{ leader: 2 }] }, `isr=[2,3] ${MOVED}`],
+  ["a replica that has moved between two good disks stays eligible", { brokers: { 1: { logDirs: [1, 7].map(directoryOf) } }, orders: [waiting] }, MOVED],
+  ["a replica in a failed directory stays eligible", { brokers: { 1: { logDirs: [directoryOf(8)] } }, orders: [waiting] }, MOVED],
+  ["a leader that a recovery has chosen stays", { brokers: newDisk, orders: [{ isr: [1] }] }, MOVED],
+  ["without eligible leader replicas the last one in sync keeps its lost directory", { features: {}, brokers: newDisk, orders: [{ leader: -1, isr: [1] }] }, undefined],
+  ["without eligible leader replicas any other gets its new directory", { features: {}, brokers: newDisk, orders: [{ leader: 2, isr: [2] }] }, MOVED],
+  ["without eligible leader replicas an only replica gets its new directory", { features: {}, brokers: newDisk, orders: [{ leader: -1, replicas: [1] }] }, "directories=[d7]"],
+];
+for (const [behaviour, cluster, change] of rows) {
+  test(`AssignReplicasToDirs: ${behaviour}`, async () => {
+    const topics = [{ topicId: ORDERS_ID, partitions: [{ partitionIndex: 0 }] }];
+    const request = {
+      brokerId: 1,
+      brokerEpoch: 100,
+      directories: [{ id: directoryOf(7), topics }],
+    };
+    const { records } = await answerIn(stateWith(cluster), assignReplicasToDirs, request);
+    assert.deepEqual(records, change === undefined ? [] : [`orders-0 ${change}`]);
+  });
+}

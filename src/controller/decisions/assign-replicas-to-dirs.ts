@@ -11,7 +11,7 @@ import {
 import type { ControllerApi } from "../rules/controller-api.ts";
 import { metadataVersionOf, type ControllerState, type Decision } from "../rules/decision.ts";
 import { remoteCall } from "../rules/remote-call.ts";
-import { electionRulesOf, isAcceptableLeader } from "../rules/election-rules.ts";
+import { electionRulesOf, isAcceptableLeader, isDirectoryOnline } from "../rules/election-rules.ts";
 import { emptyChange, partitionChange } from "../rules/partition-change.ts";
 
 export const assignReplicasToDirs: ControllerApi<
@@ -77,21 +77,34 @@ function assign(
   if (place < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
   if (partition.directories[place] === directoryId) return undefined;
   const isOnline = state.image.brokers.get(brokerId)?.logDirs.includes(directoryId) === true;
-  const lost = isOnline
-    ? undefined
-    : partitionChange({
-        topicId,
-        partitionId: partitionIndex,
-        partition,
-        rules: electionRulesOf(state, topic.name),
-        targetIsr: partition.isr.filter((id) => id !== brokerId),
-        isAcceptableLeader: (id) =>
-          id !== brokerId && isAcceptableLeader(state.image, partition, id),
-      });
+  // The directory that had the records is gone, so this is a new log. From this record on nothing else tells the two apart,
+  // and its clean election would empty the other replicas.
+  const isNew =
+    isOnline &&
+    partition.leader !== brokerId &&
+    !isDirectoryOnline(state.image, partition, brokerId);
+  const rules = electionRulesOf(state, topic.name);
+  const targetIsr = partition.isr.filter((id) => id !== brokerId);
+  // Without eligible leader replicas the last one stays in sync, so it keeps its lost directory until a recovery.
+  const isLastInSync = !rules.elrEnabled && targetIsr.length === 0;
+  if (isNew && isLastInSync && partition.replicas.length > 1) return undefined;
+  const lost =
+    isOnline && !isNew
+      ? undefined
+      : partitionChange({
+          topicId,
+          partitionId: partitionIndex,
+          partition,
+          rules,
+          targetIsr,
+          uncleanShutdown: isNew ? [brokerId] : [],
+          isAcceptableLeader: (id) => id !== brokerId && isAcceptableLeader(state, partition, id),
+        });
   const value = {
     ...(lost?.value ?? emptyChange(topicId, partitionIndex)),
     directories: partition.directories.with(place, directoryId),
   };
+  if (isNew && partition.lastKnownElr.includes(brokerId)) value.lastKnownElr = [];
   const version = recordVersionsAt(metadataVersionOf(state.image)).partitionChange;
   return { kind: "PartitionChangeRecord", version, value };
 }

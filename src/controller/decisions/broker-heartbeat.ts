@@ -1,5 +1,4 @@
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
-import { MetadataDelta } from "../../metadata/delta.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   brokerHeartbeatRequest,
@@ -15,7 +14,7 @@ import {
   unfence,
 } from "../rules/broker-changes.ts";
 import type { ControllerApi } from "../rules/controller-api.ts";
-import type { ControllerState, Decision } from "../rules/decision.ts";
+import { stateAfter, type ControllerState, type Decision } from "../rules/decision.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 
 export const brokerHeartbeat: ControllerApi<BrokerHeartbeatRequest, BrokerHeartbeatResponse> = {
@@ -59,14 +58,6 @@ export function decideBrokerHeartbeat(
       shouldShutDown: wantShutDown,
     },
   };
-}
-
-function stateAfter(state: ControllerState, records: readonly ClusterRecord[]): ControllerState {
-  const delta = new MetadataDelta(state.image);
-  for (const record of records) delta.applyRecord(record);
-  const nextOffset = state.nextOffset + records.length;
-  const image = delta.apply({ ...state.image.provenance, offset: nextOffset - 1 });
-  return { ...state, nextOffset, image };
 }
 
 function refuse(errorCode: ErrorCode): BrokerHeartbeatResponse {

@@ -59,6 +59,7 @@ function register(cluster: Cluster, change: Partial<BrokerRegistrationRequest>) 
 const checks: readonly [string, Cluster, Partial<BrokerRegistrationRequest>, keyof typeof ErrorCode][] = [
   ["of another cluster", {}, { clusterId: directoryOf(9) }, "INCONSISTENT_CLUSTER_ID"],
   ["whose id an active process has", { brokers: {} }, {}, "DUPLICATE_BROKER_REGISTRATION"],
+  ["with other directories than a silent process that has its id", { brokers: {}, silent: [1] }, { logDirs: [directoryOf(7)] }, "DUPLICATE_BROKER_REGISTRATION"],
   ["that migrates from ZooKeeper", {}, { isMigratingZkBroker: true }, "BROKER_ID_NOT_REGISTERED"],
   ["without directories", {}, { logDirs: [] }, "INVALID_REGISTRATION"],
   ["without directories at 3.7-IV2", { metadataVersion: 17 }, { logDirs: [] }, "INVALID_REGISTRATION"],
@@ -115,6 +116,14 @@ for (const [behaviour, cluster, change, changes] of restarts) {
     ]);
   });
 }
+
+test("a process with a directory of one that the controller has never heard from fences it, and registers", async () => {
+  const brokers = { 1: { logDirs: [1, 7].map(directoryOf) } };
+  const { records, reply } = await register({ ...inSync, brokers, silent: [1] }, unclean);
+  const fenced = ["orders-0 isr=[2] leader=2 elr=[1]", "broker 1@100 v0 fenced=1"];
+  assert.deepEqual(records, [...fenced, "orders-0 elr=[]", "RegisterBrokerRecord"]);
+  assert.equal(reply.brokerEpoch, NEXT_OFFSET + 2);
+});
 
 const running = { fenced: false, inControlledShutdown: true, cordonedLogDirs: [directoryOf(1)] };
 const fresh = {

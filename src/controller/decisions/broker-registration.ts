@@ -10,9 +10,15 @@ import {
   type BrokerRegistrationRequest,
   type BrokerRegistrationResponse,
 } from "../../protocol/messages/broker-registration.ts";
+import { fence } from "../rules/broker-changes.ts";
 import { partitionChangesFor } from "../rules/broker-partitions.ts";
 import type { ControllerApi } from "../rules/controller-api.ts";
-import { metadataVersionOf, type ControllerState, type Decision } from "../rules/decision.ts";
+import {
+  metadataVersionOf,
+  stateAfter,
+  type ControllerState,
+  type Decision,
+} from "../rules/decision.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 
 export const brokerRegistration: ControllerApi<
@@ -38,6 +44,11 @@ export function decideBrokerRegistration(
   if (refused !== undefined) return { records: [], reply: response(refused, -1) };
   const before = state.image.brokers.get(request.brokerId);
   const same = before?.incarnationId === request.incarnationId ? before : undefined;
+  if (before?.fenced === false && same === undefined) {
+    const fenced = fence(state, before);
+    const { records, reply } = decideBrokerRegistration(stateAfter(state, fenced), request);
+    return { records: [...fenced, ...records], reply };
+  }
   const broker: BrokerImage = {
     id: request.brokerId,
     epoch: same?.epoch ?? state.nextOffset,
@@ -85,11 +96,26 @@ function refusal(
   if (request.clusterId !== clusterId) return ErrorCode.INCONSISTENT_CLUSTER_ID;
   const before = image.brokers.get(request.brokerId);
   const isOther = before !== undefined && before.incarnationId !== request.incarnationId;
-  // An unfenced broker is alive as far as the controller knows.
-  if (isOther && !before.fenced) return ErrorCode.DUPLICATE_BROKER_REGISTRATION;
+  if (isOther && !before.fenced && !hasEnded(state, before, request)) {
+    return ErrorCode.DUPLICATE_BROKER_REGISTRATION;
+  }
   if (request.isMigratingZkBroker) return ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!hasGoodDirectories(image, request)) return ErrorCode.INVALID_REGISTRATION;
   return supportsFeatures(image, request) ? undefined : ErrorCode.UNSUPPORTED_VERSION;
+}
+
+/**
+ * An unfenced broker is alive as far as the controller knows, unless the controller has never heard from it and a new
+ * process has one of its directories, which a process locks. Kafka waits for the end of the session even then.
+ */
+function hasEnded(
+  { takeover }: ControllerState,
+  before: BrokerImage,
+  request: BrokerRegistrationRequest,
+): boolean {
+  return (
+    !takeover.hasHeardFrom(before) && before.logDirs.some((id) => request.logDirs.includes(id))
+  );
 }
 
 function hasGoodDirectories(image: MetadataImage, request: BrokerRegistrationRequest): boolean {

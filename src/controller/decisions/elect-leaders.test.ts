@@ -6,7 +6,6 @@ import { answerIn, stateWith, type Cluster } from "../cluster-state.fixture.ts";
 import { directoryOf, Machine } from "../machine.fixture.ts";
 import { apiError } from "../rules/decision.ts";
 import { decideElectLeaders, electLeaders } from "./elect-leaders.ts";
-import { decideUncleanElections } from "./periodic-elections.ts";
 
 const { PREFERRED, UNCLEAN } = ElectionType;
 
@@ -93,16 +92,6 @@ test("unknown partitions and types of election are refused", () => {
   const unknown = ["7 UNKNOWN_TOPIC_OR_PARTITION", "0 UNKNOWN_TOPIC_OR_PARTITION"];
   assert.deepEqual(elect(machine, PREFERRED, asked), unknown);
   assert.deepEqual(elect(machine, 2, asked), ["7 INVALID_REQUEST", "0 INVALID_REQUEST"]);
-});
-
-test("periodic unclean elections are held only where the topic allows them", () => {
-  const forbidden = withoutLeader();
-  assert.equal(forbidden.decide(decideUncleanElections).records.length, 0);
-  const allowed = withoutLeader();
-  allowed.setTopicConfig("orders", "unclean.leader.election.enable", "true");
-  assert.deepEqual(leadersOf(allowed), [-1]);
-  allowed.run(decideUncleanElections);
-  assert.deepEqual(leadersOf(allowed), [2]);
 });
 
 const fenced = { fenced: true };

@@ -26,24 +26,32 @@ import {
 } from "../rules/election-rules.ts";
 import { partitionChange } from "../rules/partition-change.ts";
 import { remoteCall } from "../rules/remote-call.ts";
+import type { FindingsOf } from "../rules/unclean-recovery.ts";
+import { recoverPartition } from "./recover-partitions.ts";
 
 type Election = "preferred" | "unclean";
 type TopicResult = ElectLeadersResponse["replicaElectionResults"][number];
 
 export const electLeaders: ControllerApi<ElectLeadersRequest, ElectLeadersResponse> = {
   call: remoteCall(electLeadersRequest, electLeadersResponse),
-  answer: (controller, request) =>
-    controller.submit((state) => decideElectLeaders(state, request), { inParts: true }),
+  async answer(controller, request) {
+    const isUnclean = request.electionType === ElectionType.UNCLEAN;
+    const findingsIn = isUnclean ? await controller.askReplicas() : undefined;
+    return controller.submit((state) => decideElectLeaders(state, request, findingsIn?.(state)), {
+      inParts: true,
+    });
+  },
   refuse: refuseAll,
 };
 
 /**
- * ElectLeaders (KIP-460): the preferred replica leads, or without any replica in sync another one. Without a list of
+ * ElectLeaders (KIP-460): the preferred replica leads, or without any replica in sync the most complete one. Without a list of
  * partitions all are elected, and those that need no election are not in the response.
  */
 export function decideElectLeaders(
   state: ControllerState,
   request: ElectLeadersRequest,
+  findingsOf: FindingsOf = nothingFound,
 ): Decision<ElectLeadersResponse> {
   const election = electionOf(request.electionType);
   if (election === undefined) {
@@ -52,7 +60,7 @@ export function decideElectLeaders(
   }
   const records: ClusterRecord[] = [];
   const elect = (topic: TopicImage, partitionId: number, rules: ElectionRules): ApiError => {
-    const elected = electLeader(state, topic, partitionId, { election, rules });
+    const elected = electLeader(state, topic, partitionId, { election, rules, findingsOf });
     if (!("kind" in elected)) return elected;
     records.push(elected);
     return noError;
@@ -86,6 +94,14 @@ export function decideElectLeaders(
   return { records, reply: response(ErrorCode.NONE, results) };
 }
 
+const nothingFound: FindingsOf = () => ({ logs: new Map(), waitedMs: 0 });
+
+interface ElectionOptions {
+  readonly election: Election;
+  readonly rules: ElectionRules;
+  readonly findingsOf?: FindingsOf;
+}
+
 function electionOf(electionType: number): Election | undefined {
   if (electionType === ElectionType.PREFERRED) return "preferred";
   return electionType === ElectionType.UNCLEAN ? "unclean" : undefined;
@@ -93,10 +109,10 @@ function electionOf(electionType: number): Election | undefined {
 
 /** Elects the leader of one partition; returns the record, or why there is none. */
 export function electLeader(
-  { image }: ControllerState,
+  state: ControllerState,
   topic: TopicImage,
   partitionId: number,
-  { election, rules }: { readonly election: Election; readonly rules: ElectionRules },
+  { election, rules, findingsOf = nothingFound }: ElectionOptions,
 ): ClusterRecord | ApiError {
   const partition = topic.partitions[partitionId];
   if (partition === undefined) {
@@ -108,14 +124,17 @@ export function electLeader(
   if (isElected) {
     return apiError("ELECTION_NOT_NEEDED", "Leader election not needed for topic partition.");
   }
-  const record = partitionChange({
-    topicId: topic.id,
-    partitionId,
-    partition,
-    rules,
-    isAcceptableLeader: (id) => isAcceptableLeader(image, partition, id),
-    election,
-  });
+  const record =
+    election === "unclean"
+      ? recoverPartition(state, topic, partitionId, { rules, findingsOf, isForced: true })
+      : partitionChange({
+          topicId: topic.id,
+          partitionId,
+          partition,
+          rules,
+          isAcceptableLeader: (id) => isAcceptableLeader(state, partition, id),
+          election,
+        });
   if (record !== undefined && record.value.leader >= 0) return record;
   return election === "preferred"
     ? apiError("PREFERRED_LEADER_NOT_AVAILABLE", "The preferred leader was not available.")

@@ -2,9 +2,10 @@ import type { Uuid } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
-import { isActive, type ControllerState } from "./decision.ts";
+import type { ControllerState } from "./decision.ts";
 import {
   electionRulesOf,
+  isAcceptableLeader,
   isDirectoryOnline,
   isOnline,
   type ElectionRules,
@@ -47,8 +48,9 @@ export function partitionChangesFor(
           transition.uncleanShutdown === undefined ? [] : [transition.uncleanShutdown],
         isAcceptableLeader: (id) =>
           id !== leaving &&
-          (id === transition.joining || isActive(image, id)) &&
-          isDirectoryOnline(image, partition, id),
+          (id === transition.joining
+            ? isDirectoryOnline(image, partition, id)
+            : isAcceptableLeader(state, partition, id)),
       });
       if (record !== undefined) records.push(record);
     }

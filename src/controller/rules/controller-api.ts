@@ -1,8 +1,9 @@
 import type { QuorumDescription } from "../../raft/quorum-description.ts";
 import type { VoterChanges } from "../../raft/voters/voter-changes.ts";
-import type { ApiError, Decide } from "./decision.ts";
+import type { ApiError, ControllerState, Decide } from "./decision.ts";
 import type { MutationQuota } from "./mutation-quota.ts";
 import type { RemoteCall } from "./remote-call.ts";
+import type { FindingsOf } from "./unclean-recovery.ts";
 
 export interface SubmitOptions {
   /** Writes thousands of records in steps, as a metadata transaction, so that other requests get their turn. */
@@ -21,6 +22,8 @@ export interface DecidingController {
   describeQuorum(): QuorumDescription;
   /** A heartbeat of a broker has arrived; its session goes on. */
   heardFrom(brokerId: number, brokerEpoch: number): void;
+  /** Asks the replicas of partitions without a leader for their logs. The result tells which answers hold in a state. */
+  askReplicas(): Promise<(state: ControllerState) => FindingsOf>;
 }
 
 /** The client whose request a broker forwards. */

@@ -1,9 +1,11 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
+import { MetadataDelta } from "../../metadata/delta.ts";
 import { METADATA_VERSION_LATEST } from "../../metadata/features.ts";
 import { ConfigResourceType, type BrokerImage, type MetadataImage } from "../../metadata/image.ts";
 import type { Random } from "../../platform/random.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
+import type { Takeover } from "./takeover.ts";
 
 /** The input of a decision, which changes none of it. */
 export interface ControllerState {
@@ -16,6 +18,7 @@ export interface ControllerState {
   readonly random: Random;
   /** The settings of this controller. */
   readonly config: BrokerConfig;
+  readonly takeover: Takeover;
 }
 
 /** The records to append, and the reply for when they are committed. */
@@ -40,6 +43,18 @@ export function inOneStep<R>(decided: Decision<R> | DecisionSteps<R>): Decision<
     const step = decided.next();
     if (step.done === true) return step.value;
   }
+}
+
+/** The state for the later records of a decision. */
+export function stateAfter(
+  state: ControllerState,
+  records: readonly ClusterRecord[],
+): ControllerState {
+  const delta = new MetadataDelta(state.image);
+  for (const record of records) delta.applyRecord(record);
+  const nextOffset = state.nextOffset + records.length;
+  const image = delta.apply({ ...state.image.provenance, offset: nextOffset - 1 });
+  return { ...state, nextOffset, image };
 }
 
 /** An error code with its message. */

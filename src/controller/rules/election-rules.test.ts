@@ -17,17 +17,25 @@ for (const [broker, registration, directory, canLead] of [
   ["had its replica before directories had ids", {}, DIRECTORY_MIGRATING, true],
 ] as const) {
   test(`a broker that ${broker} ${canLead ? "can" : "cannot"} lead`, () => {
-    const { image } = stateWith({ brokers: { 2: registration } });
+    const state = stateWith({ brokers: { 2: registration } });
     const partition = partitionWith({ directories: [DIRECTORY_LOST, directory, DIRECTORY_LOST] });
-    assert.equal(isAcceptableLeader(image, partition, 2), canLead);
+    assert.equal(isAcceptableLeader(state, partition, 2), canLead);
   });
 }
 
+test("a broker that the controller has not heard from stays leader, but is not elected", () => {
+  const state = stateWith({ silent: [1, 2] });
+  assert.deepEqual(
+    [1, 2, 3].map((id) => isAcceptableLeader(state, partitionWith(), id)),
+    [true, false, true],
+  );
+});
+
 test("a broker without a replica or without a registration has no directory, and cannot lead", () => {
-  const { image } = stateWith({ unregistered: [2] });
+  const state = stateWith({ unregistered: [2] });
   for (const id of [2, 4]) {
-    assert.equal(isDirectoryOnline(image, partitionWith(), id), false);
-    assert.equal(isAcceptableLeader(image, partitionWith(), id), false);
+    assert.equal(isDirectoryOnline(state.image, partitionWith(), id), false);
+    assert.equal(isAcceptableLeader(state, partitionWith(), id), false);
   }
 });
 

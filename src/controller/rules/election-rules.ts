@@ -37,13 +37,17 @@ export function electionRulesOf(state: ControllerState, topic: string): Election
   };
 }
 
-/** Whether a broker can lead the partition, if its replica is in sync: it is active, and has the directory. */
+/** Whether a broker can lead the partition, if its replica is in sync: it is active and alive, and has the directory. */
 export function isAcceptableLeader(
-  image: MetadataImage,
+  state: ControllerState,
   partition: PartitionImage,
   brokerId: number,
 ): boolean {
-  return isActive(image, brokerId) && isDirectoryOnline(image, partition, brokerId);
+  const { image } = state;
+  if (!isActive(image, brokerId) || !isDirectoryOnline(image, partition, brokerId)) return false;
+  // A leader stays until its session expires. Any other broker may have ended with the former controller: elected, it
+  // would become the one replica that the partition trusts, although it is the one most likely to be damaged.
+  return brokerId === partition.leader || state.takeover.hasHeardFrom(image.brokers.get(brokerId)!);
 }
 
 /** Whether the broker still has the directory of its replica. */

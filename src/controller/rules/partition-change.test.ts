@@ -45,7 +45,7 @@ function table(subject: string, common: Intent, rows: readonly Row[]): void {
 
 const NONE = -1;
 const PREFERRED = { election: "preferred" } as const;
-const UNCLEAN = { election: "unclean" } as const;
+const UNCLEAN = { uncleanLeader: 2 };
 /** Broker 1 was the last one in sync, and is down. */
 const leaderless = { leader: NONE, isr: [1] };
 
@@ -70,14 +70,10 @@ table("clean elections", {}, [
 
 // prettier-ignore
 table("unclean elections", { down: [1] }, [
-  ["the topic allows one", leaderless, { allowUnclean: true }, "isr=[2] leader=2 recovering=1"],
-  ["an operator asks for one", leaderless, UNCLEAN, "isr=[2] leader=2 recovering=1"],
-  ["a preferred election is never one", leaderless, { ...PREFERRED, allowUnclean: true }, undefined],
+  ["none is held without a recovery, whatever the topic allows", leaderless, { allowUnclean: true }, undefined],
+  ["the replica that a recovery has chosen leads", leaderless, { uncleanLeader: 3 }, "isr=[3] leader=3 recovering=1"],
   ["a replica in sync comes first", { isr: [1, 3] }, { ...UNCLEAN, targetIsr: [3] }, "isr=[3] leader=3"],
-  ["nobody leads if no replica can", leaderless, { ...UNCLEAN, down: [1, 2, 3] }, undefined],
-  ["the last leader stays in sync if no replica can lead", { isr: [1] }, { ...UNCLEAN, targetIsr: [], down: [1, 2, 3] }, "leader=-1"],
-  ["a replica that is being added comes last", { ...leaderless, addingReplicas: [2] }, UNCLEAN, "isr=[3] leader=3 recovering=1"],
-  ["a replica that is being added leads if no other can", { ...leaderless, addingReplicas: [2] }, { ...UNCLEAN, down: [1, 3] }, "isr=[2] leader=2 recovering=1"],
+  ["an only replica needs eligible leader replicas to lead by itself", { leader: NONE, replicas: [2], isr: [] }, {}, undefined],
   ["a partition that recovers goes on recovering", { ...leaderless, leaderRecovering: true }, { ...UNCLEAN, hasRecovered: true }, "isr=[2] leader=2"],
 ]);
 
@@ -118,12 +114,10 @@ table("eligible leader replicas", { elrEnabled: true }, [
 
 // prettier-ignore
 table("the last known leader", { elrEnabled: true }, [
-  ["it does not lead while a replica is eligible", { ...nobodyInSync, ...elr(2) }, { down: [2] }, undefined],
-  ["it does not lead while a replica is in sync", { ...nobodyInSync, isr: [2] }, { down: [2] }, undefined],
-  ["it does not lead while it is down", nobodyInSync, { down: [1] }, undefined],
-  ["it does not lead if it is no replica any more", { ...nobodyInSync, lastKnownElr: [4] }, {}, undefined],
-  ["none of several leads", { ...nobodyInSync, lastKnownElr: [1, 2] }, {}, undefined],
-  ["nobody leads if none is known", { ...nobodyInSync, lastKnownElr: [] }, {}, undefined],
+  ["it does not lead without a recovery", nobodyInSync, {}, undefined],
+  ["the only replica does not lead while it is down", { ...nobodyInSync, replicas: [1] }, { down: [1] }, undefined],
+  ["it is noted when it leaves replicas in sync that cannot lead", {}, { targetIsr: [2, 3], down: [1, 2, 3] }, "isr=[2,3] leader=-1 lastKnownElr=[1]"],
+  ["it is not noted when it has a successor", {}, { targetIsr: [2, 3], down: [1] }, "isr=[2,3] leader=2"],
   ["the only replica leads again, uncleanly, after an unclean shutdown", { ...nobodyInSync, replicas: [1] }, {}, "isr=[1] leader=1 recovering=1 lastKnownElr=[]"],
   ["it is noted once", { isr: [1], lastKnownElr: [1] }, { targetIsr: [], down: [1] }, "isr=[] leader=-1 elr=[1]"],
   ["it replaces an earlier one", { isr: [1], lastKnownElr: [2] }, { targetIsr: [], down: [1] }, "isr=[] leader=-1 elr=[1] lastKnownElr=[1]"],

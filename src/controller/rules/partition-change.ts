@@ -20,11 +20,10 @@ export interface PartitionIntent {
   /** A leader that was elected uncleanly is consistent now (KIP-704). */
   readonly hasRecovered?: boolean;
   readonly isAcceptableLeader: (brokerId: number) => boolean;
-  /**
-   * `preferred`: the first replica leads if it can. `unclean`: a replica that is not in sync leads if no other can.
-   * Default: the leader stays if it can, and an unclean election is held where the topic allows it.
-   */
-  readonly election?: "preferred" | "unclean";
+  /** The first replica leads if it can. Default: the leader stays if it can. */
+  readonly election?: "preferred";
+  /** It leads if no replica can be elected cleanly. An unclean recovery has chosen it. */
+  readonly uncleanLeader?: number | undefined;
 }
 
 export type PartitionChange = Extract<ClusterRecord, { kind: "PartitionChangeRecord" }>;
@@ -151,20 +150,9 @@ function elect(intent: PartitionIntent, { assignment, isr, elr }: Target): Elect
     intent.election === "preferred" && canLead(preferred) ? preferred : partition.leader;
   const clean = canLead(first) ? first : replicas.find(canLead);
   if (clean !== undefined) return { leader: clean, unclean: false, fromElr: !isr.includes(clean) };
-  const [lastLeader, ...others] = partition.lastKnownElr;
-  if (electFromElr && elr.length === 0 && lastLeader !== undefined && others.length === 0) {
-    if (replicas.includes(lastLeader) && isAcceptableLeader(lastLeader)) {
-      return { leader: lastLeader, unclean: true, fromElr: false };
-    }
-  }
-  const allowUnclean =
-    intent.election === "unclean" || (intent.election === undefined && rules.allowUnclean);
-  if (!allowUnclean) return { leader: NO_LEADER, unclean: false, fromElr: false };
-  // Those that a reassignment adds may have no records at all.
-  const leader =
-    replicas.find((id) => !partition.addingReplicas.includes(id) && isAcceptableLeader(id)) ??
-    replicas.find(isAcceptableLeader) ??
-    NO_LEADER;
+  // An only replica needs no comparison with others.
+  const isAlone = electFromElr && replicas.length === 1 && isAcceptableLeader(preferred);
+  const leader = isAlone ? preferred : (intent.uncleanLeader ?? NO_LEADER);
   return { leader, unclean: leader !== NO_LEADER, fromElr: false };
 }
 
@@ -202,12 +190,12 @@ function shrinkBumpsEpoch(
   if (shrinks) value.leader = intent.partition.leader;
 }
 
-/** The last leader of a partition without eligible replicas, until it has a leader again. */
+/** The leader that has left the in-sync replicas without a successor, until the partition has a leader again. */
 function noteLastLeader(partition: PartitionImage, value: MutableChange): void {
   const known = partition.lastKnownElr;
   const leads =
     value.leader === NO_LEADER_CHANGE ? partition.leader !== NO_LEADER : value.leader !== NO_LEADER;
-  if (value.isr?.length === 0) {
+  if (!leads && value.isr?.includes(partition.leader) === false) {
     if (partition.leader !== NO_LEADER && (known.length !== 1 || known[0] !== partition.leader)) {
       value.lastKnownElr = [partition.leader];
     }

@@ -1,8 +1,12 @@
+import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
+import { askLogExtents } from "../../../src/controller/log-extents.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { nodePlatform } from "../../../src/platform/node/platform.ts";
+import { PeerConnections } from "../../../src/raft/peers/peer-connections.ts";
 import { batchesIn } from "../../../src/records/record-batch.ts";
 import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import type { Product } from "../broker.ts";
@@ -147,6 +151,41 @@ class MixedCluster {
     return Buffer.concat(segments.sort().map((file) => readFileSync(join(folder, file))));
   }
 
+  /** Asks each node as an unclean recovery does, and compares its answers with its files. */
+  async compareExtents(): Promise<void> {
+    const [outcome] = await this.kafka.admin.describeTopics([topic]);
+    const { topicId, partitions } = outcome!.value!;
+    const asked = partitions.map(({ partition, leaderEpoch }) => ({
+      topic,
+      topicId: topicId!,
+      partition,
+      leaderEpoch: leaderEpoch!,
+    }));
+    const connections = new PeerConnections({
+      ...nodePlatform,
+      clientId: name,
+      requestTimeoutMs: WAIT_MS_MAX,
+    });
+    try {
+      for (const { id, port } of this.#members) {
+        const extents = await askLogExtents(
+          { connections, address: { host: "127.0.0.1", port } },
+          asked,
+        );
+        for (const one of asked) {
+          const expected = { startOffset: 0, endOffset: 0, lastEpoch: -1 };
+          for (const batch of batchesIn(this.logOf(id, `${topic}-${one.partition}`))) {
+            expected.endOffset = batch.nextOffset;
+            expected.lastEpoch = batch.partitionLeaderEpoch;
+          }
+          assert.deepEqual(extents.get(one), expected);
+        }
+      }
+    } finally {
+      connections.close();
+    }
+  }
+
   async stop(): Promise<void> {
     await this.#kafka?.close();
     await this.#nodes.stopAll();
@@ -209,6 +248,8 @@ async function runTests({ report, scratch }: PartContext): Promise<void> {
       const run = index === 0 ? body : () => whileWriting(`step ${index}, record`, body);
       if (!(await test(what, run))) return;
     }
+    await test("leaders and followers of both products tell where their logs end", () =>
+      cluster.compareExtents());
   } finally {
     await cluster.stop();
   }

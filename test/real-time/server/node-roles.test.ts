@@ -77,6 +77,7 @@ async function start(folder: string, setup: Setup = {}): Promise<Running> {
     logger: silentLogger,
     config,
     logManager,
+    askBroker: () => Promise.resolve(new Map()),
     brokerListeners: [{ name: "PLAINTEXT", ...endpoint }],
     controllerListeners: [{ name: "CONTROLLER", ...endpoint, port: 9093 }],
     onFatal: setup.onFatal ?? ((error) => assert.fail(error)),

@@ -1,0 +1,143 @@
+/**
+ * Asks a broker where its replicas end. Apache Kafka 4.4 does not have the request of KIP-966 for that, so two others
+ * take its place, which its brokers answer as Moldau's do, also without a leader.
+ */
+import type { PeerConnections } from "../raft/peers/peer-connections.ts";
+import { ApiKey } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/error-code.ts";
+import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
+import { listOffsetsRequest, listOffsetsResponse } from "../protocol/messages/list-offsets.ts";
+import type { BrokerAddress } from "../wire/address.ts";
+import { apiCall } from "../wire/api-call.ts";
+import type { LogExtent } from "./rules/unclean-recovery.ts";
+
+const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
+const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
+/** With this replica id any replica answers ListOffsets, and counts records that are not committed. */
+const DEBUGGING_REPLICA_ID = -2;
+/** Timestamps of ListOffsets. */
+const LATEST = -1;
+const EARLIEST = -2;
+
+/** A partition without a leader. A broker answers only in this leader epoch, in which its log does not change. */
+export interface AskedPartition {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly leaderEpoch: number;
+}
+
+/** A connection to one broker. */
+export interface AskedBroker {
+  readonly connections: Pick<PeerConnections, "request">;
+  readonly address: BrokerAddress;
+}
+
+/** The search for the epoch of a log's last record, which is from `low` to `high`. */
+interface Search extends AskedPartition {
+  readonly asked: AskedPartition;
+  readonly startOffset: number;
+  readonly endOffset: number;
+  low: number;
+  high: number;
+}
+
+/**
+ * The extents of a broker's logs. A partition for which it answers with an error is left out.
+ * @throws WireError
+ */
+export async function askLogExtents(
+  broker: AskedBroker,
+  partitions: readonly AskedPartition[],
+): Promise<Map<AskedPartition, LogExtent>> {
+  const starts = await listOffsets(broker, partitions, EARLIEST);
+  const ends = await listOffsets(broker, partitions, LATEST);
+  let searches = partitions.flatMap((asked): Search[] => {
+    const key = keyOf(asked.topic, asked.partition);
+    const [startOffset, endOffset] = [starts.get(key), ends.get(key)];
+    if (startOffset === undefined || endOffset === undefined) return [];
+    const [low, high] = startOffset < endOffset ? [0, asked.leaderEpoch] : [-1, -1];
+    return [{ ...asked, asked, startOffset, endOffset, low, high }];
+  });
+  const extents = new Map<AskedPartition, LogExtent>();
+  for (;;) {
+    for (const { asked, startOffset, endOffset, low, high } of searches) {
+      if (low === high) extents.set(asked, { startOffset, endOffset, lastEpoch: low });
+    }
+    searches = searches.filter(({ low, high }) => low < high);
+    if (searches.length === 0) return extents;
+    searches = await halve(broker, searches);
+  }
+}
+
+async function listOffsets(
+  { connections, address }: AskedBroker,
+  partitions: readonly AskedPartition[],
+  timestamp: number,
+): Promise<Map<string, number>> {
+  const topics = Array.from(
+    Map.groupBy(partitions, ({ topic }) => topic),
+    ([name, asked]) => ({
+      name,
+      partitions: asked.map(({ partition, leaderEpoch }) => {
+        return { partitionIndex: partition, currentLeaderEpoch: leaderEpoch, timestamp };
+      }),
+    }),
+  );
+  const request = { replicaId: DEBUGGING_REPLICA_ID, topics };
+  const response = await connections.request(address, listOffsetsCall, request);
+  const offsets = new Map<string, number>();
+  for (const { name, partitions: answers } of response.topics) {
+    for (const { partitionIndex, errorCode, offset } of answers) {
+      if (errorCode === ErrorCode.NONE) offsets.set(keyOf(name, partitionIndex), offset);
+    }
+  }
+  return offsets;
+}
+
+/**
+ * One step of each search; returns those that go on. A fetch beyond the end of a log is answered with the offset at which
+ * the fetch's epoch ends there (KIP-595), or with OFFSET_OUT_OF_RANGE if the log has only older epochs.
+ */
+async function halve({ connections, address }: AskedBroker, searches: Search[]): Promise<Search[]> {
+  const topics = Array.from(
+    Map.groupBy(searches, ({ topicId }) => topicId),
+    ([topicId, ofTopic]) => ({
+      topicId,
+      partitions: ofTopic.map((search) => ({
+        partition: search.partition,
+        currentLeaderEpoch: search.leaderEpoch,
+        fetchOffset: search.endOffset + 1,
+        lastFetchedEpoch: middleOf(search),
+        partitionMaxBytes: 0,
+      })),
+    }),
+  );
+  const response = await connections.request(address, fetchCall, {
+    maxWaitMs: 0,
+    minBytes: 0,
+    topics,
+  });
+  const answers = new Map(
+    response.responses.flatMap(({ topicId, partitions }) =>
+      partitions.map((answer) => [keyOf(topicId, answer.partitionIndex), answer] as const),
+    ),
+  );
+  return searches.filter((search) => {
+    const answer = answers.get(keyOf(search.topicId, search.partition));
+    if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) search.high = middleOf(search);
+    else if (answer?.errorCode !== ErrorCode.NONE || answer.divergingEpoch.endOffset < 0)
+      return false;
+    else if (answer.divergingEpoch.endOffset < search.endOffset) search.low = middleOf(search) + 1;
+    else search.high = middleOf(search);
+    return true;
+  });
+}
+
+function middleOf({ low, high }: Search): number {
+  return Math.floor((low + high) / 2);
+}
+
+function keyOf(topic: string, partition: number): string {
+  return `${topic} ${partition}`;
+}

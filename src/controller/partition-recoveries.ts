@@ -1,0 +1,224 @@
+import { topicPartitionName } from "../core/topic-partition.ts";
+import type { BrokerImage, MetadataImage, TopicImage } from "../metadata/image.ts";
+import type { Clock, Timer } from "../platform/clock.ts";
+import type { Logger } from "../logging/logger.ts";
+import { WireError } from "../wire/wire-error.ts";
+import { recoverPartitions } from "./decisions/recover-partitions.ts";
+import type { AskedPartition } from "./log-extents.ts";
+import { isActive, type ControllerState, type Decide, type Decision } from "./rules/decision.ts";
+import {
+  ABSENT_REPLICA_WAIT_MS,
+  needsRecovery,
+  RUNNING_REPLICA_WAIT_MS,
+  type Findings,
+  type FindingsOf,
+  type LogExtent,
+} from "./rules/unclean-recovery.ts";
+
+/** Between two looks at partitions that wait. The first is short: a broker soon has the metadata that it lacked. */
+const PAUSE_MS_MIN = 50;
+const PAUSE_MS_MAX = 1000;
+/** How long an election that an operator forces waits for the answers of active brokers. */
+export const FORCED_WAIT_MS = 5000;
+/** Partitions that one line of the log names. */
+const NAMES_MAX = 10;
+
+/** Asks a broker for the extents of its logs; those that it does not tell are left out. May throw a `WireError`. */
+export type AskBroker = (
+  broker: BrokerImage,
+  partitions: readonly AskedPartition[],
+) => Promise<ReadonlyMap<AskedPartition, LogExtent>>;
+
+export interface PartitionRecoveriesOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly askBroker: AskBroker;
+  readonly submit: <R>(decide: Decide<R>) => Promise<R>;
+}
+
+/** A partition that needs a recovery, in one leader epoch. */
+interface Waiting extends AskedPartition {
+  readonly sinceMs: number;
+  /** By broker id. A broker that has restarted since its answer may have lost records. */
+  readonly answers: Map<number, { readonly brokerEpoch: number; readonly log: LogExtent }>;
+  isReported: boolean;
+}
+
+/** Finds leaders for partitions without one, while this controller is active: asks their replicas, and elects. */
+export class PartitionRecoveries {
+  readonly #options: PartitionRecoveriesOptions;
+  #waiting = new Map<string, Waiting>();
+  /** Brokers with a question under way. */
+  readonly #asking = new Set<number>();
+  #timer: Timer | undefined;
+  #pauseMs = PAUSE_MS_MIN;
+  #isStopped = false;
+
+  constructor(options: PartitionRecoveriesOptions) {
+    this.#options = options;
+  }
+
+  /** A partition may have lost its leader, or may be able to get one. */
+  lookSoon(): void {
+    this.#pauseMs = PAUSE_MS_MIN;
+    this.#lookAfter(0);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  /**
+   * Resolves when all active replicas of partitions without a leader have answered, or after {@link FORCED_WAIT_MS}.
+   * @throws NotLeaderError
+   */
+  async askReplicas(): Promise<(state: ControllerState) => FindingsOf> {
+    const { clock, submit } = this.#options;
+    const untilMs = clock.monotonicMs() + FORCED_WAIT_MS;
+    const isAsking: Decide<boolean> = (state) => ({ records: [], reply: this.#ask(state) });
+    while ((await submit(isAsking)) && clock.monotonicMs() < untilMs) {
+      await new Promise<void>((resolve) => void clock.setTimer(PAUSE_MS_MIN, resolve));
+    }
+    return ({ image }) =>
+      (topic, partitionId) =>
+        this.#findings(image, topic, partitionId);
+  }
+
+  #lookAfter(delayMs: number): void {
+    if (this.#isStopped) return;
+    this.#timer?.cancel();
+    this.#timer = this.#options.clock.setTimer(delayMs, () => {
+      const looked = this.#options.submit((state) => this.#look(state));
+      // If this controller still leads, its log is full.
+      looked.then(
+        (report) => report(),
+        () => this.#lookAfter(PAUSE_MS_MAX),
+      );
+    });
+  }
+
+  /** The reply logs the elections, when they are committed. */
+  #look(state: ControllerState): Decision<() => void> {
+    const { image } = state;
+    const isAsking = this.#ask(state);
+    const findingsOf: FindingsOf = (topic, id) => this.#findings(image, topic, id);
+    const records = recoverPartitions(state, findingsOf);
+    const elected: string[] = [];
+    for (const { value } of records) {
+      const topic = image.topicById(value.topicId)!;
+      const { logs } = findingsOf(topic, value.partitionId);
+      if (!this.#waiting.delete(keyOf(topic, value.partitionId))) continue;
+      const name = topicPartitionName(topic.name, value.partitionId);
+      elected.push(`${name} is led by broker ${value.leader} (${describeLogs(logs)})`);
+    }
+    this.#reportWaiting(image);
+    const sinceMs = this.#options.clock.monotonicMs() - RUNNING_REPLICA_WAIT_MS - PAUSE_MS_MAX;
+    if (isAsking || [...this.#waiting.values()].some((waiting) => waiting.sinceMs > sinceMs)) {
+      this.#lookAfter(this.#pauseMs);
+      this.#pauseMs = Math.min(PAUSE_MS_MAX, this.#pauseMs * 2);
+    }
+    return { records, reply: () => this.#warn("unclean recovery", elected) };
+  }
+
+  /** Notes the partitions that wait, and asks their replicas. Returns whether the answer of an active broker is missing. */
+  #ask(state: ControllerState): boolean {
+    const { image } = state;
+    const before = this.#waiting;
+    this.#waiting = new Map();
+    const questions = new Map<number, Waiting[]>();
+    for (const topic of image.topicsById.values()) {
+      for (const [index, partition] of topic.partitions.entries()) {
+        if (!needsRecovery(state, partition)) continue;
+        const key = keyOf(topic, index);
+        const waiting = before.get(key) ?? this.#begin(topic, index);
+        this.#waiting.set(key, waiting);
+        const { logs } = this.#findings(image, topic, index);
+        for (const id of partition.replicas) {
+          if (logs.has(id) || !isActive(image, id)) continue;
+          if (!questions.has(id)) questions.set(id, []);
+          questions.get(id)!.push(waiting);
+        }
+      }
+    }
+    for (const [id, partitions] of questions) {
+      if (!this.#asking.has(id)) void this.#askBroker(image.brokers.get(id)!, partitions);
+    }
+    return questions.size > 0;
+  }
+
+  #begin({ id, name, partitions }: TopicImage, partition: number): Waiting {
+    return {
+      topic: name,
+      topicId: id,
+      partition,
+      leaderEpoch: partitions[partition]!.leaderEpoch,
+      sinceMs: this.#options.clock.monotonicMs(),
+      answers: new Map(),
+      isReported: false,
+    };
+  }
+
+  async #askBroker(broker: BrokerImage, partitions: readonly Waiting[]): Promise<void> {
+    this.#asking.add(broker.id);
+    try {
+      const logs = await this.#options.askBroker(broker, partitions);
+      for (const waiting of partitions) {
+        const log = logs.get(waiting);
+        if (log !== undefined) waiting.answers.set(broker.id, { brokerEpoch: broker.epoch, log });
+      }
+      if (logs.size > 0) this.lookSoon();
+    } catch (thrown) {
+      // The next look asks again.
+      if (!(thrown instanceof WireError)) throw thrown;
+    } finally {
+      this.#asking.delete(broker.id);
+    }
+  }
+
+  #findings(image: MetadataImage, topic: TopicImage, partitionId: number): Findings {
+    const waiting = this.#waiting.get(keyOf(topic, partitionId));
+    const logs = new Map<number, LogExtent>();
+    if (waiting === undefined) return { logs, waitedMs: 0 };
+    for (const id of topic.partitions[partitionId]!.replicas) {
+      const answer = waiting.answers.get(id);
+      if (answer === undefined || !isActive(image, id)) continue;
+      if (answer.brokerEpoch === image.brokers.get(id)!.epoch) logs.set(id, answer.log);
+    }
+    return { logs, waitedMs: this.#options.clock.monotonicMs() - waiting.sinceMs };
+  }
+
+  /** Says once for each partition whom it waits for. */
+  #reportWaiting(image: MetadataImage): void {
+    const lines: string[] = [];
+    for (const waiting of this.#waiting.values()) {
+      const topic = image.topicById(waiting.topicId)!;
+      const { logs, waitedMs } = this.#findings(image, topic, waiting.partition);
+      if (waiting.isReported || waitedMs < ABSENT_REPLICA_WAIT_MS) continue;
+      waiting.isReported = true;
+      const missing = topic.partitions[waiting.partition]!.replicas.filter(
+        (id) => !logs.has(id),
+      ).map((id) => `broker ${id} ${isActive(image, id) ? "does not answer" : "is away"}`);
+      lines.push(`${topicPartitionName(topic.name, waiting.partition)} (${missing.join(", ")})`);
+    }
+    this.#warn("no leader, because a replica may have records that the others lack", lines);
+  }
+
+  #warn(subject: string, partitions: readonly string[]): void {
+    if (partitions.length === 0) return;
+    const more = partitions.length > NAMES_MAX ? `; and ${partitions.length - NAMES_MAX} more` : "";
+    this.#options.logger.warn(`${subject}: ${partitions.slice(0, NAMES_MAX).join("; ")}${more}`);
+  }
+}
+
+/** Answers count for one leader epoch: with a leader the logs change. */
+function keyOf({ id, partitions }: TopicImage, partitionId: number): string {
+  return `${id} ${partitionId} ${partitions[partitionId]!.leaderEpoch}`;
+}
+
+function describeLogs(logs: Findings["logs"]): string {
+  const ends = Array.from(logs, ([id, { endOffset, lastEpoch }]) => {
+    return `broker ${id} ends at offset ${endOffset} in epoch ${lastEpoch}`;
+  });
+  return ends.length === 0 ? "no replica has answered" : ends.join(", ");
+}

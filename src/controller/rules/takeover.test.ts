@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { stateWith } from "../cluster-state.fixture.ts";
+import { Takeover } from "./takeover.ts";
+
+const { image } = stateWith();
+const old = image.brokers.get(1)!;
+const next = { ...old, epoch: 900 };
+
+test("a broker from before the takeover is heard from with its first heartbeat", () => {
+  const takeover = new Takeover(image);
+  const known = (): boolean[] => [takeover.hasHeardFrom(old), takeover.hasVanished(1)];
+  assert.deepEqual(known(), [false, true]);
+  assert.deepEqual([takeover.heard(old), takeover.heard(old)], [true, false]);
+  assert.deepEqual(known(), [true, false]);
+});
+
+test("a new process is heard from by its registration, and says nothing about the one before", () => {
+  const takeover = new Takeover(image);
+  assert.deepEqual(
+    [takeover.hasHeardFrom(next), takeover.heard(next), takeover.hasVanished(1)],
+    [true, false, true],
+  );
+});
+
+test("a new process is starting until it sends a heartbeat while it is unfenced", () => {
+  const takeover = new Takeover(image);
+  const fenced = { ...next, fenced: true };
+  takeover.heard(fenced);
+  assert.deepEqual(
+    [fenced, next, { ...old, fenced: true }].map((one) => takeover.isStarting(one)),
+    [true, false, false],
+  );
+  takeover.heard(next);
+  assert.equal(takeover.isStarting(fenced), false);
+});

@@ -1,0 +1,36 @@
+import type { BrokerImage, MetadataImage } from "../../metadata/image.ts";
+
+/** The metadata with which a controller became active, and what it has heard from brokers since. */
+export class Takeover {
+  readonly image: MetadataImage;
+  /** By broker id, the epochs of the processes in {@link image} that have sent no heartbeat. */
+  readonly #silent = new Map<number, number>();
+  /** By broker id, the epoch of the last process that sent a heartbeat while it was unfenced. */
+  readonly #served = new Map<number, number>();
+
+  constructor(image: MetadataImage) {
+    this.image = image;
+    for (const { id, epoch } of image.brokers.values()) this.#silent.set(id, epoch);
+  }
+
+  /** The registered process of a broker has sent a heartbeat. Returns whether that is its first sign of life. */
+  heard(broker: BrokerImage): boolean {
+    if (!broker.fenced) this.#served.set(broker.id, broker.epoch);
+    return !this.hasHeardFrom(broker) && this.#silent.delete(broker.id);
+  }
+
+  /** Whether this process has registered with this controller, or has sent it a heartbeat. */
+  hasHeardFrom({ id, epoch }: BrokerImage): boolean {
+    return this.#silent.get(id) !== epoch;
+  }
+
+  /** Whether the process that a broker had at the takeover has never been heard from. */
+  hasVanished(brokerId: number): boolean {
+    return this.#silent.has(brokerId);
+  }
+
+  /** Whether a process has registered with this controller and does not serve yet: it recovers its logs. */
+  isStarting({ id, epoch, fenced }: BrokerImage): boolean {
+    return fenced && this.image.brokers.get(id)?.epoch !== epoch && this.#served.get(id) !== epoch;
+  }
+}

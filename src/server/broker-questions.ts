@@ -1,0 +1,39 @@
+import type { BrokerConfig } from "../config/broker-config.ts";
+import { nodeListeners, protocolOfListener, SECURITY_PROTOCOLS } from "../config/listeners.ts";
+import { askLogExtents } from "../controller/log-extents.ts";
+import type { AskBroker } from "../controller/partition-recoveries.ts";
+import type { Platform } from "../platform/platform.ts";
+import { PeerConnections } from "../raft/peers/peer-connections.ts";
+import type { NodeSecurity } from "./security/node-security.ts";
+
+const REQUEST_MS_MAX = 5000;
+
+/**
+ * How a controller asks brokers for their logs: as a broker would reach them. A node that is only a controller may not know
+ * the name of the listener for other brokers, and takes one with the same security protocol then.
+ */
+export function askBrokerOf(
+  platform: Platform,
+  config: BrokerConfig,
+  security: NodeSecurity,
+): AskBroker {
+  return async ({ endpoints }, partitions) => {
+    const { interBroker } = nodeListeners(config);
+    const protocol = SECURITY_PROTOCOLS.indexOf(protocolOfListener(config, interBroker));
+    const address =
+      endpoints.find(({ name }) => name === interBroker) ??
+      endpoints.find(({ securityProtocol }) => securityProtocol === protocol);
+    if (address === undefined) return new Map();
+    const connections = new PeerConnections({
+      ...platform,
+      clientId: `controller-${config.nodeId}-recovery`,
+      requestTimeoutMs: REQUEST_MS_MAX,
+      security: security.brokers,
+    });
+    try {
+      return await askLogExtents({ connections, address }, partitions);
+    } finally {
+      connections.close();
+    }
+  };
+}

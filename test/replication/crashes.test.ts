@@ -1,0 +1,225 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Partition } from "../../src/broker/partition/partition.ts";
+import { contentOf } from "../../src/broker/partition/replica-host.fixture.ts";
+import { ACKS_ALL } from "../../src/broker/partition/waiting-appends.ts";
+import { askLogExtents } from "../../src/controller/log-extents.ts";
+import { ElectionType } from "../../src/protocol/constants.ts";
+import { ErrorCode } from "../../src/protocol/error-code.ts";
+import {
+  electLeadersRequest,
+  electLeadersResponse,
+} from "../../src/protocol/messages/elect-leaders.ts";
+import { PeerConnections } from "../../src/raft/peers/peer-connections.ts";
+import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
+import type { RunningNode } from "../../src/server/node.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { batchOf } from "../../src/storage/storage.fixture.ts";
+import { BROKERS, Orders } from "./orders.fixture.ts";
+
+const PARTITIONS = [0, 1, 2];
+const RECORDS = 6;
+const BATCH_BYTES = batchOf(1).length;
+const SEGMENT = "00000000000000000000.log";
+
+const diskOf = (cluster: SimulatedCluster, id: number) =>
+  cluster.world.host(cluster.hostOf(id)).disk;
+
+/** Leaves only the first records of a log, as a power loss may. */
+function keepOnly(cluster: SimulatedCluster, id: number, records: number, partition = 0): void {
+  const file = diskOf(cluster, id).open(`/data/orders-${partition}/${SEGMENT}`, "write");
+  file.truncate(records * BATCH_BYTES);
+  file.close();
+}
+
+function replicasOf(cluster: SimulatedCluster): Partition[] {
+  return cluster.running.flatMap(({ broker }) => [...broker.replicas.partitions()]);
+}
+
+/** Three nodes with both roles, each the leader of one partition, are killed together. */
+function afterCrash(work: (cluster: SimulatedCluster) => Promise<void>): Promise<void> {
+  const options = { roles: "broker,controller", set: ["min.insync.replicas=2"] };
+  return SimulatedCluster.run(options, async (cluster) => {
+    await cluster.createTopic(cluster.running[0]!, "orders");
+    await holdAll(cluster, 0);
+    for (const leader of replicasOf(cluster).filter(({ isLeader }) => isLeader)) {
+      for (let i = 0; i < RECORDS; i++) {
+        const append = leader.appendAsLeader(batchOf(1), {
+          origin: "client",
+          nowMs: cluster.world.clock.nowMs(),
+          acks: ACKS_ALL,
+        });
+        assert.equal("acknowledged" in append && (await append.acknowledged), ErrorCode.NONE);
+      }
+    }
+    for (const node of cluster.running) cluster.kill(node);
+    await work(cluster);
+  });
+}
+
+const start = (cluster: SimulatedCluster, ...ids: number[]) =>
+  Promise.all(ids.map((id) => cluster.start(id)));
+
+/** Waits until all running nodes are in sync, with so many records in each partition. */
+async function holdAll(cluster: SimulatedCluster, records: number): Promise<void> {
+  const { length } = cluster.running;
+  const expected = Array(length * PARTITIONS.length).fill([true, length, records]);
+  const found = () =>
+    replicasOf(cluster).map(({ state, log }) => [
+      state.leader > 0,
+      state.isr.length,
+      log.logEndOffset,
+    ]);
+  await eventually(
+    cluster.world.clock,
+    "all are in sync",
+    () => {
+      assert.deepEqual(found(), expected);
+      return true;
+    },
+    { withinMs: 30_000 },
+  );
+}
+
+test("after a crash of all nodes two get leaders within 30 s, and the third copies their records to its new disk", () =>
+  afterCrash(async (cluster) => {
+    const startMs = cluster.world.clock.monotonicMs();
+    await start(cluster, 1, 2);
+    await holdAll(cluster, RECORDS);
+    assert.ok(cluster.world.clock.monotonicMs() - startMs < 30_000);
+    diskOf(cluster, 3).erase();
+    await start(cluster, 3);
+    await holdAll(cluster, RECORDS);
+  }));
+
+test("after a crash of all nodes one with a new disk leads nothing, although it returns in time and restarts", () =>
+  afterCrash(async (cluster) => {
+    await start(cluster, 2, 3);
+    diskOf(cluster, 1).erase();
+    await start(cluster, 1);
+    cluster.kill(cluster.running.at(-1)!);
+    await start(cluster, 1);
+    await holdAll(cluster, RECORDS);
+  }));
+
+test("after a power cut the records survive that only one replica has kept, whichever led", () =>
+  afterCrash(async (cluster) => {
+    for (const partition of PARTITIONS) {
+      for (const id of [1, 2]) keepOnly(cluster, id, id, partition);
+    }
+    await start(cluster, 1, 2);
+    await cluster.pause(12_000);
+    await start(cluster, 3);
+    await holdAll(cluster, RECORDS);
+  }));
+
+test("a replica that returns after the recovery keeps the records that only it has beside its log", () =>
+  afterCrash(async (cluster) => {
+    for (const id of [1, 2]) keepOnly(cluster, id, 4);
+    const disk = diskOf(cluster, 3);
+    const whole = disk.readWritten(`/data/orders-0/${SEGMENT}`);
+    await start(cluster, 1, 2);
+    await cluster.until("all have leaders", () =>
+      replicasOf(cluster).every(({ state }) => state.leader > 0),
+    );
+    await start(cluster, 3);
+    await cluster.until("all are in sync", () =>
+      replicasOf(cluster).every(({ state }) => state.isr.length === 3),
+    );
+    const kept = disk.files().filter((path) => path.includes("-stray/"));
+    assert.deepEqual(
+      kept.map((path) => disk.readWritten(path)),
+      [whole.subarray(4 * BATCH_BYTES)],
+    );
+    assert.ok(
+      cluster.warnings.some((line) =>
+        line.startsWith("3: orders-0: the leader lacks the offsets 4 to 5"),
+      ),
+    );
+  }));
+
+async function write(orders: Orders, records: number): Promise<void> {
+  for (let i = 0; i < records; i++) await orders.append(batchOf(1), ACKS_ALL)!.acknowledged;
+}
+
+test("an election that an operator forces takes the most complete replica, not the first", () =>
+  Orders.run({}, async (orders) => {
+    const { cluster } = orders;
+    for (const id of [2, 3, 1]) {
+      await write(orders, 2);
+      cluster.kill(orders.node(id));
+      await cluster.pause(3000);
+    }
+    await Promise.all([2, 3].map((id) => orders.start(id)));
+    await cluster.pause(20_000);
+    assert.equal(orders.replicaOn(2)!.state.leader, -1);
+    const request = { electionType: ElectionType.UNCLEAN, topicPartitions: null };
+    await cluster.sendToController(
+      await cluster.elected(),
+      electLeadersRequest,
+      electLeadersResponse,
+      request,
+    );
+    await cluster.until("both are in sync", () => orders.isr.length === 2);
+    assert.deepEqual(
+      [orders.leader!.state.leader, contentOf(orders.replicaOn(2)!.log).length],
+      [3, 4 * BATCH_BYTES],
+    );
+  }));
+
+test("any replica tells where its log ends and in which epoch, but only in the leader epoch that it knows", () =>
+  Orders.run({}, async (orders) => {
+    const { platform } = orders.cluster.world.host("asker").start();
+    const connections = new PeerConnections({
+      ...platform,
+      clientId: "asker",
+      requestTimeoutMs: 1000,
+    });
+    const ask = async (id: number, ahead = 0) => {
+      const { topic, topicId, leaderEpoch } = orders.replicaOn(id)!;
+      const asked = [0, 7].map((partition) => ({
+        topic,
+        topicId,
+        partition,
+        leaderEpoch: leaderEpoch + ahead,
+      }));
+      const address = { host: orders.cluster.hostOf(id), port: 9092 };
+      return [...(await askLogExtents({ connections, address }, asked)).values()];
+    };
+    let expected = { startOffset: 0, endOffset: 0, lastEpoch: -1 };
+    for (const [leader, records] of [
+      [1, 0],
+      [1, 1],
+      [2, 0],
+      [3, 2],
+      [1, 0],
+      [2, 0],
+      [3, 1],
+    ] as const) {
+      await orders.prefer(leader);
+      await orders.cluster.until("all follow", () =>
+        BROKERS.every((id) => orders.replicaOn(id)!.state.leader === leader),
+      );
+      await write(orders, records);
+      const { leaderEpoch, log } = orders.leader!;
+      if (records > 0)
+        expected = { ...expected, endOffset: log.logEndOffset, lastEpoch: leaderEpoch };
+      for (const id of BROKERS) assert.deepEqual(await ask(id), [expected]);
+    }
+    assert.deepEqual(await ask(1, 1), []);
+    connections.close();
+  }));
+
+test("when the active controller is killed, its partitions have other leaders long before the next regular heartbeat", () => {
+  const set = ["broker.heartbeat.interval.ms=8000"];
+  return SimulatedCluster.run({ roles: "broker,controller", set }, async (cluster) => {
+    const active: RunningNode = await cluster.elected();
+    await cluster.createTopic(active, "orders");
+    await holdAll(cluster, 0);
+    cluster.kill(active);
+    await cluster.pause(1000);
+    assert.ok(
+      replicasOf(cluster).every(({ state }) => state.leader > 0 && state.leader !== active.nodeId),
+    );
+  });
+});
