@@ -32,6 +32,7 @@ export class ClusterRun {
     const { cluster, history } = this.scene;
     // A power loss may take an unsynced copy before the acknowledgement arrives.
     if (plan.powerLosses === "any") countCopies(cluster, history, IN_SYNC_MIN);
+    this.scene.observer.followAcknowledged();
     this.#clients = new ClientPrograms(this.scene);
   }
 

@@ -33,6 +33,7 @@ import { SendingOrder } from "./client/sending-order.ts";
 import { Sequences } from "./sequences.ts";
 import { SharedRecords } from "./groups/shared-records.ts";
 import { StreamsTasks } from "./groups/streams-tasks.ts";
+import { SurvivingRecords } from "./cluster/surviving-records.ts";
 import { WrittenOnce } from "./written-once.ts";
 import type { History } from "../history/history.ts";
 import type { SeedPlan } from "../knobs/seed-plan.ts";
@@ -78,6 +79,7 @@ export function addCheckers(history: History, plan: SeedPlan, run: CheckedRun): 
   history.add((fail) => new SendingOrder(fail));
   history.add((fail) => new HighWatermark(fail));
   history.add((fail) => new LogStart(fail, run));
+  history.add((fail) => new SurvivingRecords(fail));
   history.add((fail) => new EqualLogs(fail));
   history.add((fail) => new OneLeader(fail));
   history.add((fail) => new OneOwner(fail));

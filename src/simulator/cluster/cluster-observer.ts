@@ -5,6 +5,7 @@ import { recordsOfImage } from "../../metadata/image-writer.ts";
 import { encodeClusterRecord } from "../../metadata/record-codec.ts";
 import { decodeQuorumState } from "../../raft/quorum-state.ts";
 import { completeBatchSizeAt, RecordBatchView } from "../../records/record-batch.ts";
+import type { ClientPlace } from "../history/client-history.ts";
 import type { StoredBatch } from "../history/cluster-history.ts";
 import type { History } from "../history/history.ts";
 import type { SimDisk } from "../sim-disk.ts";
@@ -26,6 +27,8 @@ export class ClusterObserver {
   readonly #history: History;
   readonly #cleaned = new CleanedRanges();
   readonly #groups: CommittedGroups;
+  /** The partitions with acknowledged records. */
+  readonly #written = new Set<string>();
 
   constructor(cluster: ClusterUnderTest, history: History) {
     this.#cluster = cluster;
@@ -40,7 +43,49 @@ export class ClusterObserver {
       return { node, files };
     });
     for (const { node, files } of found) this.#observeNode(node, files);
+    for (const partition of this.#written) {
+      const replicas = found.map(({ node: { address, host, losses }, files }) => {
+        const segments = files.get(partition) ?? [];
+        const logStart = Number(basename(segments[0] ?? "0", ".log"));
+        return {
+          node: address.id,
+          losses,
+          logStart,
+          batches: readBatches(host.disk, segments, Infinity),
+        };
+      });
+      this.#history.emit({ kind: "replicas read", partition, replicas });
+    }
     this.observeGroups();
+  }
+
+  /** From now on finds each acknowledged record in a log, and reads its partition from all disks. */
+  followAcknowledged(): void {
+    this.#history.add(() => ({
+      name: "acknowledged-records",
+      on: (event) => {
+        if (event.kind === "record acknowledged" && event.offset >= 0) this.#find(event);
+      },
+    }));
+  }
+
+  #find({ partition: { topic, index, name }, offset }: ClientPlace): void {
+    for (const { node, address, losses } of this.#cluster.nodes) {
+      const log = node?.broker.replicas.partitionOf(topic.name, index)?.log;
+      const leaderEpoch = log?.epochOf(offset);
+      if (log === undefined || leaderEpoch === undefined) continue;
+      if (log.config.compact || log.highWatermark <= offset) continue;
+      this.#written.add(name);
+      const holder = { node: address.id, losses };
+      this.#history.emit({
+        kind: "acknowledged record found",
+        partition: name,
+        offset,
+        leaderEpoch,
+        holder,
+      });
+      return;
+    }
   }
 
   /** Replays the records that groups have written since the last call. */

@@ -52,6 +52,7 @@ export class NodeUnderTest {
   #node: RunningNode | undefined;
   #state: NodeState = "down";
   #incarnation = 0;
+  #losses = 0;
   /** The worst end since {@link inspected}. */
   #ended: RestartKind = "clean";
   #cameBackAfter: RestartKind = "clean";
@@ -75,6 +76,11 @@ export class NodeUnderTest {
   /** Counts the processes. */
   get incarnation(): number {
     return this.#incarnation;
+  }
+
+  /** Counts the faults that may have taken data from its disk. */
+  get losses(): number {
+    return this.#losses;
   }
 
   /** The state that the node came back with is checked. */
@@ -207,7 +213,14 @@ export class NodeUnderTest {
 
   losePower(): void {
     this.host.losePower();
+    this.#losses++;
     this.#hasEnded("power loss");
+  }
+
+  /** The machine fails, and gets an empty disk. */
+  loseDisk(): void {
+    this.losePower();
+    this.host.disk.erase();
   }
 
   #hasEnded(how: RestartKind): void {

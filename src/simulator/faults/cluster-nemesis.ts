@@ -82,6 +82,10 @@ export class ClusterNemesis {
         return this.#outages.bring(this.#scene.cluster.nodes.map(() => "kill" as const));
       case "several power losses":
         return this.#outages.bring(this.#scene.cluster.nodes.map(() => "power loss" as const));
+      case "crash of all nodes":
+        return this.#outages.crashAll();
+      case "lost disk":
+        return this.#outages.loseDisk();
       case "write error":
         return this.#outages.failDirectory("write");
       case "sync error":

@@ -15,6 +15,9 @@ const INTERRUPT_CALLS_MAX = 100;
 const INTERRUPT_WAIT_MS = 1000;
 /** Time between the ends of several nodes, at most. */
 const BETWEEN_MS_MAX = 1500;
+/** A node that returns so late after a crash of all finds that the others have elected leaders without it. */
+const LATE_MS = 25_000;
+const LOOK_MS = 100;
 
 /** Ends nodes of a cluster, and starts them again after a while. */
 export class Outages {
@@ -53,6 +56,71 @@ export class Outages {
       if (kinds.length > 1) await this.#scene.sleep(random.fraction() * BETWEEN_MS_MAX);
     }
     await Promise.all(comingBack);
+  }
+
+  /** Ends all nodes at the same moment. They return in any order, and one of them may have a new disk. */
+  async crashAll(): Promise<void> {
+    const random = this.#random;
+    const { cluster, world } = this.#scene;
+    if (random.chance(0.5)) await this.#targets.nextAcknowledgement();
+    const running = cluster.nodes.filter(({ state }) => state === "up" || state === "starting");
+    if (running.length < 2 || !this.#allows("kill")) return;
+    const { isStrict, powerLosses } = this.#plan;
+    const first = this.#targets.pick(running);
+    const second = random.pick(running.filter((node) => node !== first));
+    const losesDisk =
+      this.#plan.clusterFaults.has("lost disk") && random.chance(0.7) && this.#allowsLostDisk();
+    // Without syncs one replica has to keep what it has not written yet, and movers leave partitions with only two.
+    const losers = this.#plan.clients.movers === 0 ? [first, second] : [first];
+    const losesUnsynced = powerLosses === "one" && (losesDisk || this.#allows("power loss"));
+    world.trace.milestone("fault", "crash of all nodes");
+    world.trace.reached("crashes of all nodes");
+    for (const node of running) {
+      const mayLose = isStrict || (losesUnsynced && losers.includes(node));
+      if (node === first && losesDisk) this.#wipe(node);
+      else endNow(node, mayLose ? "power loss" : "kill");
+    }
+    const late = !losesUnsynced && !losesDisk && random.chance(0.3) ? first : undefined;
+    await Promise.all(
+      running.map(async (node) => {
+        if (node === late) await this.#scene.sleep(LATE_MS);
+        if (node === first && losesDisk) await this.#untilFenced(node);
+        await this.#comeBack(node);
+      }),
+    );
+  }
+
+  /** Ends a node, which returns with an empty disk. */
+  async loseDisk(): Promise<void> {
+    if (!this.#allowsLostDisk()) return;
+    const node = this.#targets.pick(this.#scene.cluster.nodes);
+    this.#wipe(node);
+    await this.#untilFenced(node);
+    await this.#comeBack(node);
+  }
+
+  /** All replicas are in sync, so that two others have each record. */
+  #allowsLostDisk(): boolean {
+    return whyNotWhole(this.#scene.cluster) === undefined && this.#allows("power loss");
+  }
+
+  #wipe(node: NodeUnderTest): void {
+    this.#scene.world.trace.milestone("fault", "lost disk", node.host.name);
+    this.#scene.world.trace.reached("lost disks");
+    node.loseDisk();
+  }
+
+  /**
+   * A static voter with a new disk has forgotten which metadata it had, and would vote for a node that lacks them. So it
+   * returns when all others have a record from after its end.
+   */
+  async #untilFenced(lost: NodeUnderTest): Promise<void> {
+    const { cluster, history } = this.#scene;
+    const knows = (other: NodeUnderTest): boolean =>
+      other === lost || other.node?.broker.image.brokers.get(lost.address.id)?.fenced === true;
+    while (history.violation === undefined && !cluster.nodes.every(knows)) {
+      await this.#scene.sleep(LOOK_MS);
+    }
   }
 
   /** Starts all nodes that are down. */

@@ -21,6 +21,16 @@ export interface StoredLog {
   readonly batches: readonly StoredBatch[];
 }
 
+/** The files of a partition on one node, which may be down. */
+export interface ReplicaOnDisk {
+  readonly node: number;
+  /** Counts the faults that may have taken data from the node's disk. */
+  readonly losses: number;
+  /** The first offset of its first segment. */
+  readonly logStart: number;
+  readonly batches: readonly StoredBatch[];
+}
+
 /** A consumer or streams group after a batch of committed records. Its parts are partitions, or active tasks. */
 export interface CommittedGroup {
   readonly groupId: string;
@@ -45,6 +55,19 @@ export interface CommittedMember {
 /** What the nodes of a cluster hold, read directly from them. */
 export type ClusterEvent =
   | { readonly kind: "log stored"; readonly log: StoredLog }
+  /** An acknowledged record of a topic without compaction, as a node has it below its high watermark. */
+  | {
+      readonly kind: "acknowledged record found";
+      readonly partition: string;
+      readonly offset: number;
+      readonly leaderEpoch: number;
+      readonly holder: Pick<ReplicaOnDisk, "node" | "losses">;
+    }
+  | {
+      readonly kind: "replicas read";
+      readonly partition: string;
+      readonly replicas: readonly ReplicaOnDisk[];
+    }
   /** A node knows the leader of a partition; `leader` is a node id. */
   | {
       readonly kind: "leader known";

@@ -20,6 +20,8 @@ const clusterFaultKinds = [
   "slow disk",
   "clock step",
   "full disk",
+  "crash of all nodes",
+  "lost disk",
 ] as const;
 /** The faults that a cluster of several nodes may have. */
 export type ClusterFaultKind = (typeof clusterFaultKinds)[number];
