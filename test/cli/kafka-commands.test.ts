@@ -317,3 +317,13 @@ test("a misspelt property of the console tools is refused", async () => {
   assert.equal(code, 2);
   assert.match(stderr, /there is no property "parse\.kye"\n.*did you mean: parse\.key/);
 });
+
+test("the file of --command-config is read, whatever characters its path has", async () => {
+  for (const name of ["plain.properties", "env=test.properties", "a,b.properties"]) {
+    const path = file(name, "security.protocol=NO_SUCH_PROTOCOL\n");
+    assert.match(
+      await fails(`kafka-topics --list --command-config ${path}`, 2),
+      /security\.protocol/,
+    );
+  }
+});

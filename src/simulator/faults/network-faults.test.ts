@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { pause } from "../eventually.fixture.ts";
 import type { Connection, Receiver } from "../../platform/network.ts";
 import { SimWorld } from "../sim-platform.ts";
 import { SimRandom } from "../sim-random.ts";
@@ -44,8 +45,7 @@ test("a node gets the requests whose answers are lost", async () => {
   );
   const end = new End();
   connection.start(end);
-  const sleep = (delayMs: number): Promise<void> =>
-    new Promise((resolve) => void world.clock.setTimer(delayMs, resolve));
+  const sleep = (delayMs: number): Promise<void> => pause(world.clock, delayMs);
   const losing = loseAnswers({ world, sleep }, new SimRandom(1, "test"), {
     node: "broker",
     clients: ["client"],

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { pause } from "../eventually.fixture.ts";
 import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
 import { connectTo } from "../cluster/cluster-client.fixture.ts";
 import { ClientTopic } from "../history/client-history.ts";
@@ -15,8 +16,7 @@ test("records that were neither acknowledged nor read must be copied too", () =>
     // The history has no record of the topic.
     const history = new History();
     history.clients.topics.push(new ClientTopic("orders", 1));
-    const sleep = (delayMs: number): Promise<void> =>
-      new Promise((resolve) => void world.clock.setTimer(delayMs, resolve));
+    const sleep = (delayMs: number): Promise<void> => pause(world.clock, delayMs);
     let isFinished = false;
     const finished = new CopiedRecords({ history, sleep, world }).finished(kafka).then(() => {
       isFinished = true;
