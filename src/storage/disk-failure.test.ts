@@ -237,6 +237,51 @@ test("a log that could not be created leaves no folder, whichever write has fail
   assert.deepEqual(node.failures, []);
 });
 
+const second = { topic: "orders", partition: 1 };
+
+for (const kind of ["full", "failed"] as const) {
+  for (const operation of ["name", "open", "truncate", "write"] as const) {
+    test(`a new log goes to the next directory after "${kind}" in any call of the kind "${operation}"`, async () => {
+      for (let skip = 0; ; skip++) {
+        const node = new Node();
+        await node.open({}, ["/data", "/bad", "/good"]);
+        node.host.disk.faults.plan({ operation, kind, skip, path: "/bad/orders-1" });
+        node.log = node.manager.createLog(second, { topicId: TOPIC_ID, config: logConfig() });
+        if (node.log.directory.path === "/bad") {
+          assert.ok(skip > 0, "no call has failed");
+          return;
+        }
+        assert.equal(node.log.folder, "/good/orders-1");
+        assert.equal(node.manager.logOf(second), node.log);
+        assert.equal(node.append(), ErrorCode.NONE);
+        assert.deepEqual(node.failures, kind === "full" ? [] : ["/bad"]);
+        assert.ok(!node.host.disk.files().some((path) => path.startsWith("/bad/orders-1")));
+      }
+    });
+  }
+}
+
+test("a new log passes all full directories, also for one with more logs", async () => {
+  const node = new Node();
+  await node.open({}, ["/data", "/full-1", "/full-2"]);
+  node.host.disk.faults.plan({ operation: "write", kind: "full", path: "/full", times: Infinity });
+  const log = node.manager.createLog(second, { topicId: TOPIC_ID, config: logConfig() });
+  assert.equal(log.folder, "/data/orders-1");
+});
+
+test("a new log whose directory is named waits for space there", async () => {
+  const node = new Node();
+  await node.open({}, ["/data", "/full"]);
+  const { faults } = node.host.disk;
+  const directoryId = node.manager.directories()[1]!.id!;
+  const create = (): Log =>
+    node.manager.createLog(second, { topicId: TOPIC_ID, config: logConfig(), directoryId });
+  faults.plan({ operation: "write", kind: "full", path: "/full", times: Infinity });
+  assert.throws(create, { message: /\/full.* cannot take orders-1/, retriable: true });
+  faults.clear();
+  assert.equal(create().folder, "/full/orders-1");
+});
+
 test("appends are refused while no file can be opened, and the directory stays online", async () => {
   const node = new Node();
   await node.open();

@@ -328,9 +328,9 @@ export class LogManager {
   }
 
   /**
-   * Creates an empty log, in the directory with that id or in the one with the fewest logs. Throws
-   * `LogDirectoryError` when no directory is available, or when the log may be in one that is
-   * offline.
+   * Creates an empty log, in the directory with that id or else in the one with the fewest logs
+   * that can take it. Throws `LogDirectoryError` when none can, or when the log may be in one that
+   * is offline.
    */
   createLog(
     topicPartition: TopicPartition,
@@ -345,27 +345,34 @@ export class LogManager {
     const { topic, partition } = topicPartition;
     const name = topicPartitionName(topic, partition);
     assert(!this.#logs.has(name), "the log is there already", { name });
-    const directory = this.#directoryFor(options.directoryId, options.isNew ?? true);
-    try {
-      this.#forgetNamesake(directory, name);
-      const log = createLog(this.#environment, {
-        topicPartition: { topic, partition },
-        topicId: options.topicId,
-        directory,
-        folder: `${directory.path}/${name}`,
-        config: options.config,
-      });
-      this.#logs.set(name, log);
-      return log;
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      throw new LogDirectoryError(directory.path, `cannot take ${name}: ${messageOf(error)}`, {
-        code: "LOG_DIRECTORY_UNUSABLE",
-        retriable: directory.survives(error),
-        cause: error,
-        remedy: diskProblemOf(error)?.remedy ?? "",
-      });
+    let refusal: LogDirectoryError | undefined;
+    for (const directory of this.#directoriesFor(options.directoryId, options.isNew ?? true)) {
+      try {
+        this.#forgetNamesake(directory, name);
+        const log = createLog(this.#environment, {
+          topicPartition: { topic, partition },
+          topicId: options.topicId,
+          directory,
+          folder: `${directory.path}/${name}`,
+          config: options.config,
+        });
+        this.#logs.set(name, log);
+        return log;
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error;
+        const reason = `cannot take ${name}: ${messageOf(error)}`;
+        refusal = new LogDirectoryError(directory.path, reason, {
+          code: "LOG_DIRECTORY_UNUSABLE",
+          retriable: directory.survives(error),
+          cause: error,
+          remedy: diskProblemOf(error)?.remedy ?? "",
+        });
+      }
     }
+    if (refusal !== undefined) throw refusal;
+    throw new LogDirectoryError(this.#directories.metadata.path, "no log directory is online", {
+      code: "LOG_DIRECTORY_OFFLINE",
+    });
   }
 
   /**
@@ -608,12 +615,13 @@ export class LogManager {
     await Promise.all(Array.from({ length: CLOSING_MAX }, closeNext));
   }
 
-  #directoryFor(id: Uuid | undefined, isNew: boolean): LogDirectory {
+  /** The directories that may get a new log, in the order in which they are tried. */
+  #directoriesFor(id: Uuid | undefined, isNew: boolean): LogDirectory[] {
     const { logDirs } = this.#directories;
     const online = logDirs.filter((directory) => !directory.isOffline);
     const counts = new Map(online.map((directory) => [directory, 0]));
     const named = online.find((directory) => directory.id === id);
-    if (named !== undefined) return named;
+    if (named !== undefined) return [named];
     const wasElsewhere = !isNew || (id !== undefined && !isReservedUuid(id));
     const offline = logDirs.find((directory) => directory.isOffline);
     if (wasElsewhere && offline !== undefined) {
@@ -626,11 +634,7 @@ export class LogManager {
         counts.set(directory, (counts.get(directory) ?? 0) + 1);
       }
     }
-    const [first] = online.sort((a, b) => (counts.get(a) ?? 0) - (counts.get(b) ?? 0));
-    if (first !== undefined) return first;
-    throw new LogDirectoryError(this.#directories.metadata.path, "no log directory is online", {
-      code: "LOG_DIRECTORY_OFFLINE",
-    });
+    return online.sort((a, b) => (counts.get(a) ?? 0) - (counts.get(b) ?? 0));
   }
 
   #startTasks(): void {

@@ -35,8 +35,8 @@ async function started(...records: ClusterRecord[]): Promise<ManagedReplicas> {
 }
 
 /** The disk is too full for the folder of the first partition, so many times. */
-function fillDisk({ disk }: ManagedReplicas, times: number): void {
-  disk.faults.plan({ operation: "name", path: "orders-0", kind: "full", times });
+function fillDisk({ disk }: ManagedReplicas): void {
+  disk.faults.plan({ operation: "name", path: "orders-0", kind: "full", times: Infinity });
 }
 
 test("a request for one of many new partitions does not wait for the others", async () => {
@@ -157,7 +157,7 @@ test("a partition without a replica here is unknown, or led elsewhere", async ()
 
 test("a replica that a full disk keeps from opening is refused, reported once, and tried every second", async () => {
   const host = new ManagedReplicas();
-  fillDisk(host, Infinity);
+  fillDisk(host);
   await host.apply(...topicRecords(1));
   await host.clock.advance(3 * REOPEN_MS - 1);
   host.disk.faults.clear();
@@ -177,8 +177,9 @@ for (const [event, end] of [
 ] as const satisfies readonly (readonly [string, (host: ManagedReplicas) => unknown])[]) {
   test(`a replica that could not be opened is not tried again after ${event}`, async () => {
     const host = new ManagedReplicas();
-    fillDisk(host, 1);
+    fillDisk(host);
     await host.apply(...topicRecords(1));
+    host.disk.faults.clear();
     await end(host);
     await host.clock.advance(2 * REOPEN_MS);
     assert.deepEqual([host.first, host.logs.logOf(place)], [undefined, undefined]);
