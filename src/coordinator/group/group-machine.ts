@@ -52,6 +52,14 @@ export interface ShareStateWriter {
     state: { readonly stateEpoch: number; readonly startOffset: number },
   ): Promise<ErrorCode>;
   delete(key: SharePartitionKey): Promise<ErrorCode>;
+  /** A partition without state has epoch 0 and start offset -1. */
+  summary(
+    key: SharePartitionKey,
+  ): Promise<{
+    readonly errorCode: ErrorCode;
+    readonly stateEpoch: number;
+    readonly startOffset: number;
+  }>;
 }
 
 /** Decisions about all groups of a shard. They import the machine, so they are handed to it. */

@@ -66,6 +66,7 @@ export function* groupRecordsOf(log: MemoryLog): Generator<{
 export const noShareState: ShareStateWriter = {
   initialize: () => Promise.resolve(ErrorCode.NONE),
   delete: () => Promise.resolve(ErrorCode.NONE),
+  summary: () => Promise.resolve({ errorCode: ErrorCode.NONE, stateEpoch: 1, startOffset: 0 }),
 };
 
 /** Random numbers from a seed. */

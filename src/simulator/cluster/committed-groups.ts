@@ -151,6 +151,8 @@ function emptyMachine(partition: number): GroupMachine {
   timeline.tracking = false;
   const timers = { schedule: () => undefined, cancel: () => undefined, isScheduled: () => false };
   const none = (): Promise<ErrorCode> => Promise.resolve(ErrorCode.NONE);
+  const summary = () =>
+    Promise.resolve({ errorCode: ErrorCode.NONE, stateEpoch: 1, startOffset: 0 });
   return new GroupMachine(
     { partition, timeline, timers },
     {
@@ -159,7 +161,7 @@ function emptyMachine(partition: number): GroupMachine {
       settings: defaultGroupCoordinatorSettings.groups,
       logger: silentLogger,
       lease: ENDLESS_LEASE,
-      shareState: { initialize: none, delete: none },
+      shareState: { initialize: none, delete: none, summary },
     },
     {
       onLoaded: () => undefined,

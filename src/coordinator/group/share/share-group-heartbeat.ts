@@ -14,6 +14,7 @@ import { groupTombstone, type GroupRecord } from "../group-records.ts";
 import type { GroupRequestContext } from "../group-request.ts";
 import { scheduleSession } from "../member-timers.ts";
 import { assignShared, type SharedTopic } from "./assign-shared.ts";
+import { restoreLostState } from "./lost-share-state.ts";
 import type { ShareMember } from "./share-group-records.ts";
 import type { ShareGroup } from "./share-group.ts";
 import { initializeMissing } from "./share-state-partitions.ts";
@@ -113,6 +114,7 @@ function heartbeat(
   const isSubscriptionChanged =
     known?.subscribedTopicNames.join() !== updated.subscribedTopicNames.join();
   if (isSubscriptionChanged || isOutdated(machine, group)) writeShareEpoch(machine, group, change);
+  restoreLostState(machine, group);
   initializeMissing(machine, group, change);
   assignIfDue(machine, group, change);
   const before = group.current(memberId);

@@ -1,4 +1,5 @@
 import { TimelineCell, type Timeline } from "../../runtime/timeline.ts";
+import type { SharePartitionKey } from "../../share/share-state-records.ts";
 import type { TopicPartitions } from "../consumer/topic-partitions.ts";
 import { EpochGroup } from "../epoch-group.ts";
 import type { EpochMember } from "../epoch-member.ts";
@@ -42,6 +43,8 @@ export class ShareGroup extends EpochGroup<
   compared: { readonly state: StatePartitions; readonly assignmentEpoch: number } | undefined;
   /** Partitions whose state this coordinator initializes now, as `topic id:partition`. */
   readonly initializing = new Set<string>();
+  /** Partitions whose state this coordinator has yet to look for; `undefined` before the first heartbeat. */
+  unchecked: SharePartitionKey[] | undefined;
 
   constructor(groupId: string, timeline: Timeline) {
     super(groupId, timeline);

@@ -11,7 +11,7 @@ import type { ShareGroup } from "./share-group.ts";
 export type TopicState = StatePartitions["initializedTopics"][number];
 
 /** The group has never read the partition: its leader decides where to begin. */
-const FROM_RESET = -1;
+export const FROM_RESET = -1;
 const FROM_FIRST_RECORD = 0;
 
 /** Begins to initialize the state of subscribed partitions that have none. They can be assigned afterwards. */
