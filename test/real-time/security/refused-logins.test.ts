@@ -38,7 +38,8 @@ after(async () => {
 });
 
 test("every refused login with TLS has the answer of Apache Kafka", async () => {
-  assertOutcomesOfKafka(await outcomesOf(certificateCases(target), setting));
+  // One at a time, so that the wrong password is the first refusal: the log sums up those that follow it.
+  assertOutcomesOfKafka(await outcomesOf(certificateCases(target), setting, 1));
 });
 
 test("nothing that the process printed from its start to its end contains a secret", async () => {
