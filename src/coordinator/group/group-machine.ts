@@ -53,9 +53,7 @@ export interface ShareStateWriter {
   ): Promise<ErrorCode>;
   delete(key: SharePartitionKey): Promise<ErrorCode>;
   /** A partition without state has epoch 0 and start offset -1. */
-  summary(
-    key: SharePartitionKey,
-  ): Promise<{
+  summary(key: SharePartitionKey): Promise<{
     readonly errorCode: ErrorCode;
     readonly stateEpoch: number;
     readonly startOffset: number;
