@@ -258,6 +258,16 @@ node.test("large letters go in batches that the topic takes", async (t) => {
   assert.deepEqual([sizes(topic), warnings], [[2, 1, 2], []]);
 });
 
+node.test("a large key counts like a large value", async (t) => {
+  for (let i = 0; i < 2; i++) {
+    const batch = buildBatch([{ timestamp: 0, key: Buffer.alloc(600 * KB), value: null }]);
+    await node.produce("jobs", batch, { partition: 3 });
+  }
+  const { topic, warnings, write } = await newQueue(t, { isCopied: true });
+  await write(5, 6);
+  assert.deepEqual([sizes(topic), warnings], [[1, 1], []]);
+});
+
 node.test("batches that were written do not count as failed attempts", async (t) => {
   const { topic, warnings, write } = await newQueue(t, { isCopied: true });
   planned.push(undefined, refusal, refusal, refusal, refusal);
