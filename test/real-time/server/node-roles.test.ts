@@ -8,6 +8,7 @@ import type { BrokerConfig } from "../../../src/config/broker-config.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import type { ClusterRecord } from "../../../src/metadata/cluster-record.ts";
 import { decodeClusterRecord } from "../../../src/metadata/record-codec.ts";
+import type { Timer } from "../../../src/platform/clock.ts";
 import type { Disk, DiskFile } from "../../../src/platform/disk.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import type { Platform } from "../../../src/platform/platform.ts";
@@ -54,8 +55,28 @@ function configFor(folder: string, settings: readonly string[] = []): BrokerConf
   return loadNodeConfig({ dataDirectory: folder, flags: { set } }).config;
 }
 
+/**
+ * Real files, with a time that stands still and fsyncs that take one turn of the event loop. So the speed of the machine
+ * does not decide which records share a batch, a commit or a snapshot.
+ */
+function steadyPlatform(): Platform {
+  const setTimer = (delayMs: number, fire: () => void): Timer => {
+    let isDue = delayMs <= 0;
+    nodePlatform.clock.defer(() => {
+      if (isDue) fire();
+    });
+    return { cancel: () => void (isDue = false) };
+  };
+  const clock = { ...nodePlatform.clock, monotonicMs: () => 0, setTimer };
+  return { ...nodePlatform, clock, disk: failingDisk().disk };
+}
+
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => nodePlatform.clock.defer(resolve));
+}
+
 async function start(folder: string, setup: Setup = {}): Promise<Running> {
-  const platform = setup.platform ?? nodePlatform;
+  const platform = setup.platform ?? steadyPlatform();
   const config = configFor(folder, setup.settings);
   const logManager = LogManager.open({
     platform,
@@ -316,14 +337,15 @@ test("old snapshots are deleted with the log below them, the newest one stays", 
     "metadata.log.max.record.bytes.between.snapshots=500",
     "metadata.max.retention.bytes=1",
   ];
-  const { clock } = nodePlatform;
+  const steady = steadyPlatform();
+  const { clock } = steady;
   const minutely: (() => void)[] = [];
   const setTimer: typeof clock.setTimer = (delayMs, fire) => {
     if (delayMs !== 60_000) return clock.setTimer(delayMs, fire);
     minutely.push(fire);
     return { cancel() {} };
   };
-  const setup = { settings, platform: { ...nodePlatform, clock: { ...clock, setTimer } } };
+  const setup = { settings, platform: { ...steady, clock: { ...clock, setTimer } } };
   const first = await start(folder, setup);
   for (let i = 0; i < 10; i++) await createTopic(first, `topic-${i}`);
   const snapshots = (suffix: string): string[] =>
@@ -352,7 +374,7 @@ test("when the metadata log fails, clients get NOT_CONTROLLER and the process en
   const failing = failingDisk();
   const fatal: Error[] = [];
   const running = await start(folder, {
-    platform: { ...nodePlatform, disk: failing.disk },
+    platform: { ...steadyPlatform(), disk: failing.disk },
     onFatal: (error) => fatal.push(error),
   });
   await createTopic(running, "before");
@@ -370,7 +392,7 @@ test("when the metadata log fails, clients get NOT_CONTROLLER and the process en
 test("a start needs only a few fsyncs, however many partitions there are", async (t) => {
   const folder = folderFor(t);
   const counting = failingDisk();
-  const platform = { ...nodePlatform, disk: counting.disk };
+  const platform = { ...steadyPlatform(), disk: counting.disk };
   const first = await start(folder, { platform });
   const firstSyncs = counting.syncs.splice(0);
   await createTopic(first, "many", 1000);
@@ -430,7 +452,7 @@ test("a crash in the middle of a large topic aborts it, and it can be created ag
   // An fsync that is under way fails when the crash closes the files.
   const first = await start(folder, { onFatal: () => undefined });
   createTopic(first, "large", 1200).catch(() => undefined);
-  await new Promise((resolve) => setImmediate(resolve));
+  await nextTurn();
   await abandon(first);
   assert.equal(outline(storedBatches(folder)).includes("EndTransactionRecord 0"), false);
   const second = await start(folder);
@@ -478,7 +500,8 @@ function failingDisk(): { readonly disk: Disk; readonly syncs: string[]; fail():
     truncate: (size) => file.truncate(size),
     async datasync() {
       synced(file.path);
-      await file.datasync();
+      file.datasyncNow();
+      await nextTurn();
     },
     datasyncNow() {
       synced(file.path);
@@ -500,7 +523,8 @@ function failingDisk(): { readonly disk: Disk; readonly syncs: string[]; fail():
       },
       async syncDirectoryAsync(path) {
         synced(path);
-        await disk.syncDirectoryAsync(path);
+        disk.syncDirectory(path);
+        await nextTurn();
       },
     },
   };
