@@ -8,6 +8,18 @@ export interface ComparableSchema {
   readonly text: string;
   /** The same for schemas that differ only in white space, comments and the order of attributes. */
   readonly identity: string;
+  /** The same for schemas that have the same normalized text. */
+  readonly normalizedIdentity: string;
+  /** For a descriptor of Protobuf: the identity of the text without options that Moldau stored for it at first. */
+  readonly formerIdentity?: string | undefined;
   /** The reasons why this schema cannot read what `writer` has written. */
   incompatibilities(writer: ComparableSchema): Incompatibility[];
+}
+
+/** How a schema is parsed for a registry. */
+export interface ParseOptions {
+  /** A new schema is checked strictly. Stored and imported ones need only be readable. Default true. */
+  readonly isNew?: boolean | undefined;
+  /** Whether `text` is the normalized text. Default false. */
+  readonly normalize?: boolean | undefined;
 }

@@ -1,4 +1,4 @@
-import type { ComparableSchema } from "./comparable-schema.ts";
+import type { ComparableSchema, ParseOptions } from "./comparable-schema.ts";
 import type { Incompatibility } from "./compatibility/incompatibility.ts";
 import type { CompatibilityLevel } from "./registry-client.ts";
 import { checkSchemaText, type ReferencedSchema, type SchemaType } from "./schema-format.ts";
@@ -8,6 +8,7 @@ export async function comparableSchema(
   schemaType: SchemaType,
   schema: string,
   references: readonly ReferencedSchema[],
+  _options: ParseOptions = {},
 ): Promise<ComparableSchema> {
   checkSchemaText(schema);
   switch (schemaType) {

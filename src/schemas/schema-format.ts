@@ -24,6 +24,16 @@ export interface ReferencedSchema {
   readonly schema: string;
 }
 
+/** How a program wants to get messages. */
+export interface Reading {
+  /** The program's own schema. Values have its fields, names and defaults, whichever version wrote them. */
+  readonly reader?: MessageSchema | undefined;
+  /** For Protobuf: the reader's message type, if it has none with the name of the writer's. */
+  readonly message?: string | undefined;
+  /** Whether timestamps of Avro and Protobuf are read as `Date`. */
+  readonly dates?: boolean | undefined;
+}
+
 /** A schema that can encode and decode messages. */
 export interface MessageSchema {
   readonly schemaType: SchemaType;
@@ -31,7 +41,7 @@ export interface MessageSchema {
    * Decodes a message without its prefix. Returns values as JSON has them, besides `Buffer` for bytes of Avro and
    * `bigint` for numbers beyond 2^53. `messageIndexes` are for Protobuf alone.
    */
-  decode(bytes: Buffer, messageIndexes?: readonly number[]): unknown;
+  decode(bytes: Buffer, messageIndexes?: readonly number[], reading?: Reading): unknown;
   /** Whether the JSON of a message may have a word that its bytes do not have: see `addedWords`. */
   addsWord(word: string): boolean;
   /** Encodes a value of that form, or throws a `SchemaProblem` with the place that does not fit. */

@@ -20,6 +20,7 @@ export function comparableAvro(
     schemaType: "AVRO",
     text,
     identity: orderedJson(text),
+    normalizedIdentity: orderedJson(text),
     incompatibilities: (writer) => avroIncompatibilities(node, nodes.get(writer)!),
   };
   nodes.set(comparable, node);

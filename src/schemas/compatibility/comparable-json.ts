@@ -19,6 +19,7 @@ export async function comparableJson(
     schemaType: "JSON",
     text,
     identity: orderedJson(text),
+    normalizedIdentity: orderedJson(text),
     incompatibilities: (writer) => jsonIncompatibilities(document, documents.get(writer)!),
   };
   documents.set(comparable, document);

@@ -18,6 +18,7 @@ export function comparableProtobuf(
     // Descriptors are stored as text, which people and other registries can read.
     text: descriptorIn(schema) === undefined ? schema : identity,
     identity,
+    normalizedIdentity: identity,
     incompatibilities: (writer) => protobufIncompatibilities(file, files.get(writer)!),
   };
   files.set(comparable, file);
