@@ -33,7 +33,10 @@ export interface NodeListeners {
   readonly controllers: readonly Listener[];
   /** The addresses in responses to clients. */
   readonly advertised: readonly Listener[];
-  /** The addresses of `controllers` for other nodes. The host is empty if no setting names one. */
+  /**
+   * The addresses of `controllers` for other nodes. A first listener without a host has the address of this node in
+   * `controller.quorum.voters`, as in Kafka. The host is empty if no setting names one.
+   */
   readonly advertisedControllers: readonly Listener[];
   /** Name of the listener between brokers; on a broker it is one of `advertised`. */
   readonly interBroker: string;
@@ -104,6 +107,8 @@ export function isWholeCluster(config: BrokerConfig): boolean {
   return hasBothRoles && otherControllerAddresses(config).length === 0;
 }
 
+/** Hosts at which a node can listen, but to which nobody can connect. */
+export const EVERY_INTERFACE: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
 export const LOCAL_HOSTS: ReadonlySet<string> = new Set(["localhost", "127.0.0.1", "::1"]);
 
 /** Everything that is wrong with the listeners and the quorum of a configuration. */
@@ -157,11 +162,20 @@ function readListeners(config: BrokerConfig, report: Report): NodeListeners {
     advertised: advertised.filter((listener) => !isController(listener)),
     advertisedControllers: all.filter(isController).map((listener) => {
       const address = advertised.find(({ name }) => name === listener.name) ?? listener;
-      return address.host === "0.0.0.0" ? { ...address, host: "" } : address;
+      if (!EVERY_INTERFACE.has(address.host)) return address;
+      const isFirst = listener.name === controllerNames[0];
+      return { ...address, host: "", ...(isFirst ? ownVoterAddress(config) : {}) };
     }),
     interBroker: (byName ?? config.get("security.inter.broker.protocol")).toUpperCase(),
     controllerNames,
   };
+}
+
+/** The address of this node in `controller.quorum.voters`, if others can connect to it. */
+function ownVoterAddress(config: BrokerConfig): { host: string; port: number } | undefined {
+  const own = quorumVotersOf(config).find(({ id }) => id === config.nodeId);
+  if (own === undefined || own.port === 0 || EVERY_INTERFACE.has(own.host)) return undefined;
+  return { host: own.host, port: own.port };
 }
 
 function reportUnmapped(name: string, setting: BrokerSettingName, report: Report): void {

@@ -3,6 +3,7 @@ import { type BrokerConfig } from "./broker-config.ts";
 import { type BrokerSettingName } from "./settings/broker-settings.ts";
 import { type ConfigProblem } from "./config-error.ts";
 import {
+  EVERY_INTERFACE,
   LOCAL_HOSTS,
   nodeListeners,
   otherControllerAddresses,
@@ -94,8 +95,6 @@ function checkAddresses(voters: readonly QuorumVoter[], report: Report): void {
     addresses.set(address, id);
   }
 }
-
-const EVERY_INTERFACE: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
 
 /** The address between brokers, if it leads to this machine only although there are controllers on others. */
 export function unreachableListener(config: BrokerConfig): string | undefined {

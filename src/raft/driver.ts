@@ -229,6 +229,12 @@ export class RaftDriver<T> implements AnsweringReplica {
     return this.#raft.leaderView().leaderEndpoints;
   }
 
+  /** Whether this node leads, or the leader of its epoch has answered a fetch. */
+  get hasReachedLeader(): boolean {
+    const { state } = this.#raft;
+    return state.kind === "leader" || (state.kind === "follower" && state.hasFetched);
+  }
+
   /** Records below can no longer be lost; 0 before that is known. */
   get highWatermark(): number {
     return this.#raft.highWatermark ?? 0;

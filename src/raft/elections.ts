@@ -287,13 +287,18 @@ export class Elections {
     return state.kind === "unattached" || state.kind === "candidate";
   }
 
-  /** The addresses of a leader: those that a message names, or else those in the voter set. */
+  /**
+   * The addresses of a leader. Those of a static voter are in `controller.quorum.voters`, whatever the leader calls itself.
+   * The entry of a dynamic voter may be outdated, so the addresses in a message come first.
+   */
   #endpointsOf(
     leaderId: number | undefined,
     named: readonly VoterEndpoint[],
   ): readonly VoterEndpoint[] {
-    if (named.length > 0) return named;
-    return this.#voters.voters.voters.find(({ id }) => id === leaderId)?.endpoints ?? [];
+    const { voters, kraftVersion } = this.#voters;
+    const known = voters.voters.find(({ id }) => id === leaderId)?.endpoints ?? [];
+    const isStatic = kraftVersion === 0 && known.length > 0;
+    return isStatic || named.length === 0 ? known : named;
   }
 
   // ---- transitions

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { nodeListeners } from "../config/listeners.ts";
 import { loadNodeConfig, type NodeFlags } from "../config/node-config.ts";
 import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
+import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { startNode } from "./node.ts";
@@ -35,4 +37,37 @@ test("listeners without a host advertise the machine's name, as in Apache Kafka"
 
 test("a node without settings listens on the loopback address only", async () => {
   assert.equal(await toldHost({ port: 0 }), "127.0.0.1");
+});
+
+test("a controller's listener without a host advertises the node's address among the static voters", () => {
+  const advertised = (listener: string): string[] => {
+    const set = [
+      "process.roles=controller",
+      "node.id=2",
+      "controller.listener.names=CONTROLLER",
+      "controller.quorum.voters=1@one:9093,2@two:19093",
+      `listeners=CONTROLLER://${listener}`,
+    ];
+    const { config } = loadNodeConfig({ dataDirectory: "/data", flags: { set } });
+    return nodeListeners(config).advertisedControllers.map(({ host, port }) => `${host}:${port}`);
+  };
+  for (const host of ["", "0.0.0.0", "[::]"]) {
+    assert.deepEqual(advertised(`${host}:9093`), ["two:19093"]);
+  }
+  assert.deepEqual(advertised("own:9093"), ["own:9093"]);
+});
+
+test("static voters are reached at their addresses in controller.quorum.voters, whatever they call themselves", () => {
+  const cluster = new SimulatedCluster({ roles: "broker,controller" });
+  const run = async (): Promise<void> => {
+    const own = (id: number): string[] => [
+      `advertised.listeners=PLAINTEXT://node-${id}:9092,CONTROLLER://machine-${id}:9093`,
+    ];
+    await Promise.all([1, 2, 3].map((id) => cluster.start(id, { own: own(id) })));
+    for (const node of cluster.running) {
+      assert.equal(await cluster.createTopic(node, `through-${node.nodeId}`), "NONE");
+    }
+    await Promise.all(cluster.running.map((node) => node.close()));
+  };
+  return cluster.world.clock.wait(run());
 });

@@ -22,7 +22,6 @@ import {
   isWholeCluster,
   nodeListeners,
   otherControllerAddresses,
-  quorumVotersOf,
   SECURITY_PROTOCOLS,
   type Listener as ListenerSetting,
   type NodeListeners,
@@ -70,6 +69,7 @@ import { tokenVerifierOf } from "./security/listener-tokens.ts";
 import { ListenerTls } from "./security/listener-tls.ts";
 import { SaslAuthenticator } from "./security/sasl-authenticator.ts";
 import { nodeSecurityOf, type NodeSecurity } from "./security/node-security.ts";
+import { joinNotice } from "./join-notice.ts";
 import { NodeRoles } from "./node-roles.ts";
 import { brokerWatchOf, otherControllersOf } from "./other-controllers.ts";
 import { controllerRoutes } from "./controller-routes.ts";
@@ -334,9 +334,9 @@ class Node implements RunningNode {
     const { signal } = this.#options;
     const stop = (): void => roles.lifecycle?.stop();
     signal?.addEventListener("abort", stop);
-    const { platform, logger } = this.#options;
+    const { platform, logger, config } = this.#options;
     const notice = platform.clock.setTimer(JOIN_NOTICE_MS, () =>
-      logger.warn(this.#joinNotice(roles)),
+      logger.warn(joinNotice(config, roles.quorum)),
     );
     try {
       await roles.join();
@@ -345,22 +345,6 @@ class Node implements RunningNode {
       signal?.removeEventListener("abort", stop);
     }
     this.#checkAborted();
-  }
-
-  /** What the start waits for. */
-  #joinNotice({ quorum }: NodeRoles): string {
-    const { leaderId } = quorum.driver;
-    if (leaderId !== undefined) {
-      return `waiting until controller ${leaderId} accepts this broker; another process may have node.id ${this.nodeId}`;
-    }
-    const { config } = this.#options;
-    const voters = quorumVotersOf(config).map(({ id, host, port }) => `${id}@${host}:${port}`);
-    if (voters.length > 0) {
-      const majority = Math.floor(voters.length / 2) + 1;
-      return `waiting for an active controller, which takes ${majority} of ${voters.length}: ${voters.join(", ")}`;
-    }
-    const others = otherControllerAddresses(config).map(({ host, port }) => `${host}:${port}`);
-    return `waiting for an active controller at ${others.join(", ")}; the first one is formatted with --standalone`;
   }
 
   #serve(broker: Broker, kind: ListenerKind): void {

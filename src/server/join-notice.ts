@@ -1,0 +1,29 @@
+import type { BrokerConfig } from "../config/broker-config.ts";
+import { otherControllerAddresses, quorumVotersOf } from "../config/listeners.ts";
+import type { QuorumMember } from "../controller/quorum-member.ts";
+import { addressText } from "../wire/address.ts";
+
+/** Says what a broker that has not joined its cluster yet waits for, as far as this node can see it. */
+export function joinNotice(config: BrokerConfig, { driver, image }: QuorumMember): string {
+  const { leaderId, leaderEndpoints, hasReachedLeader } = driver;
+  if (leaderId === undefined) return withoutLeader(config);
+  if (!hasReachedLeader) {
+    const addresses = leaderEndpoints.map(addressText).join(", ") || "an unknown address";
+    return `waiting for controller ${leaderId}, which has not answered at ${addresses}`;
+  }
+  const waiting = `waiting until controller ${leaderId} accepts this broker`;
+  const registered = image.brokers.get(config.nodeId);
+  if (registered === undefined || registered.fenced) return waiting;
+  const addresses = registered.endpoints.map(addressText).join(", ");
+  return `${waiting}; the session of an earlier process with node.id ${config.nodeId}, at ${addresses}, has not ended`;
+}
+
+function withoutLeader(config: BrokerConfig): string {
+  const voters = quorumVotersOf(config).map(({ id, host, port }) => `${id}@${host}:${port}`);
+  if (voters.length > 0) {
+    const majority = Math.floor(voters.length / 2) + 1;
+    return `waiting for an active controller, which takes ${majority} of ${voters.length}: ${voters.join(", ")}`;
+  }
+  const others = otherControllerAddresses(config).map(addressText);
+  return `waiting for an active controller at ${others.join(", ")}; the first one is formatted with --standalone`;
+}
