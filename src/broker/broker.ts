@@ -11,6 +11,7 @@ import type { Network } from "../platform/network.ts";
 import type { ConnectionSecurity } from "../wire/authentication.ts";
 import type { Random } from "../platform/random.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
+import type { LogDirectory } from "../storage/directories/log-directory.ts";
 import type { LogManager } from "../storage/log-manager.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { ControllerChannel } from "./controller/controller-channel.ts";
@@ -134,6 +135,7 @@ export class Broker implements BrokerParts {
       ...options,
       replication: this.#replication,
       directories: {
+        refused: (replica, directory) => this.#directories.refused(replica, directory),
         update: (partition) => {
           this.#directories.update(partition);
           this.replicaMoves.resume(partition);
@@ -145,6 +147,9 @@ export class Broker implements BrokerParts {
       },
       onLeadership: (changes) => this.#coordinate(changes),
     });
+    for (const directory of this.logManager.directories()) {
+      directory.spaceListeners.add(() => this.#reportReplicasIn(directory));
+    }
     this.responses = new TurnQueue(clock, () => undefined);
     this.fetchSessions = new FetchSessions(
       config.get("max.incremental.fetch.session.cache.slots"),
@@ -231,6 +236,12 @@ export class Broker implements BrokerParts {
     this.config.applyDynamic("", image.configsOf(BROKER, ""));
     const own = String(this.nodeId);
     this.config.applyDynamic(own, image.configsOf(BROKER, own));
+  }
+
+  #reportReplicasIn(directory: LogDirectory): void {
+    for (const partition of this.replicas.partitions()) {
+      if (partition.log.directory === directory) this.#directories.update(partition);
+    }
   }
 
   async #allocateProducerIds(): Promise<ProducerIdBlock | undefined> {

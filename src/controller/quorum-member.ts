@@ -112,6 +112,23 @@ export class QuorumMember {
         },
       ),
     );
+    this.#stepDownWhenFull();
+  }
+
+  /**
+   * An active controller with a full disk creates no topics, so another one should lead. It steps down only once each
+   * time that the disk fills up, because the disks of the others may be full too.
+   */
+  #stepDownWhenFull(): void {
+    const directory = this.#options.logManager.metadataDirectory;
+    let hasSteppedDown = false;
+    directory.spaceListeners.add(() => {
+      if (!directory.isFull) hasSteppedDown = false;
+      else if (!hasSteppedDown && this.driver.isLeader) {
+        hasSteppedDown = true;
+        this.driver.stepDown("its disk is full");
+      }
+    });
   }
 
   /**

@@ -47,3 +47,14 @@ export function isReservedUuid(uuid: Uuid): boolean {
   if (bytes === undefined) return false;
   return bytes.readBigUInt64BE(0) === 0n && bytes.readBigUInt64BE(8) < BigInt(RESERVED_IDS);
 }
+
+/**
+ * The id under which a broker reports replicas in a log directory while that is full: the directory's id with all bits
+ * inverted. No broker registers it, so every controller takes these replicas for offline (KIP-858). Applied to its own
+ * result, the function gives the directory's id again.
+ */
+export function fullDirectoryId(id: Uuid): Uuid {
+  const bytes = Buffer.from(id, "base64url");
+  for (const [index, byte] of bytes.entries()) bytes[index] = ~byte;
+  return readUuid(bytes, 0);
+}

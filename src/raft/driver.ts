@@ -404,6 +404,15 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#letGo();
   }
 
+  /** Lets another voter lead, if this node leads and there is one. */
+  stepDown(reason: string): void {
+    this.#events.run(() => {
+      if (this.#closed || !this.isLeader || this.voters.isOnlyVoter(this.#options.self)) return;
+      this.#raft.resign(this.#clock.monotonicMs(), reason);
+      this.#pump();
+    });
+  }
+
   /** A leader tells the other voters that it stops, so they elect the next one without a timeout. */
   async #handOver(): Promise<void> {
     if (!this.isLeader || this.#options.peers === undefined) return;

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../config/log-config.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
+import { pause } from "../simulator/eventually.fixture.ts";
+import { idempotent } from "./producers/producer-batches.fixture.ts";
 import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
 import { SimTrace } from "../simulator/sim-trace.ts";
 import { silentLogger } from "../logging/logger.ts";
@@ -463,4 +465,64 @@ test("consumers that keep up are served without a read of the disk", async () =>
     next();
     assert.equal(offset, log.logEndOffset);
   }
+});
+
+for (const isKnown of [true, false]) {
+  test(`batches behind one that a full disk refused get its error until it is written (${isKnown ? "known" : "new"} producer)`, async () => {
+    const node = new Node();
+    await node.open();
+    const append = (batch: Buffer): number =>
+      node.log.appendAsLeader(Buffer.from(batch), 0, client).errorCode;
+    const first = isKnown ? 1 : 0;
+    const [stored, large, small] = [
+      idempotent(0),
+      idempotent(first, { count: 1000 }),
+      idempotent(first + 1000),
+    ];
+    if (isKnown) assert.equal(append(stored), ErrorCode.NONE);
+    const { disk } = node.host;
+    const { capacityBytes } = disk;
+    disk.capacityBytes = disk.usedBytes + 4096;
+    assert.equal(append(large), ErrorCode.KAFKA_STORAGE_ERROR);
+    assert.equal(append(small), ErrorCode.KAFKA_STORAGE_ERROR);
+    if (isKnown) assert.equal(append(stored), ErrorCode.NONE, "a repeated batch");
+    disk.capacityBytes = capacityBytes;
+    assert.equal(append(small), ErrorCode.KAFKA_STORAGE_ERROR);
+    assert.equal(append(idempotent(0, { producerId: 8 })), ErrorCode.NONE);
+    assert.deepEqual([append(large), append(small)], [ErrorCode.NONE, ErrorCode.NONE]);
+    assert.equal(append(idempotent(5000)), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    await node.world.clock.wait(node.manager.close());
+  });
+}
+
+test("a directory counts as full until it has enough space, and longer each time that it fills up again", async () => {
+  const node = new Node();
+  await node.open();
+  const { clock } = node.world;
+  const { disk } = node.host;
+  const { capacityBytes } = disk;
+  const { directory } = node.log;
+  const wait = (durationMs: number): Promise<void> => clock.wait(pause(clock, durationMs));
+  const fill = async (): Promise<void> => {
+    disk.capacityBytes = disk.usedBytes;
+    assert.equal(node.append(8), ErrorCode.KAFKA_STORAGE_ERROR);
+    await wait(100);
+    assert.equal(directory.isFull, true);
+  };
+  const seconds: number[] = [];
+  for (let round = 0; round < 6; round++) {
+    await fill();
+    disk.capacityBytes = capacityBytes;
+    let waited = 0;
+    for (; directory.isFull; waited++) await wait(1000);
+    seconds.push(waited);
+    await wait(1000);
+  }
+  assert.deepEqual(seconds, [1, 2, 4, 8, 16, 16]);
+  await fill();
+  disk.capacityBytes += SPACE_RESERVE_BYTES / 2;
+  await wait(20_000);
+  assert.equal(directory.isFull, true);
+  disk.capacityBytes = capacityBytes;
+  await clock.wait(node.manager.close());
 });

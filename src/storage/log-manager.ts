@@ -1,7 +1,7 @@
 import { assert } from "../core/assert.ts";
 import { messageOf } from "../core/errors.ts";
 import { topicPartitionName, type TopicPartition } from "../core/topic-partition.ts";
-import { isReservedUuid, METADATA_TOPIC_ID, type Uuid } from "../core/uuid.ts";
+import { fullDirectoryId, isReservedUuid, METADATA_TOPIC_ID, type Uuid } from "../core/uuid.ts";
 import type { LogConfig } from "../config/log-config.ts";
 import { DiskError, type Disk } from "../platform/disk.ts";
 import { diskProblemOf, isDiskFull } from "../platform/disk-problem.ts";
@@ -19,6 +19,7 @@ import {
   FUTURE_FOLDER_SUFFIX,
   uniqueOf,
 } from "./file-names.ts";
+import { checkpointed, CHECKPOINTS, type CheckpointKind } from "./directories/checkpoint-kinds.ts";
 import { chooseLog, MOVED_FILE } from "./directories/duplicate-logs.ts";
 import { GroupCommit } from "./flushing/group-commit.ts";
 import {
@@ -114,6 +115,7 @@ export class LogManager {
     this.#shortage = new DiskShortage({
       clock: platform.clock,
       logger,
+      disk,
       makeSpace: (directory) => this.#makeSpace(directory),
     });
     this.#backgroundFlush = new BackgroundFlush(bounds.unflushedBytes);
@@ -189,6 +191,12 @@ export class LogManager {
    */
   releaseMetadataSpace(): (() => void) | undefined {
     return this.#releaseSpace(this.metadataDirectory);
+  }
+
+  /** Whether the metadata log cannot grow: its disk is full, and nothing is reserved any more. */
+  get isMetadataSpaceUsedUp(): boolean {
+    const directory = this.metadataDirectory;
+    return directory.isFull && this.#reserves.get(directory)?.isUsedUp === true;
   }
 
   /** Reserves the space for a full disk now, unless the start needs it. */
@@ -533,7 +541,7 @@ export class LogManager {
 
   /** Deletes files after a delay, or at once when the disk is full. */
   #removeLater(directory: LogDirectory, paths: readonly string[], delayMs: number): void {
-    this.#remover.removeLater(directory, paths, this.#shortage.isFull(directory) ? 0 : delayMs);
+    this.#remover.removeLater(directory, paths, this.#shortage.isShort(directory) ? 0 : delayMs);
   }
 
   /** Writes the checkpoint files. */
@@ -620,7 +628,8 @@ export class LogManager {
     const { logDirs } = this.#directories;
     const online = logDirs.filter((directory) => !directory.isOffline);
     const counts = new Map(online.map((directory) => [directory, 0]));
-    const named = online.find((directory) => directory.id === id);
+    const ids = id === undefined ? [id] : [id, fullDirectoryId(id)];
+    const named = online.find((directory) => ids.includes(directory.id));
     if (named !== undefined) return [named];
     const wasElsewhere = !isNew || (id !== undefined && !isReservedUuid(id));
     const offline = logDirs.find((directory) => directory.isOffline);
@@ -634,7 +643,9 @@ export class LogManager {
         counts.set(directory, (counts.get(directory) ?? 0) + 1);
       }
     }
-    return online.sort((a, b) => (counts.get(a) ?? 0) - (counts.get(b) ?? 0));
+    return online.sort(
+      (a, b) => Number(a.isFull) - Number(b.isFull) || (counts.get(a) ?? 0) - (counts.get(b) ?? 0),
+    );
   }
 
   #startTasks(): void {
@@ -761,24 +772,3 @@ export class LogManager {
     }
   }
 }
-
-type CheckpointKind = "recoveryPoints" | "logStartOffsets" | "highWatermarks";
-
-const CHECKPOINTS: readonly CheckpointKind[] = [
-  "recoveryPoints",
-  "logStartOffsets",
-  "highWatermarks",
-];
-
-/**
- * The entry of a log in each checkpoint file. The log start is written only when it is within a
- * segment.
- */
-const checkpointed: Readonly<Record<CheckpointKind, (log: Log) => number | undefined>> = {
-  recoveryPoints: (log) => log.safeRecoveryPoint,
-  logStartOffsets: (log) => {
-    const first = log.segments[0]?.baseOffset ?? 0;
-    return log.logStartOffset > first ? log.logStartOffset : undefined;
-  },
-  highWatermarks: (log) => log.highWatermark,
-};

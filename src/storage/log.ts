@@ -253,18 +253,35 @@ export class Log implements TopicPartition {
     if (this.isOffline) return this.#offlineAppend();
     const prepared = this.#validator.prepare(batches, options);
     if (!Buffer.isBuffer(prepared)) return prepared;
-    const duplicate = this.#producers.check(prepared, options.origin);
-    if (duplicate !== undefined) return duplicate;
+    const answer = this.#producers.check(prepared, options.origin);
+    const isClient = options.origin === "client";
+    if (isClient && this.#waitsForDisk(prepared, answer)) {
+      const message = `cannot append to ${this.name}: the disk has refused an earlier batch`;
+      return refused(ErrorCode.KAFKA_STORAGE_ERROR, message);
+    }
+    if (answer !== undefined) return answer;
     const firstOffset = this.#logEndOffset;
     const facts = stampAll(prepared, firstOffset, leaderEpoch);
     const refusal = this.#write(prepared, facts, options.nowMs);
+    if (isClient && refusal?.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
+      this.#producers.unwritten.refused(prepared, this.#environment.clock);
+    }
     if (refusal !== undefined) return refusal;
+    if (isClient) this.#producers.unwritten.written(prepared);
     if (this.#epochs.latestEpoch !== leaderEpoch) {
       this.#guard(undefined, () => this.#epochs.assign(leaderEpoch, firstOffset));
     }
     const isAppendTime =
       options.origin !== "raft" && this.#config.messageTimestampType === "LogAppendTime";
     return accepted(facts, isAppendTime ? options.nowMs : -1, this.#afterAppend(facts));
+  }
+
+  /** Whether a client's batch may follow one that the disk has refused. `answer` is that of the producer state. */
+  #waitsForDisk(batch: Buffer, answer: AppendResult | undefined): boolean {
+    const isAhead = answer?.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    if (isAhead && this.directory.isFull) return true;
+    if (answer !== undefined && !isAhead) return false;
+    return this.#producers.unwritten.holdsBack(batch, this.#environment.clock);
   }
 
   /**

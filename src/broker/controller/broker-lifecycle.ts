@@ -275,7 +275,8 @@ export class BrokerLifecycle {
       brokerId: nodeId,
       brokerEpoch: this.#brokerEpoch,
       currentMetadataOffset: metadata().provenance.offset,
-      wantFence: false,
+      // A broker that cannot store the metadata would lead and answer by outdated ones.
+      wantFence: this.#timer !== undefined && this.#options.logManager.isMetadataSpaceUsedUp,
       wantShutDown: false,
       offlineLogDirs: this.#logDirs(true),
       cordonedLogDirs: null,

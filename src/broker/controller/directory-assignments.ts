@@ -1,6 +1,11 @@
 import { assignReplicasToDirs } from "../../controller/decisions/assign-replicas-to-dirs.ts";
 import { supports } from "../../metadata/features.ts";
-import type { Uuid } from "../../core/uuid.ts";
+import { isDirectoryOnline } from "../../controller/rules/election-rules.ts";
+import { isActive } from "../../controller/rules/decision.ts";
+import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
+import { fullDirectoryId, type Uuid } from "../../core/uuid.ts";
+import type { PartitionImage } from "../../metadata/image.ts";
+import { NO_LEADER } from "../../metadata/partition-image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
@@ -8,6 +13,7 @@ import type {
   AssignReplicasToDirsRequest,
   AssignReplicasToDirsResponse,
 } from "../../protocol/messages/assign-replicas-to-dirs.ts";
+import type { LogDirectory } from "../../storage/directories/log-directory.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { backoffMs } from "../../wire/backoff.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
@@ -27,14 +33,25 @@ export interface DirectoryAssignmentsOptions {
   readonly controller: ControllerChannel;
 }
 
+type Replica = TopicPartition & { readonly topicId: Uuid };
+
+/** A replica, and the id of the directory to report for it. */
+type Assignment = readonly [Replica, Uuid];
+
 /**
  * Reports to the controller in which log directories this broker keeps its replicas, where the metadata say something
  * else (KIP-858). With that the controller knows which partitions a failed directory takes away.
+ *
+ * Replicas in a full directory are reported under its {@link fullDirectoryId}, so that the controller takes their
+ * leaderships and removes them from the in-sync replicas. They are reported under the real id again when there is space,
+ * or when their partition has no other leader.
  */
 export class DirectoryAssignments {
   readonly #options: DirectoryAssignmentsOptions;
-  /** To report, with the directories. */
-  readonly #waiting = new Map<Partition, Uuid>();
+  /** To report, by the names of the partitions. */
+  readonly #waiting = new Map<string, Assignment>();
+  /** Replicas that were last reported as full. */
+  readonly #withdrawn = new WeakSet<Partition>();
   #isSending = false;
   #failures = 0;
   #timer: Timer | undefined;
@@ -44,28 +61,71 @@ export class DirectoryAssignments {
     this.#options = options;
   }
 
-  /** A replica was opened or moved, or the metadata of its partition have changed. */
+  /** A replica was opened or moved, the metadata of its partition have changed, or the space of its directory was checked. */
   update(partition: Partition): void {
-    const { nodeId, metadata, clock } = this.#options;
-    const { id } = partition.log.directory;
-    const { metadataVersion } = metadata.image.features;
-    const state = metadata.image.partition(partition.topic, partition.partition);
-    const isKnown = id === undefined || state?.directories[state.replicas.indexOf(nodeId)] === id;
+    const { id, isFull } = partition.log.directory;
+    const state = this.#stateOf(partition);
+    if (state === undefined || id === undefined || partition.isOffline) {
+      this.remove(partition);
+    } else if (isFull && this.#hasOtherLeader(state)) {
+      this.#withdrawn.add(partition);
+      this.#withdraw(partition, state, id);
+    } else if (this.#assignedIn(state) !== id) {
+      this.#report(partition, id);
+    } else if (this.#withdrawn.delete(partition) && state.leader === NO_LEADER) {
+      // Apache Kafka's controller elects by the directories from before a report, so it needs a second one.
+      this.#report(partition, id);
+    } else this.remove(partition);
+  }
+
+  /** The log of a new replica could not be created in this directory. */
+  refused(replica: Replica, { id, isFull }: LogDirectory): void {
+    const state = this.#stateOf(replica);
+    if (state === undefined || id === undefined || !isFull) return;
+    if (this.#hasOtherLeader(state)) this.#withdraw(replica, state, id);
+  }
+
+  remove(replica: TopicPartition): void {
+    this.#waiting.delete(nameOf(replica));
+  }
+
+  /** `undefined` if the cluster keeps no directories. */
+  #stateOf({ topicId, partition }: Replica): PartitionImage | undefined {
+    const { image } = this.#options.metadata;
+    const { metadataVersion } = image.features;
     const canReport =
       metadataVersion !== undefined && supports(metadataVersion, "directoryAssignment");
-    if (isKnown || !canReport || partition.isOffline) {
-      this.#waiting.delete(partition);
-      return;
-    }
-    this.#waiting.set(partition, id);
+    return canReport ? image.topicById(topicId)?.partitions[partition] : undefined;
+  }
+
+  #assignedIn({ directories, replicas }: PartitionImage): Uuid | undefined {
+    return directories[replicas.indexOf(this.#options.nodeId)];
+  }
+
+  /** Whether another broker leads the partition, or can be elected at once. */
+  #hasOtherLeader(state: PartitionImage): boolean {
+    const { nodeId, metadata } = this.#options;
+    const { image } = metadata;
+    if (state.leader !== nodeId) return state.leader !== NO_LEADER;
+    return state.isr.some(
+      (id) => id !== nodeId && isActive(image, id) && isDirectoryOnline(image, state, id),
+    );
+  }
+
+  #withdraw(replica: Replica, state: PartitionImage, directoryId: Uuid): void {
+    const id = fullDirectoryId(directoryId);
+    // A leader may have added the replica again, because of its last fetch.
+    const isDone = this.#assignedIn(state) === id && !state.isr.includes(this.#options.nodeId);
+    if (isDone) this.remove(replica);
+    else this.#report(replica, id);
+  }
+
+  #report(replica: Replica, id: Uuid): void {
+    this.#waiting.set(nameOf(replica), [replica, id]);
     if (this.#isSending || this.#isClosed) return;
     this.#isSending = true;
     // With the other replicas of the same change.
-    clock.defer(() => void this.#send());
-  }
-
-  remove(partition: Partition): void {
-    this.#waiting.delete(partition);
+    this.#options.clock.defer(() => void this.#send());
   }
 
   close(): void {
@@ -76,7 +136,7 @@ export class DirectoryAssignments {
   async #send(): Promise<void> {
     const { nodeId, metadata, controller, random, clock } = this.#options;
     while (this.#waiting.size > 0 && !this.#isClosed) {
-      const sent = [...this.#waiting].slice(0, REPLICAS_PER_REQUEST_MAX);
+      const sent = [...this.#waiting.values()].slice(0, REPLICAS_PER_REQUEST_MAX);
       const { errorCode, directories } = await controller.send(assignReplicasToDirs, {
         brokerId: nodeId,
         brokerEpoch: metadata.image.brokers.get(nodeId)?.epoch ?? -1,
@@ -84,8 +144,8 @@ export class DirectoryAssignments {
       });
       if (errorCode === ErrorCode.NONE) {
         this.#failures = 0;
-        for (const [partition, id] of sent) {
-          if (this.#waiting.get(partition) === id) this.#waiting.delete(partition);
+        for (const [replica, id] of sent) {
+          if (this.#waiting.get(nameOf(replica))?.[1] === id) this.#waiting.delete(nameOf(replica));
         }
         this.#reportRefusals(directories);
         continue;
@@ -113,8 +173,12 @@ export class DirectoryAssignments {
   }
 }
 
+function nameOf({ topic, partition }: TopicPartition): string {
+  return topicPartitionName(topic, partition);
+}
+
 function directoriesOf(
-  replicas: readonly (readonly [Partition, Uuid])[],
+  replicas: readonly Assignment[],
 ): AssignReplicasToDirsRequest["directories"] {
   const directories = new Map<Uuid, Map<Uuid, { partitionIndex: number }[]>>();
   for (const [{ topicId, partition }, id] of replicas) {

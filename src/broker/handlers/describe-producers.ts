@@ -14,7 +14,7 @@ type Parts = Uses<"replicas">;
 type TopicAnswer = NonNullable<DescribeProducersResponseInput["topics"]>[number];
 type PartitionAnswer = NonNullable<TopicAnswer["partitions"]>[number];
 
-/** DescribeProducers, version 0 (KIP-664): who has written to a partition lately. */
+/** DescribeProducers, version 0 (KIP-664): who has written to a partition lately, as its leader or a follower knows it. */
 function handle(
   request: DescribeProducersRequest,
   _context: RequestContext,
@@ -37,7 +37,7 @@ function describe(broker: Parts, topic: string, partitionIndex: number): Partiti
         : broker.replicas.missingReplicaError(topic, partitionIndex);
     return { partitionIndex, errorCode };
   }
-  const errorCode = partition.checkLeader(-1);
+  const errorCode = partition.checkReplica(-1);
   if (errorCode !== ErrorCode.NONE) return { partitionIndex, errorCode };
   return {
     partitionIndex,

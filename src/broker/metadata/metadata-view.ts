@@ -1,4 +1,5 @@
 import type { FeaturesView } from "../../controller/quorum-member.ts";
+import { isDirectoryOnline } from "../../controller/rules/election-rules.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { MetadataImage, PartitionImage, TopicImage } from "../../metadata/image.ts";
 
@@ -52,9 +53,14 @@ export class MetadataView implements ClusterMetadata {
     return nodes;
   }
 
-  /** The replicas on brokers that are fenced or not registered. */
+  /** The replicas on brokers that are fenced or not registered, and those in directories that are offline or full. */
   offlineReplicas(partition: PartitionImage): number[] {
-    const { brokers } = this.image;
-    return partition.replicas.filter((id) => brokers.get(id)?.fenced !== false);
+    const { image } = this;
+    return partition.replicas.filter((id) => {
+      const broker = image.brokers.get(id);
+      if (broker?.fenced !== false) return true;
+      // Brokers register no directories in clusters that keep none.
+      return broker.logDirs.length > 0 && !isDirectoryOnline(image, partition, id);
+    });
   }
 }

@@ -1,5 +1,5 @@
 import { MoldauError } from "../../core/errors.ts";
-import { topicPartitionName } from "../../core/topic-partition.ts";
+import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import { DIRECTORY_UNASSIGNED, type Uuid } from "../../core/uuid.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
@@ -7,6 +7,8 @@ import { logConfigOf, type LogConfig } from "../../config/log-config.ts";
 import { ConfigResourceType, type MetadataImage, type TopicImage } from "../../metadata/image.ts";
 import type { MetadataDelta } from "../../metadata/delta.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
+import type { LogDirectory } from "../../storage/directories/log-directory.ts";
+import { LogDirectoryError } from "../../storage/storage-error.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
 import type { Logger } from "../../logging/logger.ts";
@@ -26,6 +28,8 @@ const PREFERRED_DIRECTORIES_MAX = 10_000;
 
 /** Reports the log directories of replicas. */
 export interface ReplicaDirectories {
+  /** The log of a new replica could not be created in this directory. */
+  refused?(replica: UnopenedReplica, directory: LogDirectory): void;
   update(partition: Partition): void;
   remove(partition: Partition): void;
 }
@@ -48,9 +52,8 @@ export interface ReplicaManagerOptions {
  */
 const REOPEN_INTERVAL_MS = 1000;
 
-interface UnopenedReplica {
+export interface UnopenedReplica extends TopicPartition {
   readonly topicId: Uuid;
-  readonly partition: number;
 }
 
 /** The partitions that this broker leads now, and those that it led before. */
@@ -269,11 +272,20 @@ export class ReplicaManager {
       return partition;
     } catch (error) {
       if (!(error instanceof MoldauError)) throw error;
-      if (!this.#unopened.has(name)) logger.error(`cannot open ${name}: ${error.message}`);
-      this.#unopened.set(name, { topicId: topic.id, partition: index });
-      this.#reopenTimer ??= clock.setTimer(REOPEN_INTERVAL_MS, () => this.#reopen());
+      this.#openLater({ ...topicPartition, topicId: topic.id }, error);
       return undefined;
     }
+  }
+
+  #openLater(replica: UnopenedReplica, error: MoldauError): void {
+    const { logManager, logger, clock, directories } = this.#options;
+    const name = topicPartitionName(replica.topic, replica.partition);
+    if (!this.#unopened.has(name)) logger.error(`cannot open ${name}: ${error.message}`);
+    this.#unopened.set(name, replica);
+    this.#reopenTimer ??= clock.setTimer(REOPEN_INTERVAL_MS, () => this.#reopen());
+    if (!(error instanceof LogDirectoryError) || !error.retriable) return;
+    const directory = logManager.directories().find(({ path }) => path === error.path);
+    if (directory !== undefined) directories.refused?.(replica, directory);
   }
 
   #reopen(): void {

@@ -1,3 +1,5 @@
+import { isDirectoryFull } from "../../controller/rules/election-rules.ts";
+import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { Partition } from "../partition/partition.ts";
@@ -53,9 +55,12 @@ export class BrokerReplication implements Replication {
   }
 
   /** A broker that has registered again since its fetch may have an empty disk, and would lose every record as a leader (KIP-903). */
-  isEligible(brokerId: number, brokerEpoch: number): boolean {
-    const broker = this.#metadata.image.brokers.get(brokerId);
+  isEligible(brokerId: number, brokerEpoch: number, partition?: TopicPartition): boolean {
+    const { image } = this.#metadata;
+    const broker = image.brokers.get(brokerId);
     if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false;
+    const state = partition && image.partition(partition.topic, partition.partition);
+    if (state !== undefined && isDirectoryFull(image, state, brokerId)) return false;
     return brokerEpoch === -1 || brokerEpoch === broker.epoch;
   }
 

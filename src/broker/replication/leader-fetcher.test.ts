@@ -92,7 +92,7 @@ for (const [behaviour, answer, { epochs, highWatermark, pauseMs, warning }] of a
     assert.deepEqual([epochsOf(partition.log), partition.highWatermark], [epochs, highWatermark]);
     const { atMs, wanted } = await leader.next();
     assert.deepEqual([atMs, wanted], [pauseMs, [`0@${epochs.length}`]]);
-    const line = `warn: follower of broker 2: cannot append to orders-0: ${warning}`;
+    const line = `warn: follower of broker 2: cannot append to orders-0 at offset 3: ${warning}`;
     assert.deepEqual(host.lines, warning === undefined ? [] : [line]);
   });
 }
@@ -217,7 +217,7 @@ test("removing a former replica of a partition leaves the present one", async ()
 });
 
 const found = (offset: number, errorCode: number = ErrorCode.NONE) => [
-  { name: "orders", partitions: [{ offset, errorCode }] },
+  { name: "orders", partitions: [{ partitionIndex: 4, offset, errorCode }] },
 ];
 // The follower's log ends at 3.
 for (const [behaviour, start, end, fetchOffset, pauseMs] of [

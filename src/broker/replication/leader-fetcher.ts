@@ -41,8 +41,21 @@ const FIRST_PAUSE_MS = 20;
 /** How long replicas wait before they look again whether they are still throttled. */
 const THROTTLED_PAUSE_MS = 100;
 
+/** How often replicas in a full directory look whether it has space again, and where the leader's log starts. */
+const FULL_PAUSE_MS = 1000;
+
 /** How long a fetch that waits may keep new partitions waiting. One that brings records has ended by then. */
 const INTERRUPT_MS = 20;
+
+/** Errors of a leader that end when it and its follower have the same metadata. */
+const passing: ReadonlySet<number> = new Set([
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.INCONSISTENT_TOPIC_ID,
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.UNKNOWN_LEADER_EPOCH,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+]);
 
 export interface FetcherOptions {
   /** This broker. */
@@ -69,6 +82,8 @@ interface Followed {
   failures: number;
   /** Infinite when only new metadata can help. */
   retryAtMs: number;
+  /** The last warning about it; the same one is not logged again until a fetch has succeeded. */
+  warning?: string | undefined;
 }
 
 /**
@@ -152,6 +167,7 @@ export class LeaderFetcher {
   async #run(): Promise<void> {
     while (!this.#isClosed && this.#followed.size > 0) {
       await this.#flushAppended();
+      await this.#pauseFull();
       const due = this.#due();
       this.#removeUnflushed(due);
       const hasThrottled = this.#removeThrottled(due);
@@ -163,13 +179,37 @@ export class LeaderFetcher {
     this.#disconnect();
   }
 
-  #due(): Map<string, Followed> {
+  #due({ areFull } = { areFull: false }): Map<string, Followed> {
     const nowMs = this.#options.clock.monotonicMs();
     const due = new Map<string, Followed>();
     for (const [key, followed] of this.#followed) {
-      if (followed.retryAtMs <= nowMs && !followed.partition.isOffline) due.set(key, followed);
+      if (followed.retryAtMs > nowMs || followed.partition.isOffline) continue;
+      if (followed.partition.log.directory.isFull === areFull) due.set(key, followed);
     }
     return due;
+  }
+
+  /**
+   * Replicas in a full directory do not fetch, because a leader would take those that have all records for in sync. They
+   * only follow the start of the leader's log, so that deleted records free space here too.
+   */
+  async #pauseFull(): Promise<void> {
+    const full = this.#due({ areFull: true });
+    if (full.size === 0) return;
+    const retryAtMs = this.#options.clock.monotonicMs() + FULL_PAUSE_MS;
+    for (const followed of full.values()) followed.retryAtMs = retryAtMs;
+    try {
+      const starts = await this.#leaderOffsets(await this.#connect(), full.values(), EARLIEST);
+      for (const [key, followed] of full) {
+        const { log } = followed.partition;
+        const start = starts.get(log.name);
+        if (start === undefined || this.#followed.get(key) !== followed) continue;
+        log.advanceLogStartOffset(Math.min(start, log.highWatermark));
+      }
+    } catch (thrown) {
+      if (!(thrown instanceof WireError)) throw thrown;
+      this.#disconnect();
+    }
   }
 
   /**
@@ -333,6 +373,7 @@ export class LeaderFetcher {
       // With a fenced epoch the leader has newer metadata than this broker, which will get them too.
       if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) followed.retryAtMs = Infinity;
       else this.#postpone(followed);
+      if (!passing.has(errorCode)) this.#warnOnce(followed, "cannot fetch", errorCode);
       return;
     }
     if (divergingEpoch.epoch >= 0 || divergingEpoch.endOffset >= 0) {
@@ -342,8 +383,10 @@ export class LeaderFetcher {
     if (records !== null && records.length > 0) {
       const appended = appendFetched(partition, records, this.#options.clock.nowMs());
       if (appended !== ErrorCode.NONE) {
-        const name = topicPartitionName(partition.topic, partition.partition);
-        this.#warn(`cannot append to ${name}: ${errorName(appended)}`);
+        // The log directory reports its own problems, once for all partitions.
+        if (appended !== ErrorCode.KAFKA_STORAGE_ERROR) {
+          this.#warnOnce(followed, "cannot append to", appended);
+        }
         this.#postpone(followed);
         return;
       }
@@ -351,6 +394,7 @@ export class LeaderFetcher {
       if (quota.isThrottled(partition)) quota.record(records.length);
     }
     followed.failures = 0;
+    followed.warning = undefined;
     partition.followLeader(answer);
   }
 
@@ -376,8 +420,9 @@ export class LeaderFetcher {
         if (answer.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) continue;
         const followed = this.#current(topicId, answer, due);
         if (followed === undefined) continue;
-        const end = await this.#leaderOffset(connection, followed, LATEST);
-        const start = await this.#leaderOffset(connection, followed, EARLIEST);
+        const { name } = followed.partition.log;
+        const end = (await this.#leaderOffsets(connection, [followed], LATEST)).get(name);
+        const start = (await this.#leaderOffsets(connection, [followed], EARLIEST)).get(name);
         if (this.#current(topicId, answer, due) === undefined) continue;
         if (start === undefined || end === undefined) this.#postpone(followed);
         else if (!moveIntoRange(followed.partition.log, { start, end })) this.#postpone(followed);
@@ -385,24 +430,42 @@ export class LeaderFetcher {
     }
   }
 
-  async #leaderOffset(
+  /** The offsets that the leader names, by the names of the partitions. */
+  async #leaderOffsets(
     connection: BrokerConnection,
-    { partition, leaderEpoch }: Followed,
+    wanted: Iterable<Followed>,
     timestamp: number,
-  ): Promise<number | undefined> {
-    const wanted = {
-      partitionIndex: partition.partition,
-      currentLeaderEpoch: leaderEpoch,
-      timestamp,
-    };
+  ): Promise<Map<string, number>> {
+    const byTopic = Map.groupBy(wanted, ({ partition }) => partition.topic);
+    const topics = Array.from(byTopic, ([name, followed]) => ({
+      name,
+      partitions: followed.map(({ partition, leaderEpoch }) => ({
+        partitionIndex: partition.partition,
+        currentLeaderEpoch: leaderEpoch,
+        timestamp,
+      })),
+    }));
     const { config, nodeId } = this.#options;
     const response = await connection.request(
       listOffsetsCall,
-      { replicaId: nodeId, topics: [{ name: partition.topic, partitions: [wanted] }] },
+      { replicaId: nodeId, topics },
       { timeoutMs: config.get("replica.socket.timeout.ms") },
     );
-    const found = response.topics[0]?.partitions[0];
-    return found?.errorCode === ErrorCode.NONE && found.offset >= 0 ? found.offset : undefined;
+    const offsets = new Map<string, number>();
+    for (const { name, partitions } of response.topics) {
+      for (const { partitionIndex, errorCode, offset } of partitions) {
+        if (errorCode !== ErrorCode.NONE || offset < 0) continue;
+        offsets.set(topicPartitionName(name, partitionIndex), offset);
+      }
+    }
+    return offsets;
+  }
+
+  #warnOnce(followed: Followed, what: string, errorCode: number): void {
+    const { name, logEndOffset } = followed.partition.log;
+    const warning = `${what} ${name} at offset ${logEndOffset}: ${errorName(errorCode)}`;
+    if (warning !== followed.warning) this.#warn(warning);
+    followed.warning = warning;
   }
 
   #warn(message: string): void {

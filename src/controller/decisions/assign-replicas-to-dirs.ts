@@ -1,6 +1,7 @@
-import type { Uuid } from "../../core/uuid.ts";
+import { fullDirectoryId, type Uuid } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { recordVersionsAt, supports } from "../../metadata/features.ts";
+import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   assignReplicasToDirsRequest,
@@ -11,8 +12,13 @@ import {
 import type { ControllerApi } from "../rules/controller-api.ts";
 import { metadataVersionOf, type ControllerState, type Decision } from "../rules/decision.ts";
 import { remoteCall } from "../rules/remote-call.ts";
-import { electionRulesOf, isAcceptableLeader, isDirectoryOnline } from "../rules/election-rules.ts";
-import { emptyChange, partitionChange } from "../rules/partition-change.ts";
+import {
+  electionRulesOf,
+  isAcceptableLeader,
+  isDirectoryFull,
+  isDirectoryOnline,
+} from "../rules/election-rules.ts";
+import { emptyChange, partitionChange, type PartitionChange } from "../rules/partition-change.ts";
 
 export const assignReplicasToDirs: ControllerApi<
   AssignReplicasToDirsRequest,
@@ -26,7 +32,7 @@ export const assignReplicasToDirs: ControllerApi<
 
 /**
  * AssignReplicasToDirs (KIP-858): the directories in which a broker keeps its replicas. A replica in a directory that has
- * failed meanwhile is out of sync.
+ * failed meanwhile is out of sync. So is one in a directory that is full, unless no other replica can lead.
  */
 export function decideAssignReplicasToDirs(
   state: ControllerState,
@@ -75,12 +81,17 @@ function assign(
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const place = partition.replicas.indexOf(brokerId);
   if (place < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  if (partition.directories[place] === directoryId) return undefined;
-  const isOnline = state.image.brokers.get(brokerId)?.logDirs.includes(directoryId) === true;
+  const logDirs = state.image.brokers.get(brokerId)?.logDirs ?? [];
+  const isOnline = logDirs.includes(directoryId);
+  const isFull = logDirs.includes(fullDirectoryId(directoryId));
+  const wasFull = isDirectoryFull(state.image, partition, brokerId);
+  const mustLeave = isFull && partition.isr.includes(brokerId);
+  if (partition.directories[place] === directoryId && !mustLeave) return undefined;
   // The directory that had the records is gone, so this is a new log. From this record on nothing else tells the two apart,
   // and its clean election would empty the other replicas.
   const isNew =
-    isOnline &&
+    (isOnline || isFull) &&
+    !wasFull &&
     partition.leader !== brokerId &&
     !isDirectoryOnline(state.image, partition, brokerId);
   const rules = electionRulesOf(state, topic.name);
@@ -88,22 +99,26 @@ function assign(
   // Without eligible leader replicas the last one stays in sync, so it keeps its lost directory until a recovery.
   const isLastInSync = !rules.elrEnabled && targetIsr.length === 0;
   if (isNew && isLastInSync && partition.replicas.length > 1) return undefined;
-  const lost =
-    isOnline && !isNew
-      ? undefined
-      : partitionChange({
-          topicId,
-          partitionId: partitionIndex,
-          partition,
-          rules,
-          targetIsr,
-          uncleanShutdown: isNew ? [brokerId] : [],
-          isAcceptableLeader: (id) => id !== brokerId && isAcceptableLeader(state, partition, id),
-        });
-  const value = {
-    ...(lost?.value ?? emptyChange(topicId, partitionIndex)),
-    directories: partition.directories.with(place, directoryId),
-  };
+  const directories = partition.directories.with(place, directoryId);
+  const intent = { topicId, partitionId: partitionIndex, partition, rules };
+  let change: PartitionChange | undefined;
+  if (!isOnline || isNew) {
+    change = partitionChange({
+      ...intent,
+      targetIsr,
+      uncleanShutdown: isNew ? [brokerId] : [],
+      isAcceptableLeader: (id) => id !== brokerId && isAcceptableLeader(state, partition, id),
+    });
+  } else if (wasFull && partition.leader === NO_LEADER) {
+    const after = { ...partition, directories };
+    change = partitionChange({
+      ...intent,
+      isAcceptableLeader: (id) => isAcceptableLeader(state, after, id),
+    });
+  }
+  // A leader with a full disk still serves consumers, which is better than no leader.
+  if (isFull && change?.value.leader === NO_LEADER) return undefined;
+  const value = { ...(change?.value ?? emptyChange(topicId, partitionIndex)), directories };
   if (isNew && partition.lastKnownElr.includes(brokerId)) value.lastKnownElr = [];
   const version = recordVersionsAt(metadataVersionOf(state.image)).partitionChange;
   return { kind: "PartitionChangeRecord", version, value };

@@ -2,6 +2,7 @@ import {
   DIRECTORY_LOST,
   DIRECTORY_MIGRATING,
   DIRECTORY_UNASSIGNED,
+  fullDirectoryId,
   type Uuid,
 } from "../../core/uuid.ts";
 import type { MetadataImage, PartitionImage } from "../../metadata/image.ts";
@@ -58,6 +59,18 @@ export function isDirectoryOnline(
 ): boolean {
   const directory = partition.directories[partition.replicas.indexOf(brokerId)];
   return isOnline(directory, image.brokers.get(brokerId)?.logDirs ?? []);
+}
+
+/** Whether the broker has reported that the directory of its replica is full. The replica still has its records. */
+export function isDirectoryFull(
+  image: MetadataImage,
+  partition: PartitionImage,
+  brokerId: number,
+): boolean {
+  const directory = partition.directories[partition.replicas.indexOf(brokerId)];
+  const logDirs = image.brokers.get(brokerId)?.logDirs ?? [];
+  if (directory === undefined || logDirs.includes(directory)) return false;
+  return logDirs.includes(fullDirectoryId(directory));
 }
 
 /** A replica without an assigned directory gets one that is online (KIP-858). */

@@ -39,6 +39,10 @@ export class LogDirectory {
   isLoaded = false;
   /** Called for every operation that failed for a temporary reason. */
   onShortage: ((error: unknown) => void) | undefined;
+  /** Whether the disk has refused a write for lack of space, and has not had enough space since. */
+  isFull = false;
+  /** Called about once a second while the directory {@link isFull}, and once when that ends. */
+  readonly spaceListeners = new Set<() => void>();
   #failure: { readonly cause: unknown } | undefined;
 
   private constructor(

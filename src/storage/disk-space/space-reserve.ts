@@ -31,6 +31,11 @@ export class SpaceReserve {
     return this.#disk.space(this.#directory).freeBytes < SPACE_RESERVE_BYTES;
   }
 
+  /** Whether all of the reserved space has been given away. */
+  get isUsedUp(): boolean {
+    return (this.#disk.status(this.#path)?.sizeBytes ?? 0) === 0;
+  }
+
   /** Frees the space if the disk is almost full. */
   release(): void {
     if (this.isNeeded) this.#disk.remove(this.#path);

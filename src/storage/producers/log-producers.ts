@@ -13,6 +13,7 @@ import { BatchScan } from "../segments/batch-scan.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import type { ProducerSnapshots } from "./producer-snapshot.ts";
 import { ProducerState } from "./producer-state.ts";
+import { UnwrittenBatches } from "./unwritten-batches.ts";
 import { DamagedFileError } from "../storage-error.ts";
 
 /** Segments by rising base offset. */
@@ -23,6 +24,7 @@ export interface SegmentList {
 /** The producer state of a log, and its snapshot files. */
 export class LogProducers {
   readonly state = new ProducerState();
+  readonly unwritten = new UnwrittenBatches();
   readonly snapshots: ProducerSnapshots;
   readonly #logger: Logger;
   readonly #now: () => number;

@@ -1,0 +1,22 @@
+import type { Log } from "../log.ts";
+
+export type CheckpointKind = "recoveryPoints" | "logStartOffsets" | "highWatermarks";
+
+export const CHECKPOINTS: readonly CheckpointKind[] = [
+  "recoveryPoints",
+  "logStartOffsets",
+  "highWatermarks",
+];
+
+/**
+ * The entry of a log in each checkpoint file. The log start is written only when it is within a
+ * segment.
+ */
+export const checkpointed: Readonly<Record<CheckpointKind, (log: Log) => number | undefined>> = {
+  recoveryPoints: (log) => log.safeRecoveryPoint,
+  logStartOffsets: (log) => {
+    const first = log.segments[0]?.baseOffset ?? 0;
+    return log.logStartOffset > first ? log.logStartOffset : undefined;
+  },
+  highWatermarks: (log) => log.highWatermark,
+};

@@ -1,0 +1,58 @@
+import type { Clock } from "../../platform/clock.ts";
+import {
+  baseSequenceAt,
+  NO_PRODUCER_ID,
+  producerEpochAt,
+  producerIdAt,
+} from "../../records/record-batch.ts";
+
+/** A producer that has not sent its batch again within this time has given it up. */
+const REMEMBERED_MS = 30_000;
+/** Producers of one log that are remembered. */
+const PRODUCERS_MAX = 1000;
+/** Sequence numbers begin at 0 again after this many. */
+const SEQUENCES = 2 ** 31;
+
+interface UnwrittenBatch {
+  readonly producerEpoch: number;
+  readonly baseSequence: number;
+  readonly atMs: number;
+}
+
+/**
+ * The first batch of each producer that the disk has refused. The batches behind it get the same error until it is
+ * written. If they got OUT_OF_ORDER_SEQUENCE_NUMBER, the producer would take a new epoch, and send batches again that
+ * other partitions have stored already. If they were written, as those of an unknown producer are, the order would be lost.
+ */
+export class UnwrittenBatches {
+  /** By producer id, the oldest first. */
+  readonly #batches = new Map<number, UnwrittenBatch>();
+
+  /** The disk has refused a batch that {@link holdsBack} has let through. */
+  refused(batch: Buffer, clock: Clock): void {
+    const producerId = producerIdAt(batch, 0);
+    if (producerId <= NO_PRODUCER_ID) return;
+    this.#batches.delete(producerId);
+    this.#batches.set(producerId, {
+      producerEpoch: producerEpochAt(batch, 0),
+      baseSequence: baseSequenceAt(batch, 0),
+      atMs: clock.monotonicMs(),
+    });
+    const [oldest] = this.#batches.keys();
+    if (this.#batches.size > PRODUCERS_MAX && oldest !== undefined) this.#batches.delete(oldest);
+  }
+
+  written(batch: Buffer): void {
+    if (this.#batches.size > 0) this.#batches.delete(producerIdAt(batch, 0));
+  }
+
+  /** Whether an earlier batch of the same producer has yet to be written. */
+  holdsBack(batch: Buffer, clock: Clock): boolean {
+    if (this.#batches.size === 0) return false;
+    const first = this.#batches.get(producerIdAt(batch, 0));
+    if (first?.producerEpoch !== producerEpochAt(batch, 0)) return false;
+    const distance = (baseSequenceAt(batch, 0) - first.baseSequence + SEQUENCES) % SEQUENCES;
+    const isBehind = distance > 0 && distance < SEQUENCES / 2;
+    return isBehind && clock.monotonicMs() - first.atMs < REMEMBERED_MS;
+  }
+}
