@@ -1,3 +1,4 @@
+import type { HttpCaller } from "../../platform/http.ts";
 import type { Pem, TlsOptions } from "../../platform/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { SaslOptions } from "../../security/sasl/sasl-options.ts";
@@ -17,7 +18,10 @@ import {
 import { declareOptions, unionOf } from "../options/options.ts";
 
 /** What a client needs of the platform. */
-export type ClientPlatform = Pick<Platform, "clock" | "network" | "random">;
+export interface ClientPlatform extends Pick<Platform, "clock" | "network" | "random"> {
+  /** Carries the requests of codecs to schema registries instead of the machine's network. The test kit sets it. */
+  readonly registryHttp?: HttpCaller | undefined;
+}
 
 /** Options of every call on the cluster. */
 export const callFields = {

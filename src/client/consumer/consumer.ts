@@ -121,7 +121,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     options: ConsumeOptions = {},
     parts: ConsumerParts = {},
   ) {
-    const selection = new TopicSelection(topics);
+    const selection = new TopicSelection(topics, cluster.platform);
     const resolved = resolveOptions(options, cluster.rack);
     const metrics = cluster.metrics.addConsumer(resolved.group, resolved.instanceId);
     this.#core = new ConsumerCore(cluster, selection, resolved, metrics);

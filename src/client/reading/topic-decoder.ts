@@ -1,6 +1,7 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
+import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import { RecordError } from "../errors.ts";
-import { decodeAtOf, type Codec } from "../topics/codec.ts";
+import { codecAt, decodeAtOf, type Codec } from "../topics/codec.ts";
 import type { AnyTopic, HeaderShape } from "../topics/topic.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 
@@ -42,9 +43,9 @@ export class TopicDecoder {
   readonly #headers: readonly (readonly [name: string, kind: HeaderShape[string]])[];
   readonly #allowsNull: boolean;
 
-  constructor(topic: AnyTopic) {
-    this.#key = keyDecoder(topic.key);
-    this.#value = valueDecoder(topic.value);
+  constructor(topic: AnyTopic, platform?: ClientPlatform) {
+    this.#key = keyDecoder(codecAt(topic.key, platform));
+    this.#value = valueDecoder(codecAt(topic.value, platform));
     this.#headers = Object.entries(topic.headers);
     this.#allowsNull = topic.config["cleanup.policy"]?.includes("compact") === true;
   }

@@ -1,3 +1,4 @@
+import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import { clientError, type KafkaError } from "../errors.ts";
 import type { Subscription } from "../group/membership.ts";
 import { checkTopicName, type AnyTopic, type Topic } from "../topics/topic.ts";
@@ -27,7 +28,7 @@ export class TopicSelection {
   readonly #decoders = new Map<string, TopicDecoder>();
 
   /** Throws a `KafkaError` `INVALID_ARGUMENT` without a topic, or if one is repeated. */
-  constructor(topics: TopicsToRead) {
+  constructor(topics: TopicsToRead, platform?: ClientPlatform) {
     if (topics instanceof RegExp) {
       // The flags g and y would make the result depend on earlier calls.
       this.#pattern = new RegExp(topics.source, topics.flags.replace(/[gy]/g, ""));
@@ -39,7 +40,7 @@ export class TopicSelection {
     for (const topic of list) {
       const name = typeof topic === "string" ? topic : topic.name;
       if (typeof topic === "string") checkTopicName(name);
-      else this.#decoders.set(name, new TopicDecoder(topic));
+      else this.#decoders.set(name, new TopicDecoder(topic, platform));
       if (names.includes(name)) throw invalid(`topic ${name} is listed twice`);
       names.push(name);
     }

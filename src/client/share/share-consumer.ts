@@ -82,7 +82,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     options: ShareOptions,
     parts: { readonly kept?: KeptConsumers | undefined } = {},
   ) {
-    const selection = new TopicSelection(topics);
+    const selection = new TopicSelection(topics, cluster.platform);
     if (selection.names === undefined) {
       const message = "a share group reads topics by name, not by a pattern";
       throw clientError("INVALID_ARGUMENT", message);

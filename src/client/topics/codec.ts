@@ -1,5 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { MoldauError } from "../../core/errors.ts";
+import type { ClientPlatform } from "../cluster/cluster-options.ts";
 
 /**
  * Converts keys or values to bytes and back. Both methods may throw any error that describes the problem: producer and
@@ -21,6 +22,8 @@ export interface Codec<In, Out = In> {
   readonly schemaHeader?: string;
   /** Returns the codec for the keys or values of one topic, if it depends on the topic. `topic()` calls it. */
   forTopic?(topic: string, part: "key" | "value"): Codec<never, unknown>;
+  /** Returns the codec for the producers and consumers of a client, if it uses the client's clock or network. */
+  forClient?(platform: ClientPlatform): Codec<never, unknown>;
 }
 
 /** Codecs without arguments, by name. */
@@ -233,6 +236,14 @@ export function codecFor(
 ): Codec<never, unknown> {
   const codec = codecOf(like);
   return codec.forTopic?.(topic, part) ?? codec;
+}
+
+/** The codec that a client uses. */
+export function codecAt(
+  codec: Codec<never, unknown>,
+  platform: ClientPlatform | undefined,
+): Codec<never, unknown> {
+  return platform === undefined ? codec : (codec.forClient?.(platform) ?? codec);
 }
 
 /** Returns the codec with this name. Throws `MoldauError` for an unknown name. */

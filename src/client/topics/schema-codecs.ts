@@ -1,3 +1,4 @@
+import type { HttpCaller } from "../../platform/http.ts";
 import { nodeHttp } from "../../platform/node/http.ts";
 import { RegistryClient, type RegistryOptions } from "../../schemas/registry-client.ts";
 import type { SchemaReference, SchemaText, SchemaType } from "../../schemas/schema-format.ts";
@@ -74,15 +75,17 @@ export function jsonSchema<T = unknown>(options: SchemaCodecOptions): Codec<T> {
   return schemaCodec<T>("json-schema", "JSON", options);
 }
 
-const serdes = new Map<string, SchemaSerde>();
+const serdesByHttp = new WeakMap<HttpCaller, Map<string, SchemaSerde>>();
 
 /** Codecs for the same registry share its schemas. */
-function serdeFor(registry: string | RegistryOptions): SchemaSerde {
+function serdeFor(registry: string | RegistryOptions, http: HttpCaller): SchemaSerde {
+  const serdes = serdesByHttp.get(http) ?? new Map<string, SchemaSerde>();
+  serdesByHttp.set(http, serdes);
   const options = typeof registry === "string" ? { url: registry } : registry;
   const key = JSON.stringify(options);
   let serde = serdes.get(key);
   if (serde === undefined) {
-    serde = new SchemaSerde(new RegistryClient(options, nodeHttp));
+    serde = new SchemaSerde(new RegistryClient(options, http));
     serdes.set(key, serde);
   }
   return serde;
@@ -94,8 +97,27 @@ function schemaCodec<T>(
   options: SchemaCodecOptions,
 ): Codec<T> {
   const read = schemaCodecOptions.read(options);
-  const serde = serdeFor(read.registry);
   const forTopic = (topic: string | undefined, part: "key" | "value"): Codec<T> => {
+    // Two test brokers in one process have other ids for the same schema.
+    const codecs = new WeakMap<HttpCaller, Codec<T>>();
+    const through = (http: HttpCaller): Codec<T> => {
+      let codec = codecs.get(http);
+      if (codec === undefined) {
+        codec = withSerde(serdeFor(read.registry, http), topic, part);
+        codecs.set(http, codec);
+      }
+      return codec;
+    };
+    return {
+      ...through(nodeHttp),
+      forClient: ({ registryHttp }) => through(registryHttp ?? nodeHttp),
+    };
+  };
+  const withSerde = (
+    serde: SchemaSerde,
+    topic: string | undefined,
+    part: "key" | "value",
+  ): Codec<T> => {
     let writing: WritingSchema | undefined;
     let loading: Promise<WritingSchema> | undefined;
     return {

@@ -236,8 +236,8 @@ export class ProducerEngine {
     const { fatal } = this.#identities;
     if (fatal !== undefined) throw fatal;
     checkRecordFields(record);
-    const key = encodeKey(topic, record.key);
-    const value = encodeValue(topic, record.value);
+    const key = encodeKey(topic, record.key, this.#cluster.platform);
+    const value = encodeValue(topic, record.value, this.#cluster.platform);
     const headers = encodeHeaders(topic, record);
     const { partition, timestamp = this.#nowMs() } = record;
     if (record.timestamp !== undefined) checkTimestamp(record.timestamp);

@@ -1,5 +1,6 @@
 import type { NewField, NewHeader } from "../../../records/build.ts";
-import { codecOf, NotRaw, type Codec } from "../../topics/codec.ts";
+import type { ClientPlatform } from "../../cluster/cluster-options.ts";
+import { codecAt, codecOf, NotRaw, type Codec } from "../../topics/codec.ts";
 import { headersToWrite } from "../../topics/headers.ts";
 import { encodeFailed } from "./producer-error.ts";
 import type { TopicLike, UntypedRecord } from "./producer-record.ts";
@@ -13,17 +14,21 @@ const bytesCodec: unknown = codecOf("bytes");
 export type EncodedField = NewField | Promise<NewField>;
 
 /** Encodes the key of a record. Throws or rejects with `ENCODE_FAILED`. */
-export function encodeKey(topic: TopicLike, key: unknown): EncodedField {
+export function encodeKey(topic: TopicLike, key: unknown, platform: ClientPlatform): EncodedField {
   if (key === null || key === undefined) return null;
   if (typeof topic === "string") return rawField(topic, "key", key);
-  return typedField(topic.name, "key", topic.key, key);
+  return typedField(topic.name, "key", codecAt(topic.key, platform), key);
 }
 
 /** Encodes the value of a record. Throws or rejects with `ENCODE_FAILED`. */
-export function encodeValue(topic: TopicLike, value: unknown): EncodedField {
+export function encodeValue(
+  topic: TopicLike,
+  value: unknown,
+  platform: ClientPlatform,
+): EncodedField {
   if (value === null) return null;
   if (typeof topic === "string") return rawField(topic, "value", value);
-  return typedField(topic.name, "value", topic.value, value);
+  return typedField(topic.name, "value", codecAt(topic.value, platform), value);
 }
 
 /** Encodes the headers of a record: declared ones and others. Throws `ENCODE_FAILED`. */
