@@ -9,8 +9,13 @@ test("the test kit starts its nodes with the host, without loading the console o
   const reached = new Set(["src/testing/index.ts"]);
   for (const path of reached) {
     const text = readFileSync(join(root, path), "utf8");
-    for (const { target } of importsOf({ path, text })) reached.add(target);
+    for (const { target } of importsOf({ path, text })) {
+      // It is loaded by the option schemaRegistry.
+      if (target !== "src/testing/test-registry.ts") reached.add(target);
+    }
   }
+  const kit = readFileSync(join(root, "src/testing/test-broker.ts"), "utf8");
+  assert.doesNotMatch(kit, /^import (?!type ).*test-registry/m);
   assert.ok(reached.has("src/host/hosted-node.ts"));
   assert.deepEqual(
     [...reached].filter((path) => /^src\/(?:cli|console|registry|host\/console)\//.test(path)),

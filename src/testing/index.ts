@@ -8,4 +8,6 @@ export {
   type TestClientOptions,
   type TestClock,
 } from "./test-broker.ts";
+export type { TestRegistry, TestSchemaOptions } from "./test-registry.ts";
+export type { TestAcl, TestUser } from "./test-users.ts";
 export type { CreateOptions, TopicView } from "./topic-view.ts";

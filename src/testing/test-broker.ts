@@ -4,7 +4,7 @@ import type { ClientPlatform } from "../client/cluster/cluster.ts";
 import { clusterOptions } from "../client/cluster/cluster-options.ts";
 import { Kafka } from "../client/kafka.ts";
 import type { Named, TypeOf } from "../client/options/kind.ts";
-import { duration, oneOf, settings, text, whole } from "../client/options/kinds.ts";
+import { anyOf, duration, flag, oneOf, settings, text, whole } from "../client/options/kinds.ts";
 import { declareOptions, without } from "../client/options/options.ts";
 import type { TopicLike } from "../client/producer/records/producer-record.ts";
 import { MoldauError } from "../core/errors.ts";
@@ -19,14 +19,16 @@ import { SimProcessClock } from "../simulator/sim-clock.ts";
 import { SimNetwork } from "../simulator/sim-network.ts";
 import { SimProcessLife } from "../simulator/sim-process-life.ts";
 import { SimRandom } from "../simulator/sim-random.ts";
-import { createLogger, LOG_LEVELS } from "../logging/logger.ts";
+import { createLogger, LOG_LEVELS, type Logger } from "../logging/logger.ts";
 import { Faults } from "./faults.ts";
 import { OBSERVER_CLIENT_ID, PlannedAnswers } from "./planned-answers.ts";
 import { RealTime } from "./real-time.ts";
 import { TcpGateway } from "./tcp-gateway.ts";
 import { TestMachine } from "./test-machine.ts";
 import { BROKER_HOST, BROKER_PORT, CONTROLLER, testNodeConfig } from "./test-node-config.ts";
+import type { TestRegistry, TestRegistryHost } from "./test-registry.ts";
 import type { TestTime } from "./test-time.ts";
+import { TestUsers, usersOption } from "./test-users.ts";
 import { TopicView } from "./topic-view.ts";
 import { VirtualTime } from "./virtual-time.ts";
 
@@ -57,6 +59,17 @@ export const testBrokerOptions = declareOptions({
   startMs: duration(),
   /** Settings of the broker by Kafka's names, such as `num.partitions`. */
   settings: settings(),
+  /**
+   * Adds a schema registry. The codecs of declared topics use it in the clients of {@link TestBroker.connect}, whatever
+   * address they name. With `true` it ignores logins; with `login` it needs one of `users`, with the rights on the topic
+   * `_schemas`. Default false.
+   */
+  schemaRegistry: anyOf(flag(), oneOf("login")).or(false),
+  /**
+   * Makes clients log in, with PLAIN or SCRAM: `{ shop: "secret" }`. A user may do everything, unless it has ACLs:
+   * `{ shop: { password: "secret", acls: [{ resourceType: "topic", resourceName: "orders", operation: "write" }] } }`.
+   */
+  users: usersOption,
   /** Level of {@link TestBroker.log}. Default `info`. */
   logLevel: oneOf(...LOG_LEVELS).or("info"),
   /** Seed of random ids, and of the data that survives a power failure. Default: a random one. */
@@ -110,6 +123,16 @@ export async function testBroker(options?: TestBrokerOptions): Promise<TestBroke
       remedy: 'Leave out clock, or network: "tcp".',
     });
   }
+  if (given.schemaRegistry === "login" && given.users === undefined) {
+    throw new MoldauError('schemaRegistry: "login" needs users', {
+      code: "INVALID_CONFIG",
+      remedy: 'Add users: { name: "password" }, or use schemaRegistry: true.',
+    });
+  }
+  // The registry and the libraries of the formats are loaded only for tests that use them.
+  const registries =
+    given.schemaRegistry === false ? undefined : await import("./test-registry.ts");
+  await registries?.loadFormats();
   let broker: TestBroker | undefined;
   const parts = new Parts(given, () => broker?.isProgramAtWork === true);
   try {
@@ -117,6 +140,7 @@ export async function testBroker(options?: TestBrokerOptions): Promise<TestBroke
     broker = new TestBroker(given, parts);
     // Brokers wait for their controller.
     await Promise.all([parts.controller?.start(), broker.faults.start()]);
+    await prepare(broker, given, registries?.TestRegistryHost);
     return broker;
   } catch (thrown) {
     await parts.close();
@@ -132,6 +156,8 @@ class Parts {
   readonly brokers: readonly TestMachine[];
   /** Of several brokers. */
   readonly controller: TestMachine | undefined;
+  readonly users: TestUsers | undefined;
+  registry: TestRegistryHost | undefined;
   readonly #newDirectory: string | undefined;
 
   constructor(options: GivenOptions, isAtWork: () => boolean) {
@@ -143,6 +169,7 @@ class Parts {
         : new VirtualTime({ startMs, flows: clock === "virtual", isAtWork });
     this.random = new SimRandom(seed);
     const { time, random } = this;
+    this.users = options.users && new TestUsers(options.users);
     this.network = new SimNetwork({
       clock: time,
       random: random.fork("network"),
@@ -182,6 +209,7 @@ class Parts {
   }
 
   async close(): Promise<void> {
+    await this.registry?.stop();
     await Promise.all(this.machines.map((machine) => machine.close()));
     this.time.close();
     if (this.#newDirectory !== undefined) nodeDisk.removeTree(this.#newDirectory);
@@ -208,7 +236,16 @@ function newDirectory(): string {
 interface ConnectedClient {
   readonly kafka: Kafka;
   readonly life: SimProcessLife;
+  /** Whether the test kit uses it, not the program. */
+  readonly isOwn: boolean;
 }
+
+/** Makes the users and the registry of a broker that has started. */
+let prepare: (
+  broker: TestBroker,
+  options: GivenOptions,
+  Registry: typeof TestRegistryHost | undefined,
+) => Promise<void>;
 
 let machinesOf: (broker: TestBroker) => readonly TestMachine[];
 
@@ -221,6 +258,7 @@ export function runningNodeOf(broker: TestBroker, nodeId = 1): RunningNode | und
 export class TestBroker implements AsyncDisposable {
   static {
     machinesOf = (broker) => broker.#parts.brokers;
+    prepare = (broker, options, Registry) => broker.#prepare(options, Registry);
   }
 
   /** Faults of network, disk and responses, and control of the broker's process. */
@@ -228,6 +266,7 @@ export class TestBroker implements AsyncDisposable {
   readonly clock: TestClock;
   readonly #parts: Parts;
   readonly #log: string[] = [];
+  readonly #logger: Logger;
   readonly #clients = new Set<ConnectedClient>();
   #observer: Promise<Kafka> | undefined;
   /** There was a fault after which the broker may end by itself. */
@@ -247,6 +286,7 @@ export class TestBroker implements AsyncDisposable {
       sink: (line) => this.#logged(line),
       nowMs: () => time.nowMs(),
     });
+    this.#logger = logger;
     // Several nodes need the same id.
     const clusterId =
       options.clusterId ?? (machines.length > 1 ? randomUuid(random.fork("cluster")) : undefined);
@@ -257,6 +297,7 @@ export class TestBroker implements AsyncDisposable {
           settings: options.settings ?? {},
           brokers: brokers.length,
           advertised: isBroker ? addressOf(machine) : undefined,
+          users: parts.users,
         }),
         logger: machines.length === 1 ? logger : logger.child({ node: machine.host }),
         clusterId,
@@ -301,8 +342,18 @@ export class TestBroker implements AsyncDisposable {
 
   /** Whether a consumer of {@link connect} is processing a record. */
   get isProgramAtWork(): boolean {
-    for (const { kafka } of this.#clients) if (kafka.isAtWork) return true;
+    for (const { kafka, isOwn } of this.#clients) if (!isOwn && kafka.isAtWork) return true;
     return false;
+  }
+
+  /** The schema registry. Throws without the option `schemaRegistry`. */
+  get schemaRegistry(): TestRegistry {
+    const { registry } = this.#parts;
+    if (registry !== undefined) return registry;
+    throw new MoldauError("this broker has no schema registry", {
+      code: "NO_REGISTRY",
+      remedy: "Start it with testBroker({ schemaRegistry: true }).",
+    });
   }
 
   /** The newest lines of the broker's log. */
@@ -311,7 +362,11 @@ export class TestBroker implements AsyncDisposable {
   }
 
   /** Connects a client with the same clock and network as the broker. It is closed with the broker at the latest. */
-  async connect(options?: TestClientOptions): Promise<Kafka> {
+  connect(options?: TestClientOptions): Promise<Kafka> {
+    return this.#connect(options, false);
+  }
+
+  async #connect(options: TestClientOptions | undefined, isOwn: boolean): Promise<Kafka> {
     const given = testClientOptions.read(options);
     const clientId = options?.clientId ?? DEFAULT_CLIENT_ID;
     const life = new SimProcessLife();
@@ -321,7 +376,7 @@ export class TestBroker implements AsyncDisposable {
       platform: this.#platformOf(clientId, life),
       bootstrap: this.bootstrap.split(","),
     });
-    this.#clients.add({ kafka, life });
+    this.#clients.add({ kafka, life, isOwn });
     return kafka;
   }
 
@@ -357,13 +412,42 @@ export class TestBroker implements AsyncDisposable {
     return this.close();
   }
 
+  async #prepare(
+    options: GivenOptions,
+    Registry: typeof TestRegistryHost | undefined,
+  ): Promise<void> {
+    const parts = this.#parts;
+    const { time, users } = parts;
+    if (users !== undefined) {
+      await time.passDuring(async () => {
+        await using kafka = await this.#connect(
+          { clientId: OBSERVER_CLIENT_ID, sasl: users.ownLogin },
+          true,
+        );
+        await users.create(kafka.admin);
+      });
+      // Each broker has to know the users before the first client logs in.
+      await time.settle();
+    }
+    if (Registry === undefined) return;
+    parts.registry = new Registry({
+      time,
+      logger: this.#logger,
+      tcpHost: options.network === "tcp" ? TCP_HOST : undefined,
+      needsLogin: options.schemaRegistry === "login",
+      ownLogin: users?.ownLogin,
+      connect: (sasl) => this.#connect({ clientId: OBSERVER_CLIENT_ID, sasl }, true),
+    });
+    await parts.registry.start();
+  }
+
   #logged(line: string): void {
     if (this.#log.length === LOG_LINES_MAX) this.#log.shift();
     this.#log.push(line.trimEnd());
   }
 
   #platformOf(clientId: string, life: SimProcessLife): ClientPlatform {
-    const { time, network, random, machines } = this.#parts;
+    const { time, network, random, machines, registry } = this.#parts;
     if (machines.some(({ host }) => host === clientId)) {
       throw new MoldauError("this name is reserved for the broker", {
         code: "NAME_TAKEN",
@@ -375,6 +459,7 @@ export class TestBroker implements AsyncDisposable {
       clock: new SimProcessClock(time, life),
       network: throughMemory(own, machines),
       random: random.fork(clientId),
+      registryHttp: registry?.httpFor(clientId === OBSERVER_CLIENT_ID ? "kit" : "program"),
     };
   }
 
@@ -384,7 +469,10 @@ export class TestBroker implements AsyncDisposable {
       const remedy = "Start it: await broker.faults.start().";
       return Promise.reject(new MoldauError(message, { code: "BROKER_STOPPED", remedy }));
     }
-    this.#observer ??= this.connect({ clientId: OBSERVER_CLIENT_ID });
+    this.#observer ??= this.connect({
+      clientId: OBSERVER_CLIENT_ID,
+      sasl: this.#parts.users?.ownLogin,
+    });
     return this.#observer;
   }
 

@@ -2,6 +2,7 @@ import type { BrokerConfig } from "../config/broker-config.ts";
 import { loadNodeConfig } from "../config/node-config.ts";
 import { MoldauError } from "../core/errors.ts";
 import { BROKERS_LISTENER } from "./planned-answers.ts";
+import type { TestUsers } from "./test-users.ts";
 
 /** Defaults for tests. */
 const SETTINGS: Readonly<Record<string, string>> = {
@@ -51,6 +52,8 @@ export interface ConfigOptions {
   readonly brokers: number;
   /** The address for clients; `undefined` for a controller. */
   readonly advertised: { readonly host: string; readonly port: number } | undefined;
+  /** With users, clients have to log in. */
+  readonly users: TestUsers | undefined;
 }
 
 /** @throws MoldauError for a setting that the options determine, ConfigError for invalid ones */
@@ -63,7 +66,12 @@ export function testNodeConfig(node: TestNode, options: ConfigOptions): BrokerCo
       remedy: "Use network, port, disk and path instead.",
     });
   }
-  const given = Object.entries({ ...SETTINGS, ...replication(node, brokers), ...settings });
+  const given = Object.entries({
+    ...SETTINGS,
+    ...replication(node, brokers),
+    ...settings,
+    ...options.users?.settings(settings),
+  });
   const roles = brokers === 1 ? onlyNode(node, options) : oneOfSeveral(node, options);
   const { config } = loadNodeConfig({
     dataDirectory: node.directory,
@@ -92,16 +100,23 @@ function replication({ id }: TestNode, brokers: number): Record<string, string> 
   };
 }
 
-function onlyNode({ id, host }: TestNode, { advertised }: ConfigOptions): string[] {
+function onlyNode({ id, host }: TestNode, { advertised, users }: ConfigOptions): string[] {
   return [
     "process.roles=broker,controller",
+    ...(users === undefined
+      ? []
+      : [
+          "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+          "inter.broker.listener.name=PLAINTEXT",
+          "sasl.mechanism.inter.broker.protocol=PLAIN",
+        ]),
     `listeners=PLAINTEXT://${host}:${BROKER_PORT},CONTROLLER://${host}:${CONTROLLER_PORT}`,
     `advertised.listeners=PLAINTEXT://${advertised?.host}:${advertised?.port}`,
     `controller.quorum.voters=${id}@${host}:${CONTROLLER_PORT}`,
   ];
 }
 
-function oneOfSeveral({ host }: TestNode, { advertised }: ConfigOptions): string[] {
+function oneOfSeveral({ host }: TestNode, { advertised, users }: ConfigOptions): string[] {
   const voters = `controller.quorum.voters=${CONTROLLER.id}@${CONTROLLER.host}:${CONTROLLER_PORT}`;
   if (advertised === undefined) {
     return [
@@ -115,7 +130,7 @@ function oneOfSeveral({ host }: TestNode, { advertised }: ConfigOptions): string
     "process.roles=broker",
     `listeners=PLAINTEXT://${host}:${BROKER_PORT},${replicating}`,
     `advertised.listeners=PLAINTEXT://${advertised.host}:${advertised.port},${replicating}`,
-    `listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,${BROKERS_LISTENER}:PLAINTEXT`,
+    `listener.security.protocol.map=PLAINTEXT:${users === undefined ? "PLAINTEXT" : "SASL_PLAINTEXT"},CONTROLLER:PLAINTEXT,${BROKERS_LISTENER}:PLAINTEXT`,
     `inter.broker.listener.name=${BROKERS_LISTENER}`,
     voters,
   ];
