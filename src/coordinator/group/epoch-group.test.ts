@@ -144,8 +144,6 @@ test("requests for classic groups do not find a consumer group", () => {
   assert.equal(world.describe("g").errorCode, ErrorCode.GROUP_ID_NOT_FOUND);
   assert.equal(world.heartbeat("a", 2).response.errorCode, ErrorCode.UNKNOWN_MEMBER_ID);
   assert.equal(world.sync("a", 2).response.errorCode, ErrorCode.UNKNOWN_MEMBER_ID);
-  const left = world.leave([{ memberId: "a" }]).response;
-  assert.equal(left.members[0]!.errorCode, ErrorCode.UNKNOWN_MEMBER_ID);
   const deleted = world.deleteGroups("g");
   assert.equal(deleted.response.results[0]!.errorCode, ErrorCode.NON_EMPTY_GROUP);
 });

@@ -53,7 +53,9 @@ export function advanceMember(
   const group = machine.consumerGroup(groupId)!;
   const isSubscriptionChanged = known === undefined || !isSameSubscription(known, updated);
   const isRegexChanged = updateRegexes(machine, group, step, change);
-  if (isSubscriptionChanged || isRegexChanged) writeEpoch(machine, group, change);
+  // A new member without topics changes no assignment, so the others need not hear of it.
+  const isIdle = known === undefined && group.topicsOf(updated).length === 0;
+  if ((isSubscriptionChanged && !isIdle) || isRegexChanged) writeEpoch(machine, group, change);
   refreshAssignment(machine, group, change);
   const before = group.current(memberId);
   const isChanged = isSubscriptionChanged || isRegexChanged;
@@ -110,7 +112,7 @@ function isSameSubscription(a: ConsumerMember, b: ConsumerMember): boolean {
   );
 }
 
-/** Stores the topics of regular expressions that match others than before. Returns whether there were any. */
+/** Stores the topics of regular expressions that match others than before. Returns whether that changes the topics of the group. */
 function updateRegexes(
   machine: GroupMachine,
   group: ConsumerGroup,
@@ -132,7 +134,7 @@ function updateRegexes(
     const { provenance } = machine.image;
     const value = { topics, version: provenance.offset, timestamp: nowMs };
     change.write({ kind: "consumer-group", part: "regex", groupId, entry: regex, value });
-    isChanged = true;
+    isChanged ||= !isFirst || topics.length > 0;
   }
   const dropped = found.member?.subscribedTopicRegex ?? "";
   if (dropped !== "" && dropped !== updated.subscribedTopicRegex) {

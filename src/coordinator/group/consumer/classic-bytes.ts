@@ -27,12 +27,19 @@ export function decodeSubscription(bytes: Buffer): ConsumerProtocolSubscription 
   return decode(consumerProtocolSubscription, bytes);
 }
 
-/** The partitions of an assignment; `undefined` when it is of another form, or has data of the assignor. */
-export function decodeAssignment(bytes: Buffer): readonly NamedPartitions[] | undefined {
-  if (bytes.length === 0) return [];
+interface ClassicAssignment {
+  readonly partitions: readonly NamedPartitions[];
+  /** Whether the assignor has added data of its own. */
+  readonly hasUserData: boolean;
+}
+
+/** `undefined` for bytes of another form. */
+export function decodeAssignment(bytes: Buffer): ClassicAssignment | undefined {
+  if (bytes.length === 0) return { partitions: [], hasUserData: false };
   const assignment = decode(consumerProtocolAssignment, bytes);
-  const hasUserData = (assignment?.userData?.length ?? 0) > 0;
-  return hasUserData ? undefined : assignment?.assignedPartitions;
+  if (assignment === undefined) return undefined;
+  const hasUserData = (assignment.userData?.length ?? 0) > 0;
+  return { partitions: assignment.assignedPartitions, hasUserData };
 }
 
 /** Encodes partitions in the version that the member uses for its subscription. */

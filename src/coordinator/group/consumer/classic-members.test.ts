@@ -2,11 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { encodeMessage } from "../../../protocol/codec.ts";
 import { ErrorCode, errorName } from "../../../protocol/error-code.ts";
+import { consumerProtocolAssignment } from "../../../protocol/records/common/consumer-protocol-assignment.ts";
 import { ORDERS, subscription, World } from "../group-world.fixture.ts";
 import { decodeAssignment, encodeAssignment } from "./classic-bytes.ts";
 import { defaultConsumerGroupSettings, type MigrationPolicy } from "./consumer-group-settings.ts";
-import { Consumer } from "./consumer.fixture.ts";
+import { Consumer, settle } from "./consumer.fixture.ts";
 
 const ALL = [0, 1, 2, 3];
 
@@ -26,7 +28,7 @@ class ClassicConsumer {
     const call = this.world.sync(this.id, this.generation);
     this.world.clock.advance();
     assert.equal(errorName(call.response.errorCode), "NONE");
-    const named = decodeAssignment(call.response.assignment);
+    const named = decodeAssignment(call.response.assignment)?.partitions;
     this.partitions = (named ?? []).flatMap(({ partitions }) => partitions);
   }
 
@@ -51,12 +53,14 @@ function worldWith(migrationPolicy: MigrationPolicy): World {
 }
 
 /** A stable classic group with one member that has all partitions. */
-function classicGroup(world: World): ClassicConsumer {
+function classicGroup(world: World, assignment?: Buffer): ClassicConsumer {
   const { memberId, call } = world.joinTwice();
   world.clock.advance(3000);
   const { generationId } = call.response;
   const topicId = world.image.topic(ORDERS)!.id;
-  const bytes = encodeAssignment(world.image, [{ topicId, partitions: ALL }], subscription(ORDERS));
+  const bytes =
+    assignment ??
+    encodeAssignment(world.image, [{ topicId, partitions: ALL }], subscription(ORDERS));
   const sync = world.sync(memberId, generationId, { [memberId]: bytes.toString("latin1") });
   world.clock.advance();
   assert.equal(sync.response.errorCode, ErrorCode.NONE);
@@ -152,3 +156,97 @@ test("a classic member that does not join again in time is removed", () => {
   modern.beat().beat();
   assert.equal(modern.partitions.length, 4);
 });
+
+for (const [behaviour, memberId, instanceId, error] of [
+  ["by its member id", "a", null, "NONE"],
+  ["by its instance id", "", "one", "NONE"],
+  ["by both ids", "a", "one", "NONE"],
+  ["by the member id of another", "b", "one", "FENCED_INSTANCE_ID"],
+  ["by an unknown instance id", "a", "two", "UNKNOWN_MEMBER_ID"],
+  ["by an unknown member id", "b", null, "UNKNOWN_MEMBER_ID"],
+  ["without an id", "", null, "UNKNOWN_MEMBER_ID"],
+] as const) {
+  test(`LeaveGroup for a member of the consumer protocol ${behaviour}: ${error}`, () => {
+    const world = new World();
+    new Consumer(world, "a", "one").beat();
+    const call = world.leave([{ memberId, instanceId }]);
+    world.clock.advance();
+    assert.equal(errorName(call.response.members[0]!.errorCode), error);
+    assert.equal(world.describeConsumers().members.length, error === "NONE" ? 0 : 1);
+  });
+}
+
+test("a classic member gets its id before its subscription is read", () => {
+  const world = new World();
+  new Consumer(world, "a").beat();
+  const protocols = [{ name: "range", metadata: Buffer.alloc(0) }];
+  const { errorCode, memberId } = world.join({ protocols }).response;
+  assert.equal(errorName(errorCode), "MEMBER_ID_REQUIRED");
+  const second = world.join({ memberId, protocols }).response;
+  assert.equal(errorName(second.errorCode), "INCONSISTENT_GROUP_PROTOCOL");
+});
+
+test("a static classic member keeps its instance id when it joins again without it", () => {
+  const world = new World();
+  new Consumer(world, "a").beat();
+  const first = world.join({ instanceId: "one" });
+  world.clock.advance();
+  const { memberId } = first.response;
+  world.join({ memberId });
+  world.clock.advance();
+  const member = world.describeConsumers().members.find((one) => one.memberId === memberId);
+  assert.equal(member?.instanceId, "one");
+});
+
+const withUserData = Buffer.concat([
+  Buffer.alloc(2),
+  encodeMessage(consumerProtocolAssignment, 0, { assignedPartitions: [], userData: Buffer.of(1) }),
+]);
+for (const [reason, consumer, assignment] of [
+  ["online upgrade is disabled", { migrationPolicy: "downgrade" }, undefined],
+  ["the group size exceeds", { maxSize: 1 }, undefined],
+  ["the embedded consumer protocol is malformed", {}, Buffer.of(0, 0, 9)],
+  ["an unsupported custom assignor is in use", {}, withUserData],
+] as const) {
+  test(`a refused upgrade says that ${reason}`, () => {
+    const settings = { consumer: { ...defaultConsumerGroupSettings, ...consumer } };
+    const world = new World({ settings });
+    classicGroup(world, assignment);
+    const { errorCode, errorMessage } = world.beat({ memberId: "new" }).response;
+    assert.equal(errorName(errorCode), "GROUP_ID_NOT_FOUND");
+    assert.match(errorMessage ?? "", new RegExp(`^Cannot upgrade .* g .* because ${reason}`));
+  });
+}
+
+/** A group in which a classic member and the static member `one` have two partitions each. */
+function mixedGroup(world: World): Consumer {
+  const classic = classicGroup(world);
+  const modern = new Consumer(world, "new", "one").beat();
+  classic.beat();
+  classic.beat();
+  settle(world, modern);
+  return modern;
+}
+
+for (const [behaviour, prepare, state] of [
+  ["all members have their partitions", mixedGroup, "Stable"],
+  [
+    "a member has yet to revoke",
+    (world: World) => new Consumer(classicGroup(world).world, "new", "one").beat(),
+    "PreparingRebalance",
+  ],
+  [
+    "the assignment is for another subscription",
+    (world: World) => mixedGroup(world).beat({ subscribedTopicNames: ["absent"] }),
+    "PreparingRebalance",
+  ],
+] as const) {
+  test(`a group that becomes classic by a restart is ${state} if ${behaviour}`, () => {
+    const world = new World();
+    prepare(world);
+    world.join({ instanceId: "one" });
+    world.clock.advance();
+    assert.equal(world.list().groups[0]!.groupType, "classic");
+    assert.equal(world.state(), state);
+  });
+}

@@ -49,23 +49,13 @@ export function decideClassicJoin(
   reply: Reply<JoinGroupResponseInput>,
 ): RebalanceDecision {
   const { groupId } = group;
-  const subscription = decodeSubscription(protocols[0]?.metadata ?? Buffer.alloc(0));
-  if (subscription === undefined || !supportsProtocols(machine, group, request, protocols)) {
+  if (!supportsProtocols(machine, group, request, protocols)) {
     reply.give(failedJoin(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, NO_MEMBER_ID));
     return NO_DECISION;
   }
-  const owned = withTopicIds(machine.image, subscription.ownedPartitions);
-  const found = findConsumer(
-    machine,
-    group,
-    {
-      memberId: request.memberId,
-      instanceId: request.groupInstanceId,
-      memberEpoch: 0,
-      topicPartitions: owned,
-    },
-    "classic",
-  );
+  const identity = { memberId: request.memberId, instanceId: request.groupInstanceId };
+  const joining = { ...identity, memberEpoch: 0, topicPartitions: null };
+  const found = findConsumer(machine, group, joining, "classic");
   if ("errorCode" in found) {
     reply.give(failedJoin(found.errorCode, NO_MEMBER_ID));
     return NO_DECISION;
@@ -75,10 +65,16 @@ export function decideClassicJoin(
     reply.give(failedJoin(ErrorCode.MEMBER_ID_REQUIRED, found.memberId));
     return NO_DECISION;
   }
-  const { memberId } = found;
+  const subscription = decodeSubscription(protocols[0]!.metadata);
+  if (subscription === undefined) {
+    reply.give(failedJoin(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, NO_MEMBER_ID));
+    return NO_DECISION;
+  }
+  const { memberId, member: known } = found;
+  const owned = withTopicIds(machine.image, subscription.ownedPartitions);
   const updated: ConsumerMember = {
-    instanceId: request.groupInstanceId,
-    rackId: subscription.rackId,
+    instanceId: request.groupInstanceId ?? known?.instanceId ?? null,
+    rackId: subscription.rackId ?? known?.rackId ?? null,
     clientId: context.clientId,
     clientHost: `/${context.clientHost}`,
     subscribedTopicNames: [...new Set(subscription.topics)].sort(),
@@ -95,7 +91,7 @@ export function decideClassicJoin(
   const { current } = advanceMember(machine, groupId, step, change);
   scheduleSession(machine, groupId, memberId);
   awaitRequest(machine, groupId, memberId, request.rebalanceTimeoutMs, "SyncGroup");
-  downgradeIfClassic(machine, group, change, memberId);
+  downgradeIfClassic(machine, group, change);
   change.onAppended((error) => {
     reply.give(
       error === ErrorCode.NONE
@@ -222,7 +218,7 @@ function isWaiting(group: ConsumerGroup, memberId: string): boolean {
   );
 }
 
-/** Removes classic members, and static members of both protocols by their instance id alone. */
+/** Removes members of both protocols, as an admin client may. For a static one its instance id is enough. */
 export function decideLeaveConsumerGroup(
   machine: GroupMachine,
   group: ConsumerGroup,
@@ -231,12 +227,9 @@ export function decideLeaveConsumerGroup(
   const leaving = new Set<string>();
   const reply = members.map(({ memberId, groupInstanceId }) => {
     const isByInstance = memberId === NO_MEMBER_ID && groupInstanceId !== null;
-    const holder = isByInstance ? group.staticMemberId(groupInstanceId) : undefined;
-    const found = isByInstance
-      ? { error: holder === undefined ? ErrorCode.UNKNOWN_MEMBER_ID : ErrorCode.NONE }
-      : findClassic(group, memberId, groupInstanceId);
-    const errorCode = "error" in found ? found.error : ErrorCode.NONE;
-    if (errorCode === ErrorCode.NONE) leaving.add(holder ?? memberId);
+    const holder = (isByInstance ? group.staticMemberId(groupInstanceId) : undefined) ?? memberId;
+    const errorCode = identityError(group, holder, groupInstanceId);
+    if (errorCode === ErrorCode.NONE) leaving.add(holder);
     return { memberId, groupInstanceId, errorCode };
   });
   if (leaving.size === 0) return { records: [], reply };
@@ -251,10 +244,20 @@ function findClassic(
   memberId: string,
   instanceId: string | null,
 ): ClassicMetadata | { readonly error: ErrorCode } {
-  if (instanceId !== null) {
-    const holder = group.staticMemberId(instanceId);
-    if (holder === undefined) return { error: ErrorCode.UNKNOWN_MEMBER_ID };
-    if (holder !== memberId) return { error: ErrorCode.FENCED_INSTANCE_ID };
-  }
+  const error = identityError(group, memberId, instanceId);
+  if (error !== ErrorCode.NONE) return { error };
   return group.member(memberId)?.classicMemberMetadata ?? { error: ErrorCode.UNKNOWN_MEMBER_ID };
+}
+
+/** Why these are not the ids of a member, or NONE. */
+function identityError(
+  group: ConsumerGroup,
+  memberId: string,
+  instanceId: string | null,
+): ErrorCode {
+  const holder = instanceId === null ? memberId : group.staticMemberId(instanceId);
+  if (holder === undefined || group.member(holder) === undefined) {
+    return ErrorCode.UNKNOWN_MEMBER_ID;
+  }
+  return holder === memberId ? ErrorCode.NONE : ErrorCode.FENCED_INSTANCE_ID;
 }

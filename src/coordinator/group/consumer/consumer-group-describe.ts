@@ -1,11 +1,12 @@
 /** ConsumerGroupDescribe, versions 0 and 1 (KIP-848). v1: the type of each member (KIP-1099). */
 
+import type { Uuid } from "../../../core/uuid.ts";
 import type { MetadataImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { ConsumerGroupDescribeResponseInput } from "../../../protocol/messages/consumer-group-describe.ts";
 import type { ElementOf } from "../../../protocol/schema.ts";
 import type { GroupMachine } from "../group-machine.ts";
-import type { ConsumerMember } from "./consumer-group-records.ts";
+import type { ConsumerMember, CurrentAssignment } from "./consumer-group-records.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import { assignorName } from "./target-assignment.ts";
 import type { TopicPartitions } from "./topic-partitions.ts";
@@ -76,10 +77,24 @@ function describeMember(
     clientHost: member.clientHost,
     subscribedTopicNames: member.subscribedTopicNames,
     subscribedTopicRegex: member.subscribedTopicRegex,
-    assignment: { topicPartitions: withNames(image, current.assignedPartitions) },
+    assignment: { topicPartitions: withNames(image, heldPartitions(current)) },
     targetAssignment: { topicPartitions: withNames(image, group.committedTarget(memberId)) },
     memberType: member.classicMemberMetadata === null ? MemberType.CONSUMER : MemberType.CLASSIC,
   };
+}
+
+/** A member is responsible for a partition until it has revoked it. */
+function heldPartitions(current: CurrentAssignment): TopicPartitions[] {
+  const held = new Map<Uuid, number[]>();
+  for (const list of [current.assignedPartitions, current.partitionsPendingRevocation]) {
+    for (const { topicId, partitions } of list) {
+      held.set(topicId, [...(held.get(topicId) ?? []), ...partitions]);
+    }
+  }
+  return Array.from(held, ([topicId, partitions]) => ({
+    topicId,
+    partitions: partitions.sort((a, b) => a - b),
+  }));
 }
 
 /** Topics that were deleted are left out. */

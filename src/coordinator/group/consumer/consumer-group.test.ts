@@ -287,3 +287,27 @@ test("without group.version the protocol is not served", () => {
   assert.equal(errorOf(world, {}), "UNSUPPORTED_VERSION");
   assert.equal(world.describeConsumers().errorCode, ErrorCode.UNSUPPORTED_VERSION);
 });
+
+test("the description of a member has the partitions that it has yet to revoke", () => {
+  const world = new World();
+  const first = new Consumer(world, "a").beat();
+  world.clock.advance(1000);
+  new Consumer(world, "b").beat();
+  const held = (): unknown =>
+    world.describeConsumers().members[0]!.assignment.topicPartitions[0]!.partitions;
+  assert.equal(first.beat().partitions.length, 2);
+  assert.deepEqual(held(), [0, 1, 2, 3]);
+  first.beat();
+  assert.deepEqual(held(), first.owned![0]!.partitions);
+});
+
+test("a member that joins without topics does not begin an epoch", () => {
+  const world = new World();
+  const idle = new Consumer(world, "a").beat({ subscribedTopicNames: [] });
+  assert.equal(idle.epoch, 1);
+  assert.equal(world.reloaded().describeConsumers().groupState, "Stable");
+  world.clock.advance(1000);
+  idle.beat({ subscribedTopicNames: ["orders"] });
+  assert.equal(idle.epoch, 2);
+  assert.equal(idle.partitions.length, 4);
+});

@@ -6,18 +6,15 @@ import type { GroupMachine } from "../group-machine.ts";
 import { encodeAssignment } from "./classic-bytes.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import type { GroupChange } from "./group-change.ts";
+import { MemberState } from "../member-state.ts";
 import { scheduleAll } from "../member-timers.ts";
 import { writeGroup } from "../classic/stored-members.ts";
 
-/**
- * Makes a group whose members all use the classic protocol a classic group again. `joining` is a member that has just got
- * its assignment; without one, the members have to join again for those of the member that left.
- */
+/** Makes a group whose members all use the classic protocol a classic group again. */
 export function downgradeIfClassic(
   machine: GroupMachine,
   group: ConsumerGroup,
   change: GroupChange,
-  joining?: string,
 ): boolean {
   const { consumer, maxSize } = machine.inputs.settings;
   const { migrationPolicy } = consumer;
@@ -26,6 +23,7 @@ export function downgradeIfClassic(
   for (const [, member] of group.members()) {
     if (member.classicMemberMetadata === null) return false;
   }
+  const isSettled = hasEveryMemberItsTarget(group);
   const classic = classicGroupOf(machine, group);
   machine.inputs.logger.info("a group of the consumer protocol becomes a classic group", {
     groupId: group.groupId,
@@ -37,10 +35,22 @@ export function downgradeIfClassic(
     classic.member(memberId)?.assignment ?? EMPTY_ASSIGNMENT;
   change.records.push(writeGroup(machine, classic, assignmentOf));
   onClassicGroupLoaded(machine, classic);
-  if (joining === undefined) prepareRebalance(machine, classic);
+  if (!isSettled) prepareRebalance(machine, classic);
   change.onAppended((error) => {
     if (error !== ErrorCode.NONE) scheduleAll(machine, group);
   });
+  return true;
+}
+
+/**
+ * Whether the classic group can go on without a rebalance. With an old target some partitions would have no reader, and
+ * with a member that has yet to revoke some would have two.
+ */
+function hasEveryMemberItsTarget(group: ConsumerGroup): boolean {
+  for (const [memberId] of group.members()) {
+    const { state, memberEpoch } = group.current(memberId);
+    if (state !== MemberState.STABLE || memberEpoch !== group.epoch) return false;
+  }
   return true;
 }
 

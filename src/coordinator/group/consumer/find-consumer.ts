@@ -34,8 +34,12 @@ export function prepareGroup(
       change.write(groupTombstone(groupId));
       return undefined;
     }
-    const upgraded = group.type === "classic" ? upgradedMembers(machine, group) : undefined;
-    if (group.type === "classic" && upgraded !== undefined) {
+    if (group.type === "classic") {
+      const upgraded = upgradedMembers(machine, group);
+      if (typeof upgraded === "string") {
+        const message = `Cannot upgrade classic group ${groupId} to consumer group because ${upgraded}`;
+        return refuse(ErrorCode.GROUP_ID_NOT_FOUND, message);
+      }
       upgradeGroup(machine, group, upgraded, change);
       return undefined;
     }

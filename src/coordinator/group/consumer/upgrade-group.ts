@@ -21,21 +21,32 @@ interface UpgradedMember {
   readonly assigned: CurrentAssignment["assignedPartitions"];
 }
 
-/**
- * The members of a classic group as members of a consumer group; `undefined` when the group cannot become one: the policy
- * forbids it, or its assignor keeps data in the assignments, which would be lost.
- */
+/** Why a group cannot be upgraded, in the words of Apache Kafka. */
+const Obstacle = {
+  POLICY: "online upgrade is disabled.",
+  PROTOCOL: "the group does not use the consumer embedded protocol.",
+  SIZE: "the group size exceeds the consumer group maximum size.",
+  MALFORMED: "the embedded consumer protocol is malformed.",
+  /** Such an assignor keeps data in the assignments, which would be lost. */
+  ASSIGNOR:
+    "an unsupported custom assignor is in use. Please refer to the documentation or switch to a default assignor before re-attempting the upgrade.",
+} as const;
+type Obstacle = (typeof Obstacle)[keyof typeof Obstacle];
+
+/** The members of a classic group as members of a consumer group, or why the group cannot become one. */
 export function upgradedMembers(
   machine: GroupMachine,
   group: ClassicGroup,
-): readonly UpgradedMember[] | undefined {
+): readonly UpgradedMember[] | Obstacle {
   const { migrationPolicy, maxSize } = machine.inputs.settings.consumer;
-  if (migrationPolicy === "disabled" || migrationPolicy === "downgrade") return undefined;
-  if (!group.usesConsumerProtocol || group.memberCount >= maxSize) return undefined;
+  if (migrationPolicy === "disabled" || migrationPolicy === "downgrade") return Obstacle.POLICY;
+  if (!group.usesConsumerProtocol) return Obstacle.PROTOCOL;
+  // The member that asks for the upgrade needs a place too.
+  if (group.memberCount >= maxSize) return Obstacle.SIZE;
   const upgraded: UpgradedMember[] = [];
   for (const member of group.members()) {
     const found = upgradeMember(machine, group, member);
-    if (found === undefined) return undefined;
+    if (typeof found === "string") return found;
     upgraded.push(found);
   }
   return upgraded;
@@ -45,11 +56,13 @@ function upgradeMember(
   machine: GroupMachine,
   { protocolName, generationId }: ClassicGroup,
   member: ClassicMember,
-): UpgradedMember | undefined {
+): UpgradedMember | Obstacle {
   const name = protocolName ?? member.protocols[0]?.name ?? "";
   const subscription = decodeSubscription(metadataFor(member, name));
   const assignment = decodeAssignment(member.assignment);
-  if (subscription === undefined || assignment === undefined) return undefined;
+  if (subscription === undefined || assignment === undefined) return Obstacle.MALFORMED;
+  if (assignment.hasUserData) return Obstacle.ASSIGNOR;
+  const assigned = withTopicIds(machine.image, assignment.partitions);
   return {
     memberId: member.memberId,
     member: {
@@ -66,7 +79,7 @@ function upgradeMember(
         supportedProtocols: [...member.protocols],
       },
     },
-    assigned: withTopicIds(machine.image, assignment).map(({ topicId, partitions }) => ({
+    assigned: assigned.map(({ topicId, partitions }) => ({
       topicId,
       partitions,
       assignmentEpochs: partitions.map(() => generationId),
