@@ -240,6 +240,11 @@ export class RaftDriver<T> implements AnsweringReplica {
     return this.#raft.highWatermark ?? 0;
   }
 
+  /** Whether the state machine has all records that the quorum had committed at that time; monotonic. */
+  isCurrentSince(sinceMs: number): boolean {
+    return this.#raft.isCurrentSince(sinceMs);
+  }
+
   /** The offset that the next record gets. */
   get logEndOffset(): number {
     return this.#log.logEndOffset;

@@ -15,6 +15,8 @@ export interface Sender {
 
 interface Destination {
   inFlight: boolean;
+  /** When the last request was sent. */
+  sentMs: number;
   notBeforeMs: number;
 }
 
@@ -62,6 +64,11 @@ export class Outbox {
     this.#leaderUnreachable = answer === undefined || answer.error === "BROKER_NOT_AVAILABLE";
   }
 
+  /** When the last request to a destination was sent. */
+  sentMs(to: number): number {
+    return this.#destination(to).sentMs;
+  }
+
   /** Takes the requests that must be sent now. */
   due(sender: Sender, selfEndpoints: readonly VoterEndpoint[], nowMs: number): OutboundRequest[] {
     const requests: OutboundRequest[] = [];
@@ -70,6 +77,7 @@ export class Outbox {
       if (destination.inFlight || destination.notBeforeMs > nowMs) return false;
       if (to === sender.self.id) return false;
       destination.inFlight = true;
+      destination.sentMs = nowMs;
       requests.push({ to, endpoints, request });
       return true;
     };
@@ -155,7 +163,7 @@ export class Outbox {
   #destination(id: number): Destination {
     let destination = this.#destinations.get(id);
     if (destination === undefined) {
-      destination = { inFlight: false, notBeforeMs: 0 };
+      destination = { inFlight: false, sentMs: -Infinity, notBeforeMs: 0 };
       this.#destinations.set(id, destination);
     }
     return destination;

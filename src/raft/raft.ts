@@ -11,6 +11,7 @@ import {
   hasHeardMajority,
   leaderError,
   trackReplica,
+  reportedHighWatermark,
 } from "./leader.ts";
 import type {
   FetchRequest,
@@ -52,6 +53,8 @@ export class Raft {
   #elected: Elected | undefined;
   #fetchedSnapshot: OffsetAndEpoch | undefined;
   #movedHighWatermark: number | undefined;
+  /** When this node sent the last fetch that brought it all committed records. */
+  #caughtUpAtMs = -Infinity;
 
   constructor(options: RaftOptions) {
     this.self = options.self;
@@ -199,6 +202,14 @@ export class Raft {
     }
   }
 
+  /** Whether this node knows of all records that the quorum had committed at that time. */
+  isCurrentSince(sinceMs: number): boolean {
+    const { state } = this;
+    if (this.#caughtUpAtMs >= sinceMs) return true;
+    if (state.kind !== "leader" || reportedHighWatermark(this) < 0) return false;
+    return hasHeardMajority(state, this.voters.voters, this.self, sinceMs);
+  }
+
   /** The answer to a fetch whose maximum wait is over. */
   answerParked(request: FetchRequest): FetchResponse {
     return answerFetchOf(this, request);
@@ -226,7 +237,7 @@ export class Raft {
         }
         break;
       case "fetch":
-        if (answer.kind === "fetch") this.#takeFetched(request, answer, nowMs);
+        if (answer.kind === "fetch") this.#takeFetched(to, request, answer, nowMs);
         break;
       case "fetch-snapshot":
         if (answer.kind === "fetch-snapshot") this.#takeSnapshotBytes(request, answer, nowMs);
@@ -354,7 +365,7 @@ export class Raft {
     return answer.error === "NONE" && answer.epoch === state.epoch ? state : undefined;
   }
 
-  #takeFetched(request: FetchRequest, answer: FetchResponse, nowMs: number): void {
+  #takeFetched(from: number, request: FetchRequest, answer: FetchResponse, nowMs: number): void {
     const state = this.#followerFor(request, answer);
     if (state === undefined) return;
     this.#heardFromLeader(state, nowMs);
@@ -369,6 +380,9 @@ export class Raft {
     } else {
       const reached = Math.min(answer.highWatermark, this.log.endOffset);
       if (reached > (this.#highWatermark ?? -1)) this.#moveHighWatermark(reached);
+      // The answer may have waited for a paused process, so only the time of the request is safe.
+      const hasAll = reached >= 0 && reached === answer.highWatermark;
+      if (hasAll) this.#caughtUpAtMs = Math.max(this.#caughtUpAtMs, this.#outbox.sentMs(from));
     }
   }
 

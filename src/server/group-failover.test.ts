@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Route } from "../broker/handlers/route.ts";
+import { METADATA_TOPIC_ID } from "../core/uuid.ts";
 import { errorName, ErrorCode } from "../protocol/error-code.ts";
 import type { ConsumerGroupHeartbeatResponseInput } from "../protocol/messages/consumer-group-heartbeat.ts";
+import {
+  alterPartitionReassignmentsRequest,
+  alterPartitionReassignmentsResponse,
+} from "../protocol/messages/alter-partition-reassignments.ts";
+import { fetchRequest, type FetchRequest } from "../protocol/messages/fetch.ts";
 import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
 import type { RunningNode } from "./node.ts";
 
@@ -69,6 +76,56 @@ test("a consumer group goes on at another broker when its coordinator is lost", 
     });
     assert.equal(groups?.[0]?.groupState, "Stable");
   }));
+
+test("a former coordinator whose metadata lag stops confirming heartbeats", () => {
+  let lagging: number | undefined;
+  const replaceRoute = (route: Route): Route => ({
+    ...route,
+    handle: (request, context, broker) => {
+      if (route.request !== fetchRequest) return route.handle(request, context, broker);
+      const { replicaState, topics } = request as FetchRequest;
+      const isForMetadata = topics.some(({ topicId }) => topicId === METADATA_TOPIC_ID);
+      if (isForMetadata && replicaState.replicaId === lagging) return "close";
+      return route.handle(request, context, broker);
+    },
+  });
+  const set = ["offsets.topic.num.partitions=1", "offsets.topic.replication.factor=2"];
+  return SimulatedCluster.run(
+    { roles: "controller", voters: [1], set, replaceRoute },
+    async (cluster) => {
+      await Promise.all([2, 3].map((id) => cluster.start(id, { roles: "broker" })));
+      const brokers = cluster.running.filter(({ nodeId }) => nodeId !== 1);
+      const serves = ({ broker }: RunningNode): boolean =>
+        broker.groups.availability("g") === ErrorCode.NONE;
+      await brokers[0]!.broker.topicCreator.ensure("__consumer_offsets");
+      await cluster.until("the group has a coordinator", () => brokers.some(serves));
+      const former = brokers.find(serves)!;
+      const next = brokers.find((node) => node !== former)!;
+      const { memberEpoch = 0 } = await beat(former, 0);
+
+      lagging = former.nodeId;
+      await cluster.pause(600);
+      const partitions = [{ partitionIndex: 0, replicas: [next.nodeId] }];
+      const client = await cluster.connect(next);
+      await client.send(
+        alterPartitionReassignmentsRequest,
+        alterPartitionReassignmentsResponse,
+        0,
+        {
+          topics: [{ name: "__consumer_offsets", partitions }],
+        },
+      );
+      await cluster.until("the other broker is the coordinator", () => serves(next));
+      await cluster.pause(4000);
+      assert.ok(serves(former), "it has not heard of the change");
+      assert.equal(next.broker.image.brokers.get(former.nodeId)?.fenced, false);
+      assert.equal(errorName((await beat(former, memberEpoch)).errorCode ?? 0), "NOT_COORDINATOR");
+      assert.equal(errorName((await beat(next, memberEpoch)).errorCode ?? 0), "NONE");
+      client.close();
+      lagging = undefined;
+    },
+  );
+});
 
 test("the state of a share group is written and read at any broker, and survives its coordinator", () =>
   SimulatedCluster.run({ roles: "broker,controller" }, async (cluster) => {

@@ -511,7 +511,7 @@ class Node implements RunningNode {
     };
   }
 
-  #makeBroker({ quorum, channel, lifecycle }: NodeRoles, security: NodeSecurity): Broker {
+  #makeBroker({ quorum, channel }: NodeRoles, security: NodeSecurity): Broker {
     const { config, platform, logger } = this.#options;
     return new Broker({
       nodeId: this.nodeId,
@@ -540,7 +540,7 @@ class Node implements RunningNode {
             config,
             replicas: broker.replicas,
             topic: GROUP_METADATA_TOPIC,
-            unfencedAtMs: () => lifecycle?.unfencedAtMs ?? -Infinity,
+            hasMetadataOf: (timeMs) => quorum.driver.isCurrentSince(timeMs),
           }),
           settings: groupCoordinatorSettingsOf(config),
           shareState: broker.shareState,

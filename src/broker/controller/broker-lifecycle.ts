@@ -67,7 +67,6 @@ export class BrokerLifecycle {
   #timer: Timer | undefined;
   #quickRetries = 0;
   #isStopped = false;
-  #unfencedAtMs = -Infinity;
   #shutdown: Promise<void> | undefined;
 
   constructor(options: BrokerLifecycleOptions) {
@@ -77,14 +76,6 @@ export class BrokerLifecycle {
   /** Epoch of the registration; -1 before {@link unfence}. */
   get brokerEpoch(): number {
     return this.#brokerEpoch;
-  }
-
-  /**
-   * When the broker sent the last heartbeat that was answered with "not fenced"; monotonic. `Infinity` with the only
-   * controller in this process.
-   */
-  get unfencedAtMs(): number {
-    return this.#options.heartbeats === undefined ? Infinity : this.#unfencedAtMs;
   }
 
   /** Sends the registration. {@link unfence} waits for the response. */
@@ -268,10 +259,9 @@ export class BrokerLifecycle {
     this.#heartbeat(state).catch(() => undefined);
   }
 
-  async #heartbeat(state: Partial<BrokerHeartbeatRequest>): Promise<BrokerHeartbeatResponse> {
-    const { nodeId, controller, metadata, heartbeats } = this.#options;
-    const sentMs = heartbeats?.clock.monotonicMs() ?? 0;
-    const response = await controller.send(brokerHeartbeat, {
+  #heartbeat(state: Partial<BrokerHeartbeatRequest>): Promise<BrokerHeartbeatResponse> {
+    const { nodeId, controller, metadata } = this.#options;
+    return controller.send(brokerHeartbeat, {
       brokerId: nodeId,
       brokerEpoch: this.#brokerEpoch,
       currentMetadataOffset: metadata().provenance.offset,
@@ -282,10 +272,6 @@ export class BrokerLifecycle {
       cordonedLogDirs: null,
       ...state,
     });
-    if (response.errorCode === ErrorCode.NONE && !response.isFenced) {
-      this.#unfencedAtMs = Math.max(this.#unfencedAtMs, sentMs);
-    }
-    return response;
   }
 
   /** Ids of the log directories that are offline, or of those that are not. */
