@@ -4,6 +4,7 @@ import { countCopies } from "./cluster/copy-counter.ts";
 import { FencedBrokers } from "./cluster/fenced-brokers.ts";
 import { whyNotWhole } from "./cluster/whole-cluster.ts";
 import { ClusterNemesis } from "./faults/cluster-nemesis.ts";
+import { LinkNemesis } from "./faults/link-nemesis.ts";
 import { IN_SYNC_MIN, type ClusterPlan } from "./knobs/cluster-plan.ts";
 import { playStory, watchPromises } from "./play-story.ts";
 import { STEPS, type RunOptions } from "./run-options.ts";
@@ -58,7 +59,7 @@ export class ClusterRun {
       actors.map(({ name }) => name),
     );
     const acting = actors.map((actor) => actor.run());
-    await nemesis.run();
+    await Promise.all([nemesis.run(), new LinkNemesis(scene, this.#plan).run()]);
     await Promise.all(acting);
     void scene.sleep(END_MS_MAX).then(() => {
       if (!scene.hasEnded) scene.history.violate("liveness", "the run does not end");
@@ -69,7 +70,19 @@ export class ClusterRun {
     scene.observer.observe();
     await this.#clients.end();
     scene.observer.observe();
+    await this.#untilTransactionsEnd();
     scene.end();
+  }
+
+  /** All programs have closed, so each transaction ends by its timeout at the latest. */
+  async #untilTransactionsEnd(): Promise<void> {
+    const { cluster, history } = this.scene;
+    for (let closedMs = 0; history.violation === undefined; closedMs += LOOK_MS) {
+      const [open] = cluster.openTransactions;
+      if (open === undefined) return;
+      history.emit({ kind: "transaction open", ...open, closedMs });
+      await this.scene.sleep(LOOK_MS);
+    }
   }
 
   /** Waits until every node is up and every replica in sync. */

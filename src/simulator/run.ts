@@ -8,9 +8,13 @@ import { parseArgs } from "node:util";
 import { nodeClock } from "../platform/node/clock.ts";
 import { createLogger, silentLogger } from "../logging/logger.ts";
 import { linesOfPlan } from "./knobs/plan-text.ts";
+import { hasParts } from "./knobs/reductions.ts";
 import { STEPS } from "./run-options.ts";
 import { shrink } from "./shrink.ts";
 import { planFor, runSeed, type RunResult } from "./simulation.ts";
+
+/** Seeds in a row without the parts of `--with`, after which a name must be wrong. */
+const SKIPPED_MAX = 20_000;
 
 const USAGE = `Run seeds through the simulator
 
@@ -24,6 +28,7 @@ Options
       --steps N        the length of a run (default: ${STEPS})
       --trace          print every event
       --log            print the log of the nodes
+      --with PARTS     run only seeds whose plans have these parts; the others do not count
       --without PARTS  leave out these parts of the plan, separated by commas
       --shrink         look for a smaller run that fails in the same way
       --first          stop at the first failure
@@ -37,6 +42,7 @@ const { values } = parseArgs({
     steps: { type: "string", default: String(STEPS) },
     trace: { type: "boolean", default: false },
     log: { type: "boolean", default: false },
+    with: { type: "string", default: "" },
     without: { type: "string", default: "" },
     shrink: { type: "boolean", default: false },
     first: { type: "boolean", default: false },
@@ -74,9 +80,21 @@ function writeFailure(result: RunResult, steps: number, without: readonly string
   writeSection("settings", settings);
   writeSection("faults", result.milestones);
   writeSection("last events", result.recent);
-  write(
-    `  repeat it: npm run sim -- --seed ${seed}${nodes > 1 ? ` --nodes ${nodes}` : ""} --steps ${steps}`,
-  );
+  write(`  repeat it: ${commandOf(seed, steps, without)}`);
+}
+
+/** The next `count` seeds that have the needed parts. */
+function* seedsToRun(): Generator<number> {
+  for (let seed = first, left = count, skipped = 0; left > 0; seed++) {
+    if (hasParts(planFor(seed, { nodes }), needed)) {
+      left--;
+      skipped = 0;
+      yield seed;
+    } else if (++skipped === SKIPPED_MAX) {
+      process.stderr.write(`none of ${SKIPPED_MAX} seeds has all of: ${needed.join(", ")}\n`);
+      process.exit(2);
+    }
+  }
 }
 
 const first = Number(values.seed);
@@ -84,6 +102,7 @@ const count = Number(values.seeds);
 const steps = Number(values.steps);
 const nodes = Number(values.nodes);
 const without = values.without === "" ? [] : values.without.split(",");
+const needed = values.with === "" ? [] : values.with.split(",");
 const logger = values.log
   ? createLogger({
       level: "debug",
@@ -93,12 +112,13 @@ const logger = values.log
     })
   : silentLogger;
 const startedMs = nodeClock.monotonicMs();
+let last = first;
 let passed = 0;
 let failed = 0;
 let virtualMs = 0;
 let events = 0;
 const reached = new Map<string, number>();
-for (let seed = first; seed < first + count; seed++) {
+for (const seed of seedsToRun()) {
   const result = await runSeed(seed, {
     steps,
     nodes,
@@ -107,6 +127,7 @@ for (let seed = first; seed < first + count; seed++) {
     hasStacks: count === 1,
     ...(values.trace ? { watch: write } : {}),
   });
+  last = seed;
   virtualMs += result.virtualMs;
   events += result.events;
   for (const [what, times] of result.reached) reached.set(what, (reached.get(what) ?? 0) + times);
@@ -129,7 +150,7 @@ for (let seed = first; seed < first + count; seed++) {
 }
 const seconds = (nodeClock.monotonicMs() - startedMs) / 1000;
 write(
-  `${Math.round(virtualMs / 1000)} s simulated in ${seconds.toFixed(1)} s, ${events} events, ${steps} steps a seed`,
+  `${Math.round(virtualMs / 1000)} s simulated in ${seconds.toFixed(1)} s, ${events} events, ${steps} steps a seed, up to seed ${last}`,
 );
 write(`reached: ${[...reached].map(([what, times]) => `${times} ${what}`).join(", ")}`);
 write(`${passed} passed, ${failed} failed`);

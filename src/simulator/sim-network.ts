@@ -58,6 +58,16 @@ const ownAddresses: ReadonlySet<string> = new Set([
   "::",
 ]);
 
+/** What a machine calls itself, if that is not the name by which the others know it. */
+export interface MachineName {
+  readonly name: string;
+  /** Whether other machines can resolve the name. Several machines may have the same one if they cannot. */
+  readonly isPublic: boolean;
+}
+
+/** Sees what the end that opened a connection writes, before it is sent. */
+export type RequestWatcher = (connection: SimConnection, chunks: readonly Uint8Array[]) => void;
+
 export interface SimNetworkOptions {
   readonly clock: WorldClock;
   readonly random: SimRandom;
@@ -82,6 +92,10 @@ export class SimNetwork {
   readonly random: SimRandom;
   readonly trace: SimTrace | undefined;
   conditions: NetworkConditions;
+  watchRequests: RequestWatcher | undefined;
+  /** By host. */
+  readonly machineNames = new Map<string, MachineName>();
+  readonly #refusals = new Set<{ from: string; to: string; ports: readonly number[] }>();
   readonly #listeners = new Map<string, SimListener>();
   readonly #connections = new Set<SimConnection>();
   /** By the host that sends, then by the one that receives. */
@@ -118,6 +132,29 @@ export class SimNetwork {
 
   isBlocked(from: string, to: string): boolean {
     return this.#linkOf(from, to)?.isBlocked === true;
+  }
+
+  /** Refuses new connections from one host to these ports of another, as a firewall does, until the result is called. */
+  refuse(from: string, to: string, ports: readonly number[]): () => void {
+    const refusal = { from, to, ports };
+    this.#refusals.add(refusal);
+    return () => this.#refusals.delete(refusal);
+  }
+
+  isRefused(from: string, to: string, port: number): boolean {
+    for (const refusal of this.#refusals) {
+      if (refusal.from === from && refusal.to === to && refusal.ports.includes(port)) return true;
+    }
+    return false;
+  }
+
+  /** The host to which a name leads on the host `on`; `undefined` if it cannot be resolved there. */
+  resolve(on: string, name: string): string | undefined {
+    if (ownAddresses.has(name) || this.machineNames.get(on)?.name === name) return on;
+    for (const [host, machine] of this.machineNames) {
+      if (machine.name === name) return machine.isPublic ? host : undefined;
+    }
+    return name;
   }
 
   /** Sets the conditions of a link. Either host may be {@link ANY_HOST}. */
@@ -168,7 +205,7 @@ export class SimNetwork {
   /** Ends a connection on both sides with ECONNRESET. Bytes under way are lost. */
   reset(connection: SimConnection): void {
     this.trace?.note("network reset", connection.id);
-    const error = new NetworkError("connection reset", { code: "ECONNRESET", retriable: true });
+    const error = resetError();
     const { peer } = connection;
     connection.closeWith(error);
     peer.closeWith(error);
@@ -245,6 +282,10 @@ export class SimNetwork {
   }
 }
 
+function resetError(): NetworkError {
+  return new NetworkError("connection reset", { code: "ECONNRESET", retriable: true });
+}
+
 function listenerName(host: string, port: number): string {
   return `${host}:${port}`;
 }
@@ -292,7 +333,7 @@ export class SimProcessNetwork implements Network {
   }
 
   hostName(): Promise<string> {
-    return Promise.resolve(this.host);
+    return Promise.resolve(this.#network.machineNames.get(this.host)?.name ?? this.host);
   }
 
   listen(
@@ -311,13 +352,17 @@ export class SimProcessNetwork implements Network {
 
   connect(address: ConnectAddress): Promise<Connection> {
     const network = this.#network;
-    const host = ownAddresses.has(address.host) ? this.host : address.host;
+    const host = network.resolve(this.host, address.host);
     return new Promise((resolve, reject) => {
       const refuse = (code: string, reason: string): void => {
         if (!this.isAlive) return;
         const message = `cannot connect to ${address.host}:${address.port}: ${reason}`;
         reject(new NetworkError(message, { code, retriable: true }));
       };
+      if (host === undefined) {
+        network.clock.schedule(1, "network connect", () => refuse("ENOTFOUND", "no such name"));
+        return;
+      }
       const delayMs = network.delayMs(this.host, host) + network.delayMs(host, this.host);
       if (address.tls !== undefined) {
         // There are only plaintext listeners, which close the connection of a client that begins with TLS.
@@ -336,7 +381,7 @@ export class SimProcessNetwork implements Network {
       network.clock.schedule(delayMs, "network connect", () => {
         if (!this.isAlive) return;
         const listener = network.listenerAt(host, address.port);
-        if (listener === undefined) {
+        if (listener === undefined || network.isRefused(this.host, host, address.port)) {
           refuse("ECONNREFUSED", "refused");
           return;
         }
@@ -382,6 +427,8 @@ export class SimConnection implements Connection {
   readonly id: number;
   readonly localAddress: string;
   readonly localPort: number;
+  /** Whether this end has opened the connection. */
+  isClient = false;
   readonly #network: SimNetwork;
   readonly #process: SimProcessNetwork;
   #peer: SimConnection | undefined;
@@ -393,6 +440,8 @@ export class SimConnection implements Connection {
   #arrivingBytes = 0;
   #lastDueMs = 0;
   #isPaused = false;
+  /** Counts the faults that hold the bytes under way to this end. */
+  #holds = 0;
   #isSendScheduled = false;
   #delivery: Timer | undefined;
   /** Whether further writes are refused. Written bytes are still sent. */
@@ -410,7 +459,9 @@ export class SimConnection implements Connection {
     this.localPort = localPort;
   }
 
+  /** Makes this end the client of the other. */
   join(peer: SimConnection): void {
+    this.isClient = true;
     this.#peer = peer;
     peer.#peer = this;
   }
@@ -446,6 +497,7 @@ export class SimConnection implements Connection {
       if (done !== undefined) this.#callBack(done);
       return;
     }
+    if (this.isClient) this.#network.watchRequests?.(this, chunks);
     for (const chunk of chunks) this.#pendingWriteBytes += chunk.length;
     this.#writes.push({ chunks, done, chunk: 0, at: 0 });
     this.#scheduleSend();
@@ -475,6 +527,25 @@ export class SimConnection implements Connection {
     const { peer } = this;
     this.closeWith(undefined);
     peer.#peerIsDone();
+  }
+
+  /**
+   * Nothing arrives at this end until the result is called, as when packets of one connection are lost and sent again.
+   * Other connections between the same hosts overtake it.
+   */
+  hold(): () => void {
+    this.#holds++;
+    return () => {
+      this.#holds--;
+      this.#scheduleDelivery();
+    };
+  }
+
+  /** Resets only this end, as a proxy can. The bytes that it has sent still arrive. */
+  resetAlone(): void {
+    if (this.#isClosed) return;
+    this.closeWith(resetError());
+    this.peer.#peerIsDone();
   }
 
   /** Closes this end and calls its receiver. */
@@ -603,7 +674,7 @@ export class SimConnection implements Connection {
   #deliver(): void {
     const network = this.#network;
     const receiver = this.#receiver;
-    if (this.#isPaused || receiver === undefined) return;
+    if (this.#isPaused || this.#holds > 0 || receiver === undefined) return;
     if (network.isBlocked(this.remoteAddress, this.localAddress)) return;
     if (this.#arrivingBytes === 0) {
       if (this.#isPeerDone) this.#finish();

@@ -34,6 +34,8 @@ import { Sequences } from "./sequences.ts";
 import { SharedRecords } from "./groups/shared-records.ts";
 import { StreamsTasks } from "./groups/streams-tasks.ts";
 import { SurvivingRecords } from "./cluster/surviving-records.ts";
+import { EndedTransactions } from "./cluster/ended-transactions.ts";
+import { WholeTransactions } from "./client/whole-transactions.ts";
 import { WrittenOnce } from "./written-once.ts";
 import type { History } from "../history/history.ts";
 import type { SeedPlan } from "../knobs/seed-plan.ts";
@@ -94,6 +96,8 @@ export function addCheckers(history: History, plan: SeedPlan, run: CheckedRun): 
   history.add((fail) => new LostWrites(fail, clients));
   history.add((fail) => new ExactlyOnce(fail));
   history.add((fail) => new LatestValues(fail));
+  history.add((fail) => new WholeTransactions(fail));
+  history.add((fail) => new EndedTransactions(fail));
   return {
     readBatches: history.add((fail) => new ReadBatches(fail)),
     sequences: history.add((fail) => new Sequences(fail, run)),

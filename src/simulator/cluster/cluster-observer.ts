@@ -162,6 +162,10 @@ export function logEndOnDisk(disk: SimDisk, partition: string): number {
   return readBatches(disk, [last], Infinity).at(-1)?.nextOffset ?? start;
 }
 
+export function metadataEndOnDisk(disk: SimDisk): number {
+  return logEndOnDisk(disk, METADATA_PARTITION);
+}
+
 /** Segment files in the order of their offsets, by the name of their folder. */
 function logFilesByFolder(disk: SimDisk): Map<string, string[]> {
   const files = new Map<string, string[]>();

@@ -2,6 +2,7 @@ import type { MetadataImage } from "../../metadata/image.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Excuses } from "../history/excuses.ts";
 import type { History } from "../history/history.ts";
+import type { MachineNames } from "../knobs/seed-plan.ts";
 import type { SimWorld } from "../sim-platform.ts";
 import type { SimRandom } from "../sim-random.ts";
 import { CLIENT_PORT, clusterSettings, nodeAddresses } from "./node-settings.ts";
@@ -11,7 +12,11 @@ const CLUSTER_ID = "kqRcYTpmTYqc3Vb-Q2Zt0A";
 
 export interface ClusterUnderTestOptions {
   readonly world: SimWorld;
+  /** Nodes that are brokers. */
   readonly nodeCount: number;
+  /** Further nodes that are only controllers. Default: none, and every broker is a controller. */
+  readonly controllerCount?: number;
+  readonly machineNames?: MachineNames;
   /** Settings of every node, `name=value`. */
   readonly settings: readonly string[];
   readonly history: History;
@@ -22,21 +27,32 @@ export interface ClusterUnderTestOptions {
 /** The cluster that a run tests: its nodes, each with a host of its own. */
 export class ClusterUnderTest {
   readonly nodes: readonly NodeUnderTest[];
+  readonly brokers: readonly NodeUnderTest[];
   /** Addresses for clients, `host:port`. */
   readonly bootstrap: readonly string[];
 
   constructor(options: ClusterUnderTestOptions) {
-    const addresses = nodeAddresses(options.nodeCount);
+    const { world, machineNames = "as voters" } = options;
+    const addresses = nodeAddresses(options.nodeCount, options.controllerCount);
+    const listensAnywhere = machineNames !== "as voters";
+    for (const { id, host } of listensAnywhere ? addresses : []) {
+      const name = machineNames === "all the same" ? "machine" : `machine-${id}`;
+      world.network.machineNames.set(host, { name, isPublic: machineNames === "public" });
+    }
     this.nodes = addresses.map(
       (address) =>
         new NodeUnderTest({
           ...options,
           ...(addresses.length > 1 ? { clusterId: CLUSTER_ID } : {}),
           address,
-          settings: [...options.settings, ...clusterSettings(address, addresses)],
+          settings: [
+            ...options.settings,
+            ...clusterSettings(address, addresses, { listensAnywhere }),
+          ],
         }),
     );
-    this.bootstrap = addresses.map(({ host }) => `${host}:${CLIENT_PORT}`);
+    this.brokers = this.nodes.filter(({ address }) => address.isBroker);
+    this.bootstrap = this.brokers.map(({ address }) => `${address.host}:${CLIENT_PORT}`);
   }
 
   /** Starts all nodes at once. Returns whether all are up. */
@@ -45,9 +61,9 @@ export class ClusterUnderTest {
     return started.every((isUp) => isUp);
   }
 
-  /** The address of a random node. */
+  /** The address of a random broker. */
   pickAddress(random: SimRandom): { readonly host: string; readonly port: number } {
-    const { address } = this.nodes.length === 1 ? this.nodes[0]! : random.pick(this.nodes);
+    const { address } = this.nodes.length === 1 ? this.nodes[0]! : random.pick(this.brokers);
     return { host: address.host, port: CLIENT_PORT };
   }
 
@@ -71,6 +87,19 @@ export class ClusterUnderTest {
     // The leader of the newest epoch may be down.
     const newestEpoch = Math.max(...replicas.map(({ leaderEpoch }) => leaderEpoch));
     return replicas.some(({ isLeader, leaderEpoch }) => isLeader && leaderEpoch < newestEpoch);
+  }
+
+  /** The replicas that have a transaction without a marker, and its first offset. */
+  get openTransactions(): { node: number; partition: string; offset: number }[] {
+    return this.brokers.flatMap(({ node, address }) =>
+      [...(node?.broker.replicas.partitions() ?? [])].flatMap((replica) => {
+        const offset = replica.isOffline
+          ? undefined
+          : replica.log.producerState.firstUnstableOffset;
+        const partition = `${replica.topic}-${replica.partition}`;
+        return offset === undefined ? [] : [{ node: address.id, partition, offset }];
+      }),
+    );
   }
 
   /** The brokers in the newest metadata. */

@@ -1,3 +1,5 @@
+import { RUNNING_REPLICA_WAIT_MS } from "../../controller/rules/unclean-recovery.ts";
+import { metadataEndOnDisk } from "../cluster/cluster-observer.ts";
 import { whyNotWhole } from "../cluster/whole-cluster.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import { NODE_ENDS } from "../history/excuses.ts";
@@ -17,6 +19,10 @@ const INTERRUPT_WAIT_MS = 1000;
 const BETWEEN_MS_MAX = 1500;
 /** A node that returns so late after a crash of all finds that the others have elected leaders without it. */
 const LATE_MS = 25_000;
+/** Longest gaps between two nodes that return: within each wait of the controller for a replica, and beyond it. */
+const GAPS_MS_MAX = [0, 0, 3000, 3000, 30_000, 30_000] as const;
+const LONGEST_GAP_MS = RUNNING_REPLICA_WAIT_MS + 30_000;
+const LONGEST_GAP_PROBABILITY = 0.01;
 const LOOK_MS = 100;
 
 /** Ends nodes of a cluster, and starts them again after a while. */
@@ -24,6 +30,7 @@ export class Outages {
   readonly #scene: Scene;
   readonly #plan: ClusterPlan;
   readonly #random: SimRandom;
+  readonly #gaps: SimRandom;
   readonly #targets: FaultTargets;
   /** A node has lost unsynced data, which it has to fetch again. */
   #isRecovering = false;
@@ -37,6 +44,7 @@ export class Outages {
     this.#targets = targets;
     this.#plan = plan;
     this.#random = random;
+    this.#gaps = scene.random("gaps after a crash");
     for (const node of scene.cluster.nodes) {
       node.onDeath = () => void this.#comeBack(node);
     }
@@ -65,13 +73,17 @@ export class Outages {
     if (random.chance(0.5)) await this.#targets.nextAcknowledgement();
     const running = cluster.nodes.filter(({ state }) => state === "up" || state === "starting");
     if (running.length < 2 || !this.#allows("kill")) return;
-    const { isStrict, powerLosses } = this.#plan;
+    const { isStrict, powerLosses, hasLongGaps } = this.#plan;
     const first = this.#targets.pick(running);
     const second = random.pick(running.filter((node) => node !== first));
     const losesDisk =
-      this.#plan.clusterFaults.has("lost disk") && random.chance(0.7) && this.#allowsLostDisk();
+      this.#plan.clusterFaults.has("lost disk") &&
+      random.chance(0.7) &&
+      this.#mayLoseDisk(first) &&
+      this.#allowsLostDisk();
     // Without syncs one replica has to keep what it has not written yet, and movers leave partitions with only two.
-    const losers = this.#plan.clients.movers === 0 ? [first, second] : [first];
+    // That replica may also be away for so long that the others elect a leader, which KIP-966 allows after one loss.
+    const losers = this.#plan.clients.movers === 0 && !hasLongGaps ? [first, second] : [first];
     const losesUnsynced = powerLosses === "one" && (losesDisk || this.#allows("power loss"));
     world.trace.milestone("fault", "crash of all nodes");
     world.trace.reached("crashes of all nodes");
@@ -80,22 +92,55 @@ export class Outages {
       if (node === first && losesDisk) this.#wipe(node);
       else endNow(node, mayLose ? "power loss" : "kill");
     }
+    if (hasLongGaps) return this.#comeBackInAnyOrder(running, losesDisk ? first : undefined);
     const late = !losesUnsynced && !losesDisk && random.chance(0.3) ? first : undefined;
     await Promise.all(
       running.map(async (node) => {
         if (node === late) await this.#scene.sleep(LATE_MS);
-        if (node === first && losesDisk) await this.#untilFenced(node);
+        if (node === first && losesDisk) await this.#untilMissed(node);
         await this.#comeBack(node);
       }),
     );
   }
 
+  /** `emptied` has a new disk. */
+  async #comeBackInAnyOrder(
+    nodes: readonly NodeUnderTest[],
+    emptied: NodeUnderTest | undefined,
+  ): Promise<void> {
+    const gaps = this.#gaps;
+    const voters = nodes.filter((node) => node.address.isVoter && node !== emptied);
+    // If the other voters have the same metadata, the vote of an empty one cannot choose a log that lacks any.
+    const mayVote = new Set(voters.map(({ host }) => metadataEndOnDisk(host.disk))).size === 1;
+    const comingBack: Promise<void>[] = [];
+    await this.#scene.sleep(REBOOT_MS_MIN);
+    for (const left = [...nodes]; left.length > 0;) {
+      const node = left.splice(gaps.below(left.length), 1)[0]!;
+      if (node === emptied && !mayVote) {
+        comingBack.push(this.#untilMissed(node).then(() => this.#comeBack(node)));
+      } else if (node.state === "down") this.#start(node);
+      if (left.length === 0) break;
+      const isLongest = left.length === 1 && gaps.chance(LONGEST_GAP_PROBABILITY);
+      await this.#scene.sleep(
+        isLongest ? LONGEST_GAP_MS : gaps.fraction() * gaps.pick(GAPS_MS_MAX),
+      );
+    }
+    await Promise.all(comingBack);
+  }
+
+  /** An only controller has the only log of the metadata. */
+  #mayLoseDisk({ address }: NodeUnderTest): boolean {
+    return address.isBroker || this.#plan.controllerCount > 1;
+  }
+
   /** Ends a node, which returns with an empty disk. */
   async loseDisk(): Promise<void> {
     if (!this.#allowsLostDisk()) return;
-    const node = this.#targets.pick(this.#scene.cluster.nodes);
+    const node = this.#targets.pick(
+      this.#scene.cluster.nodes.filter((one) => this.#mayLoseDisk(one)),
+    );
     this.#wipe(node);
-    await this.#untilFenced(node);
+    await this.#untilMissed(node);
     await this.#comeBack(node);
   }
 
@@ -114,10 +159,16 @@ export class Outages {
    * A static voter with a new disk has forgotten which metadata it had, and would vote for a node that lacks them. So it
    * returns when all others have a record from after its end.
    */
-  async #untilFenced(lost: NodeUnderTest): Promise<void> {
+  async #untilMissed(lost: NodeUnderTest): Promise<void> {
     const { cluster, history } = this.#scene;
-    const knows = (other: NodeUnderTest): boolean =>
-      other === lost || other.node?.broker.image.brokers.get(lost.address.id)?.fenced === true;
+    const { id, isBroker, isVoter } = lost.address;
+    if (!isVoter) return;
+    const end = Math.max(...cluster.nodes.map(({ host }) => metadataEndOnDisk(host.disk)));
+    const knows = (other: NodeUnderTest): boolean => {
+      const image = other.node?.broker.image;
+      if (other === lost || image === undefined) return other === lost;
+      return isBroker ? image.brokers.get(id)?.fenced === true : image.provenance.offset >= end;
+    };
     while (history.violation === undefined && !cluster.nodes.every(knows)) {
       await this.#scene.sleep(LOOK_MS);
     }

@@ -43,6 +43,29 @@ export interface KeyedWrite {
   offset: number;
 }
 
+/** A transaction on the compacted topic of accounts. */
+export interface Booking {
+  /** The key of its receipts, the value of its records, and the group whose offset it commits. */
+  readonly name: string;
+  /** Each of these partitions gets a receipt, which no other record replaces. */
+  readonly partitions: readonly number[];
+  /** The keys that it sets, or deletes with `null`. Only its program writes them. */
+  readonly accounts: ReadonlyMap<string, string | null>;
+  readonly hasOffset: boolean;
+  /** `aborted` until its program asks for the commit, then `unknown` until that is confirmed. */
+  outcome: "aborted" | "unknown" | "committed";
+}
+
+/** What a `read_committed` consumer finds of the bookings. */
+export interface ReadBookings {
+  /** By the name of a booking, the partitions with its receipt, once for each record. */
+  readonly receipts: ReadonlyMap<string, readonly number[]>;
+  /** The bookings whose groups have an offset. */
+  readonly offsets: ReadonlySet<string>;
+  /** The latest value of each account. */
+  readonly accounts: ReadonlyMap<string, string | null>;
+}
+
 export interface ClientPlace {
   readonly partition: ClientPartition;
   readonly offset: number;
@@ -118,6 +141,12 @@ export type ClientEvent =
       readonly kind: "compacted topic read";
       readonly writes: readonly KeyedWrite[];
       readonly latest: ReadonlyMap<string, KeyedWrite>;
+    }
+  /** The topic of accounts was read completely. The bookings are in the order of their beginning. */
+  | {
+      readonly kind: "bookings read";
+      readonly bookings: readonly Booking[];
+      readonly read: ReadBookings;
     }
   /** A topic was read completely at the end of the run. */
   | {

@@ -92,6 +92,14 @@ export type ClusterEvent =
     }
   /** All faults ended `healedMs` ago, and a node or replica is still missing. */
   | { readonly kind: "cluster incomplete"; readonly missing: string; readonly healedMs: number }
+  /** All programs closed `closedMs` ago, and a replica has a transaction without a marker from `offset` on. */
+  | {
+      readonly kind: "transaction open";
+      readonly node: number;
+      readonly partition: string;
+      readonly offset: number;
+      readonly closedMs: number;
+    }
   /** A record was just acknowledged with `acks=all`; these nodes have it. */
   | {
       readonly kind: "copies counted";

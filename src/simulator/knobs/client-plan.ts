@@ -1,3 +1,4 @@
+import type { TransactionVersion } from "../../client/producer/transactions/transaction-coordinator.ts";
 import type { SimRandom } from "../sim-random.ts";
 
 /** A topic that only client programs use. */
@@ -38,6 +39,10 @@ export interface ClientsPlan {
   readonly movers: number;
   /** Programs that write to a compacted topic. */
   readonly tableWriters: number;
+  /** Programs that write transactions to a compacted topic. */
+  readonly bookkeepers: number;
+  /** The transaction versions of the copiers and bookkeepers, which take turns. */
+  readonly transactionVersions: readonly TransactionVersion[];
   /** Members of a share group. */
   readonly sharers: number;
   /** Members of a streams group. */
@@ -80,6 +85,8 @@ export function planClients(random: SimRandom): ClientsPlan {
     copiers: 0,
     movers: 0,
     tableWriters: 0,
+    bookkeepers: 0,
+    transactionVersions: [2],
     sharers: random.pick([0, 0, 0, 2]),
     streamers: 0,
   };

@@ -1,4 +1,5 @@
 import { SimRandom } from "../sim-random.ts";
+import { planLinkFaults, type LinkFaultKind } from "./link-plan.ts";
 import { planOf, type SeedPlan } from "./seed-plan.ts";
 import { shareSettings } from "./share-settings.ts";
 import { streamsSettings } from "./streams-settings.ts";
@@ -33,12 +34,26 @@ const powerLossKinds: readonly ClusterFaultKind[] = [
   "sync error",
 ];
 
+const machineNames = [
+  "as voters",
+  "as voters",
+  "as voters",
+  "public",
+  "private",
+  "all the same",
+] as const;
+const transactionVersions = [[2], [2], [1], [1, 2]] as const;
+
 /** How many nodes may lose unsynced data before all replicas are in sync again. */
 export type PowerLosses = "any" | "one";
 
 /** What a seed decides about a run of several nodes. */
 export interface ClusterPlan extends SeedPlan {
   readonly clusterFaults: ReadonlyMap<ClusterFaultKind, number>;
+  /** Faults of single connections between nodes. They come besides the others. */
+  readonly linkFaults: readonly LinkFaultKind[];
+  /** After a crash of all nodes, each may stay away for longer than the others wait for it. */
+  readonly hasLongGaps: boolean;
   /** Faults at the same time, at most. */
   readonly faultsAtOnce: number;
   readonly powerLosses: PowerLosses;
@@ -56,6 +71,7 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
   const clusterFaults = planClusterFaults(new SimRandom(seed, "cluster faults"));
   const replicationFactor = Math.min(REPLICATION_FACTOR, nodeCount);
   const streamers = new SimRandom(seed, "streamers").pick([0, 0, 0, 0, 0, 2, 3]);
+  const linkFaults = planLinkFaults(new SimRandom(seed, "link faults"));
   const ownSettings = [
     ...planReplication(random),
     ...shareSettings(nodeCount),
@@ -65,6 +81,8 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
   return {
     ...base,
     nodeCount,
+    controllerCount: new SimRandom(seed, "controllers").pick([0, 0, 0, 0, 0, 0, 0, 0, 1, 3]),
+    machineNames: new SimRandom(seed, "machine names").pick(machineNames),
     cast: "clients",
     keepsGroups: true,
     brokerSettings: [
@@ -76,6 +94,8 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
       copiers: new SimRandom(seed, "copiers").pick([0, 0, 1, 2]),
       movers: new SimRandom(seed, "movers").pick([0, 0, 1]),
       tableWriters: new SimRandom(seed, "table writers").pick([0, 0, 1]),
+      bookkeepers: new SimRandom(seed, "bookkeepers").pick([0, 0, 0, 0, 1, 2]),
+      transactionVersions: new SimRandom(seed, "transaction versions").pick(transactionVersions),
       streamers,
       topics: base.clients.topics.map((topic) => {
         const { "flush.messages": _synced, ...configs } = topic.configs;
@@ -84,6 +104,8 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
     },
     faults: new Map(),
     clusterFaults,
+    linkFaults,
+    hasLongGaps: new SimRandom(seed, "long gaps").chance(0.4),
     // Longer than with one node: leaders change within seconds.
     thinkMsMax: random.pick([200, 500, 1000]),
     faultsAtOnce: random.pick([1, 1, 2, 3]),

@@ -8,6 +8,10 @@ export function linesOfPlan(
   const { clients, directories } = plan;
   const kinds: (readonly [string, number])[] = [...plan.faults, ...(plan.clusterFaults ?? [])];
   const faults = kinds.map(([kind, weight]) => (weight === 1 ? kind : `${kind} ×${weight}`));
+  faults.push(...(plan.linkFaults ?? []));
+  if (plan.hasLongGaps === true && plan.clusterFaults?.has("crash of all nodes") === true) {
+    faults.push("long gaps");
+  }
   const requests = [
     `${plan.idempotentProducers} idempotent and ${plan.plainProducers} plain producers`,
     `${plan.consumers} consumers`,
@@ -22,6 +26,8 @@ export function linesOfPlan(
     `${clients.copiers} copiers with transactions`,
     `${clients.movers} movers of replicas`,
     `${clients.tableWriters} writers to a compacted topic`,
+    `${clients.bookkeepers} writers of transactions to a compacted topic`,
+    `transaction version ${clients.transactionVersions.join(" and ")}`,
     `${clients.sharers} members of a share group`,
     `${clients.streamers} members of a streams group`,
   ];
@@ -31,6 +37,8 @@ export function linesOfPlan(
       "nodes",
       `${plan.nodeCount}, logs in ${log}, metadata in ${directories.metadataLogDir ?? log}`,
     ],
+    ["controllers apart from brokers", String(plan.controllerCount)],
+    ["names of machines", plan.machineNames],
     ...(plan.cast === "clients" ? [] : [["actors", requests.join(", ")] as const]),
     ...(plan.cast === "requests" ? [] : [["client programs", programs.join(", ")] as const]),
     [

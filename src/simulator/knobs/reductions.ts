@@ -22,27 +22,55 @@ export function reductionsOf(plan: Plan): string[] {
     ...(clients.copiers > 0 ? ["transactions"] : []),
     ...(clients.movers > 0 ? ["moves"] : []),
     ...(clients.tableWriters > 0 ? ["compaction"] : []),
+    ...(clients.bookkeepers > 0 ? ["compacted transactions"] : []),
+    ...(clients.transactionVersions.includes(1) ? ["transaction version 1"] : []),
     ...(clients.sharers > 0 ? ["share group"] : []),
     ...(clients.streamers > 0 ? ["streams group"] : []),
     ...(clients.readers > 0 && clients.groups.length > 0 ? ["consumers without a group"] : []),
     ...clients.groups.map(({ name }) => name),
     ...(clients.producers > 1 ? ["other producers"] : []),
   ];
-  const faults = [...plan.faults.keys(), ...(plan.clusterFaults?.keys() ?? [])];
-  return [...faults, ...programs, ...settings];
+  const faults = [
+    ...plan.faults.keys(),
+    ...(plan.clusterFaults?.keys() ?? []),
+    ...(plan.linkFaults ?? []),
+    ...(plan.hasLongGaps === true ? ["long gaps"] : []),
+  ];
+  const layout = [
+    ...(plan.controllerCount > 0 ? ["controllers apart"] : []),
+    ...(plan.machineNames === "as voters" ? [] : ["machine names"]),
+  ];
+  return [...faults, ...layout, ...programs, ...settings];
+}
+
+/** Whether a plan has all these parts. Besides those that it can do without, it has `requests`, `programs`, or both. */
+export function hasParts(plan: Plan, names: readonly string[]): boolean {
+  const parts = [
+    ...reductionsOf(plan),
+    ...plan.brokerSettings.map(nameOf),
+    ...(plan.cast === "clients" ? [] : ["requests"]),
+    ...(plan.cast === "requests" ? [] : ["programs"]),
+  ];
+  return names.every((name) => parts.includes(name));
 }
 
 /** The plan without these parts. */
 export function reduced<P extends Plan>(plan: P, names: readonly string[]): P {
   if (names.length === 0) return plan;
   const has = (name: string): boolean => !names.includes(name);
-  const { clients, clusterFaults } = plan;
+  const { clients, clusterFaults, linkFaults = [], hasLongGaps = false } = plan;
   return {
     ...plan,
     faults: new Map([...plan.faults].filter(([kind]) => has(kind))),
     ...(clusterFaults === undefined
       ? {}
-      : { clusterFaults: new Map([...clusterFaults].filter(([kind]) => has(kind))) }),
+      : {
+          clusterFaults: new Map([...clusterFaults].filter(([kind]) => has(kind))),
+          linkFaults: linkFaults.filter(has),
+          hasLongGaps: hasLongGaps && has("long gaps"),
+        }),
+    controllerCount: has("controllers apart") ? plan.controllerCount : 0,
+    machineNames: has("machine names") ? plan.machineNames : "as voters",
     brokerSettings: plan.brokerSettings.filter((setting) => has(nameOf(setting))),
     clients: {
       ...clients,
@@ -50,6 +78,8 @@ export function reduced<P extends Plan>(plan: P, names: readonly string[]): P {
       copiers: has("transactions") ? clients.copiers : 0,
       movers: has("moves") ? clients.movers : 0,
       tableWriters: has("compaction") ? clients.tableWriters : 0,
+      bookkeepers: has("compacted transactions") ? clients.bookkeepers : 0,
+      transactionVersions: has("transaction version 1") ? clients.transactionVersions : [2],
       sharers: has("share group") ? clients.sharers : 0,
       streamers: has("streams group") ? clients.streamers : 0,
       readers: has("consumers without a group") ? clients.readers : 0,

@@ -9,11 +9,20 @@ import { shareSettings } from "./share-settings.ts";
 /** The workload: actors that send single requests, programs that use the client, or both. */
 export type Cast = "requests" | "clients" | "both";
 
+/**
+ * What machines call themselves: as the voters and advertised listeners name them, or by other names. Of those, others
+ * can resolve only `public` ones; with `all the same` the name leads to the machine itself everywhere.
+ */
+export type MachineNames = "as voters" | "public" | "private" | "all the same";
+
 /** Everything that a seed decides about its run. */
 export interface SeedPlan {
   readonly seed: number;
-  /** Nodes of the cluster. */
+  /** Nodes of the cluster that are brokers. */
   readonly nodeCount: number;
+  /** Further nodes that are only controllers. With none, every broker is a controller. */
+  readonly controllerCount: number;
+  readonly machineNames: MachineNames;
   /** `log.flush.interval.messages=1`: every record is synced before it is acknowledged. */
   readonly isStrict: boolean;
   readonly directories: DirectoryPlan;
@@ -55,6 +64,8 @@ export function planOf(seed: number): SeedPlan {
     seed,
     // Workloads and excuses do not expect changes of leaders yet.
     nodeCount: 1,
+    controllerCount: 0,
+    machineNames: "as voters",
     cast,
     clients: planClients(clientsRandom),
     isStrict,

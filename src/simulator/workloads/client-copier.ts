@@ -1,9 +1,11 @@
 import type { Consumer } from "../../client/consumer/consumer.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import type { TransactionalProducer } from "../../client/producer/transactional-producer.ts";
+import type { TransactionVersion } from "../../client/producer/transactions/transaction-coordinator.ts";
 import { COPIES, COPY_PARTITIONS, COPYING_GROUP, valueOfCopy } from "./copied-records.ts";
 import { ClientActor, type ClientSession } from "./client-actor.ts";
 import type { Scene } from "./scene.ts";
+import { producerOfVersion, transactionErrors } from "./transactional-programs.ts";
 
 const RECORDS_MAX = 20;
 /** Records of a transaction once the faults are over, when it only catches up. */
@@ -11,33 +13,18 @@ const LAST_RECORDS_MAX = 1000;
 const POLL_MS = 500;
 const ABORT_PROBABILITY = 0.15;
 
-/** Errors of a transaction: another member has its partitions, its coordinator has given it up, or no response came in time. */
-const transactionErrors = [
-  "TIMED_OUT",
-  "CLOSED",
-  "CONNECTION_CLOSED",
-  "PRODUCER_FENCED",
-  "INVALID_PRODUCER_EPOCH",
-  "INVALID_TXN_STATE",
-  "TRANSACTION_ABORTABLE",
-  "TRANSACTION_ABORTED",
-  "REBALANCE_IN_PROGRESS",
-  "ILLEGAL_GENERATION",
-  "STALE_MEMBER_EPOCH",
-  "FENCED_MEMBER_EPOCH",
-  "UNKNOWN_MEMBER_ID",
-] as const;
-
 /** The program ends a transaction itself. */
 class AbortedByProgram extends Error {}
 
 /** Copies records exactly once: a transaction has the copies, and the offsets of their originals. */
 export class ClientCopier extends ClientActor {
   readonly #topics: readonly string[];
+  readonly #version: TransactionVersion;
 
-  constructor(scene: Scene, name: string, topics: readonly string[]) {
+  constructor(scene: Scene, name: string, topics: readonly string[], version: TransactionVersion) {
     super(scene, name);
     this.#topics = topics;
+    this.#version = version;
   }
 
   protected opened(session: ClientSession): void {
@@ -57,7 +44,7 @@ export class ClientCopier extends ClientActor {
       heartbeatIntervalMs: 300,
     });
     // The program before this one may have been killed in a transaction.
-    const producer = kafka.transactionalProducer(name, {
+    const producer = producerOfVersion(kafka, this.#version, name, {
       transactionTimeoutMs: random.pick([1000, 4000]),
     });
     try {

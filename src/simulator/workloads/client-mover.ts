@@ -61,7 +61,7 @@ export class ClientMover extends ClientActor {
       await admin.electLeaders("preferred", null, options);
     } else {
       const path = random.pick(scene.plan.directories.logDirs);
-      const brokerId = random.pick(scene.cluster.nodes).address.id;
+      const brokerId = random.pick(scene.cluster.brokers).address.id;
       trace.milestone("move", place.topic, brokerId, path);
       trace.reached("moves between log directories");
       await admin.alterReplicaLogDirs([{ ...place, brokerId, path }], options);
@@ -71,7 +71,7 @@ export class ClientMover extends ClientActor {
   /** Different brokers in a random order. */
   #pickBrokers(): number[] {
     const { random, scene } = this;
-    const left = scene.cluster.nodes.map(({ address }) => address.id);
+    const left = scene.cluster.brokers.map(({ address }) => address.id);
     const count = random.between(REPLICAS_MIN, Math.min(left.length, REPLICAS_MIN + 1));
     return Array.from({ length: count }, () => left.splice(random.below(left.length), 1)[0]!);
   }

@@ -1,4 +1,7 @@
 import { Kafka } from "../../client/kafka.ts";
+import type { TransactionVersion } from "../../client/producer/transactions/transaction-coordinator.ts";
+import { Accounts } from "./accounts.ts";
+import { ClientBookkeeper } from "./client-bookkeeper.ts";
 import { ClientAdmin, makeClientTopic } from "./client-admin.ts";
 import type { ClientActor } from "./client-actor.ts";
 import { ClientConsumer } from "./client-consumer.ts";
@@ -38,11 +41,14 @@ export class ClientPrograms {
   readonly #sharers: ClientSharer[] = [];
   readonly #streamers: ClientStreamer[] = [];
   readonly #compacted: CompactedTopic;
+  readonly #bookkeepers: ClientBookkeeper[] = [];
+  readonly #accounts: Accounts;
 
   constructor(scene: Scene) {
     this.#scene = scene;
     this.#copied = new CopiedRecords(scene);
     this.#compacted = new CompactedTopic(scene);
+    this.#accounts = new Accounts(scene);
   }
 
   get actors(): readonly ClientActor[] {
@@ -55,6 +61,7 @@ export class ClientPrograms {
       ...this.#tableWriters,
       ...this.#sharers,
       ...this.#streamers,
+      ...this.#bookkeepers,
     ];
   }
 
@@ -65,6 +72,7 @@ export class ClientPrograms {
     for (const topic of clients.topics) await makeClientTopic(this.#scene, kafka, topic);
     if (clients.copiers > 0) await this.#copied.createTopic(kafka);
     if (clients.tableWriters > 0) await this.#compacted.create(kafka);
+    if (clients.bookkeepers > 0) await this.#accounts.create(kafka);
     if (clients.streamers > 0) await createSourceTopic(kafka);
     if (clients.sharers > 0) {
       const group = { type: "group", name: SHARE_GROUP } as const;
@@ -78,6 +86,7 @@ export class ClientPrograms {
   async end(): Promise<void> {
     const { history } = this.#scene;
     await Promise.all(this.#producers.map((producer) => producer.settled()));
+    await Promise.all(this.#bookkeepers.map((bookkeeper) => bookkeeper.settled()));
     await this.#catchUp();
     if (history.violation !== undefined) return;
     const kafka = await this.#connect(AUDIT_HOST);
@@ -87,6 +96,7 @@ export class ClientPrograms {
     await this.#audit(kafka);
     await copied?.check(kafka);
     if (this.#tableWriters.length > 0) await this.#compacted.check(kafka);
+    if (this.#bookkeepers.length > 0) await this.#accounts.check(kafka);
     await kafka.close();
   }
 
@@ -94,7 +104,9 @@ export class ClientPrograms {
     const scene = this.#scene;
     const { plan, history } = scene;
     const { producers, groups, readers, admins, copiers, movers, tableWriters } = plan.clients;
-    const { sharers, streamers } = plan.clients;
+    const { sharers, streamers, bookkeepers, transactionVersions } = plan.clients;
+    const versionOf = (turn: number): TransactionVersion =>
+      transactionVersions[turn % transactionVersions.length]!;
     const all = history.clients.topics;
     for (let i = 0; i < producers; i++) {
       this.#producers.push(new ClientProducer(scene, `client-producer-${i}`));
@@ -117,7 +129,11 @@ export class ClientPrograms {
     }
     const names = all.map(({ name }) => name);
     for (let i = 0; i < copiers; i++) {
-      this.#copiers.push(new ClientCopier(scene, `client-copier-${i}`, names));
+      this.#copiers.push(new ClientCopier(scene, `client-copier-${i}`, names, versionOf(i + 1)));
+    }
+    for (let i = 0; i < bookkeepers; i++) {
+      const name = `client-bookkeeper-${i}`;
+      this.#bookkeepers.push(new ClientBookkeeper(scene, name, this.#accounts, versionOf(i)));
     }
     for (let i = 0; i < tableWriters; i++) {
       const writer = new ClientTableWriter(scene, `client-table-writer-${i}`, this.#compacted);

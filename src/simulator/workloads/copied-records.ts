@@ -1,13 +1,11 @@
 import type { Kafka } from "../../client/kafka.ts";
 import type { ClientPartition } from "../history/client-history.ts";
 import type { Scene } from "./scene.ts";
+import { untilSettled, untilTransactionsAreComplete } from "./transactional-programs.ts";
 
 export const COPIES = "copies";
 export const COPY_PARTITIONS = 2;
 export const COPYING_GROUP = "copying";
-/** Virtual time in which everything must be copied, and the last transaction must end. */
-const SETTLE_MS_MAX = 4 * 60_000;
-const LOOK_MS = 500;
 
 interface Original {
   readonly topic: string;
@@ -41,7 +39,7 @@ export class CopiedRecords {
   /** Waits until every record is copied. */
   async finished(kafka: Kafka): Promise<void> {
     for (const { name, end } of this.#originals()) this.#dueEnds.set(name, end);
-    await this.#until(async () => {
+    await untilSettled(this.#scene, async () => {
       const offsets = await kafka.admin.groupOffsets(COPYING_GROUP);
       for (const { name } of this.#scene.history.clients.topics) {
         // Also records that were written, but neither acknowledged nor read.
@@ -61,12 +59,7 @@ export class CopiedRecords {
 
   /** Waits until no transaction is open, then reads all copies. */
   async check(kafka: Kafka): Promise<void> {
-    await this.#until(async () => {
-      const open = (await kafka.admin.listTransactions()).find(
-        ({ state }) => state === "Ongoing" || state.startsWith("Prepare"),
-      );
-      return open && `the transaction of ${open.transactionalId} does not end: ${open.state}`;
-    });
+    await untilTransactionsAreComplete(this.#scene, kafka);
     const { history } = this.#scene;
     const copies: string[] = [];
     for await (const { value } of kafka.consume(COPIES, { from: "earliest", until: "end" })) {
@@ -84,16 +77,5 @@ export class CopiedRecords {
 
   #originals(): ClientPartition[] {
     return this.#scene.history.clients.topics.flatMap(({ partitions }) => partitions);
-  }
-
-  async #until(missing: () => Promise<string | undefined>): Promise<void> {
-    const { history, world } = this.#scene;
-    const untilMs = world.clock.monotonicMs() + SETTLE_MS_MAX;
-    while (history.violation === undefined) {
-      const what = await missing();
-      if (what === undefined) return;
-      if (world.clock.monotonicMs() > untilMs) history.violate("client-liveness", what);
-      await this.#scene.sleep(LOOK_MS);
-    }
   }
 }

@@ -20,8 +20,9 @@ export function makeScene(world: SimWorld, plan: SeedPlan, options: SceneOptions
   const history = new History();
   const nowMs = (): number => world.clock.monotonicMs();
   const excuses = new Excuses(nowMs);
-  const { nodeCount, brokerSettings: settings } = plan;
-  const cluster = new ClusterUnderTest({ world, nodeCount, settings, history, excuses, logger });
+  const { nodeCount, controllerCount, machineNames, brokerSettings: settings } = plan;
+  const nodes = { nodeCount, controllerCount, machineNames, settings };
+  const cluster = new ClusterUnderTest({ ...nodes, world, history, excuses, logger });
   const checkers = addCheckers(history, plan, {
     excuses,
     nowMs,

@@ -1,0 +1,81 @@
+import type { Kafka } from "../../client/kafka.ts";
+import type { Booking } from "../history/client-history.ts";
+import type { Scene } from "./scene.ts";
+import { untilTransactionsAreComplete } from "./transactional-programs.ts";
+
+export const ACCOUNTS = "accounts";
+export const ACCOUNT_PARTITIONS = 2;
+/** Begins the keys that transactions replace. The other keys are those of receipts. */
+export const ACCOUNT_PREFIX = "account ";
+
+/**
+ * As in Kafka, a replica that is away for longer than `delete.retention.ms` may miss markers and deletions. So they stay
+ * for longer than a run and all steps of clocks, and the clocks pass that time when all replicas are in sync.
+ */
+const RETENTION_MS = 24 * 60 * 60_000;
+/** Compaction removes the records of a transaction, then notes the time in its marker, and then removes the marker. */
+const ROUNDS = 3;
+/** For a round: the cleaner looks twice a second. */
+const CLEANING_MS = 700;
+
+const configs = {
+  "cleanup.policy": "compact",
+  "min.cleanable.dirty.ratio": "0.01",
+  "segment.ms": "500",
+  "delete.retention.ms": String(RETENTION_MS),
+} as const;
+
+/** A compacted topic, and all transactions that were written to it. */
+export class Accounts {
+  readonly bookings: Booking[] = [];
+  readonly #scene: Scene;
+
+  constructor(scene: Scene) {
+    this.#scene = scene;
+  }
+
+  async create(kafka: Kafka): Promise<void> {
+    const topic = { name: ACCOUNTS, partitions: ACCOUNT_PARTITIONS, replicationFactor: 3, configs };
+    const [outcome] = await kafka.admin.createTopics([topic]);
+    const error = outcome?.error;
+    if (error !== undefined && error.code !== "TOPIC_ALREADY_EXISTS") throw error;
+  }
+
+  /** Reads the topic when all transactions have ended, and again when compaction has removed markers and deletions. */
+  async check(kafka: Kafka): Promise<void> {
+    const scene = this.#scene;
+    await untilTransactionsAreComplete(scene, kafka);
+    const offsets = new Set<string>();
+    for (const { name, hasOffset } of this.bookings) {
+      if (hasOffset && (await kafka.admin.groupOffsets(name)).length > 0) offsets.add(name);
+    }
+    await this.#read(kafka, offsets);
+    const producer = kafka.producer();
+    for (let round = 0; round < ROUNDS; round++) {
+      if (round === ROUNDS - 1) {
+        for (const { host } of scene.cluster.nodes) host.shiftWallClock(2 * RETENTION_MS);
+      }
+      // Each of these records begins a segment, so that the one before it is compacted.
+      for (let partition = 0; partition < ACCOUNT_PARTITIONS; partition++) {
+        await producer.send(ACCOUNTS, { key: "round", value: String(round), partition });
+      }
+      await scene.sleep(CLEANING_MS);
+    }
+    await this.#read(kafka, offsets);
+  }
+
+  async #read(kafka: Kafka, offsets: ReadonlySet<string>): Promise<void> {
+    const receipts = new Map<string, number[]>();
+    const accounts = new Map<string, string | null>();
+    const consumer = kafka.consume(ACCOUNTS, { from: "earliest", until: "end" });
+    for await (const { key, value, partition } of consumer) {
+      const name = String(key);
+      if (name.startsWith(ACCOUNT_PREFIX))
+        accounts.set(name, value === null ? null : String(value));
+      else receipts.set(name, [...(receipts.get(name) ?? []), partition]);
+    }
+    await consumer.close();
+    const read = { receipts, accounts, offsets };
+    this.#scene.history.emit({ kind: "bookings read", bookings: this.bookings, read });
+  }
+}
