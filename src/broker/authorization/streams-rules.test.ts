@@ -32,7 +32,7 @@ const describe = (groupIds: string[], groups: object[], includeAuthorizedOperati
   });
 
 needs(heartbeat(null), "READ GROUP app", {
-  response: { errorCode: GROUP_AUTHORIZATION_FAILED, status: null },
+  response: { errorCode: GROUP_AUTHORIZATION_FAILED, status: [] },
 });
 
 needs(
@@ -64,7 +64,7 @@ for (const part of [
 
   needs(heartbeat(topology), "DESCRIBE TOPIC secret", {
     beside: ["READ GROUP app", "DESCRIBE TOPIC open"],
-    response: { errorCode: TOPIC_AUTHORIZATION_FAILED, status: null },
+    response: { errorCode: TOPIC_AUTHORIZATION_FAILED, status: [] },
   });
 
   needs(describe(["own"], [{ ...own, topology }]), "DESCRIBE TOPIC secret", {

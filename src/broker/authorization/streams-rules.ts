@@ -34,7 +34,7 @@ export const streamsRules: readonly Rule[] = [
   rule(streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse, (request, access) => {
     const subscribedTopicNames = topicsOf(request.topology);
     const errorCode = refusedMember({ ...request, subscribedTopicNames }, access);
-    return errorCode === undefined ? undefined : { response: { errorCode, status: null } };
+    return errorCode === undefined ? undefined : { response: { errorCode, status: [] } };
   }),
 
   rule(

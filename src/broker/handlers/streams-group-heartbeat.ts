@@ -53,7 +53,7 @@ function handle(
     memberEpoch: 0,
     heartbeatIntervalMs: 0,
     taskOffsetIntervalMs: 0,
-    status: null,
+    status: [],
     endpointInformationEpoch: 0,
   };
 }

@@ -6,6 +6,7 @@ import { LEFT_STATIC_EPOCH } from "./member-state.ts";
 
 /** A member as its request names it. */
 export interface MemberIdentity {
+  readonly groupId: string;
   readonly memberId: string;
   readonly instanceId: string | null;
   readonly memberEpoch: number;
@@ -101,14 +102,13 @@ function checkEpoch<Member>(
     memberEpoch === current.previousMemberEpoch &&
     hasOnlyAssigned(memberId);
   if (isLost) return undefined;
-  const which = memberEpoch < current.memberEpoch ? "smaller" : "larger";
-  const what = groupType === "consumer" ? "partitions" : "tasks";
-  const message = `The ${groupType} group member has a ${which} member epoch (${memberEpoch}) than the one known by the group coordinator (${current.memberEpoch}). The member must abandon all its ${what} and rejoin.`;
+  const which = memberEpoch < current.memberEpoch ? "smaller" : "greater";
+  const message = `The ${groupType} group member has a ${which} member epoch (${memberEpoch}) than the one known by the group coordinator (${current.memberEpoch}). The member must abandon all its partitions and rejoin.`;
   return refuse(ErrorCode.FENCED_MEMBER_EPOCH, message);
 }
 
-function unknownMember({ memberId, instanceId }: MemberIdentity): Refusal {
+function unknownMember({ groupId, memberId, instanceId }: MemberIdentity): Refusal {
   const who =
     instanceId === null ? `Member ${memberId}` : `Static member with instance id ${instanceId}`;
-  return refuse(ErrorCode.UNKNOWN_MEMBER_ID, `${who} is not a member of the group.`);
+  return refuse(ErrorCode.UNKNOWN_MEMBER_ID, `${who} is not a member of group ${groupId}.`);
 }

@@ -53,7 +53,7 @@ export function decideClassicJoin(
     reply.give(failedJoin(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, NO_MEMBER_ID));
     return NO_DECISION;
   }
-  const identity = { memberId: request.memberId, instanceId: request.groupInstanceId };
+  const identity = { groupId, memberId: request.memberId, instanceId: request.groupInstanceId };
   const joining = { ...identity, memberEpoch: 0, topicPartitions: null };
   const found = findConsumer(machine, group, joining, "classic");
   if ("errorCode" in found) {

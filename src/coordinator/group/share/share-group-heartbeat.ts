@@ -70,12 +70,12 @@ export function decideShareGroupHeartbeat(
 function checkMember(
   machine: GroupMachine,
   group: ShareGroup | undefined,
-  { memberId, memberEpoch }: ShareGroupHeartbeatRequest,
+  { groupId, memberId, memberEpoch }: ShareGroupHeartbeatRequest,
 ): Refusal | undefined {
   const { maxSize } = machine.inputs.settings.share;
   if (group?.member(memberId) === undefined) {
     if (memberEpoch !== 0) {
-      const message = `Member ${memberId} is not a member of the group.`;
+      const message = `Member ${memberId} is not a member of group ${groupId}.`;
       return refuse(ErrorCode.UNKNOWN_MEMBER_ID, message);
     }
     if ((group?.memberCount ?? 0) < maxSize) return undefined;

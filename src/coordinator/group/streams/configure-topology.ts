@@ -123,19 +123,25 @@ function repartitionCounts(
     if (partitions > 0) counts.set(name, partitions);
     else open.push(name);
   }
-  while (open.length > 0) {
-    const left = open.filter((name) => {
-      const sources = (writers.get(name) ?? []).flatMap(sourceTopicsOf);
-      const known = sources.map((source) =>
-        repartition.has(source) ? counts.get(source) : countOf(source),
-      );
-      if (known.length === 0 || known.includes(undefined)) return true;
+  const sourceCounts = (name: string): (number | undefined)[] =>
+    (writers.get(name) ?? [])
+      .flatMap(sourceTopicsOf)
+      .map((source) => (repartition.has(source) ? counts.get(source) : countOf(source)));
+  /** Gives the open topics whose sources are known well enough their count, and returns the others. */
+  const settle = (isEnough: (known: readonly (number | undefined)[]) => boolean): string[] =>
+    open.filter((name) => {
+      const known = sourceCounts(name);
+      if (maxOf(known) === 0 || !isEnough(known)) return true;
       counts.set(name, maxOf(known));
       return false;
     });
+  while (open.length > 0) {
+    let left = settle((known) => !known.includes(undefined));
+    // The others are in a cycle, or behind one. The topics that flow into it decide.
+    if (left.length === open.length) left = settle(() => true);
     if (left.length === open.length) {
       throw new PartitionMismatch(
-        `The number of partitions of repartition topics ${namesOf(left)} depends on itself, or nothing is written into them.`,
+        `The number of partitions of repartition topics ${namesOf(left)} is unknown, because no source topic flows into them.`,
       );
     }
     open = left;

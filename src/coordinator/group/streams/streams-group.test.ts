@@ -15,7 +15,7 @@ import {
   partitionRecord,
   World,
 } from "../group-world.fixture.ts";
-import type { MissingTopic } from "./configure-topology.ts";
+import { configureTopology, StreamsStatus, type MissingTopic } from "./configure-topology.ts";
 import { defaultStreamsGroupSettings } from "./streams-group-settings.ts";
 import { taskKeys, taskRoles, type TaskIds, type TaskRole } from "./tasks.ts";
 
@@ -403,4 +403,24 @@ test("a description with too many names is refused once, and not asked for again
   assert.equal(errorName(errorCode ?? 0), "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED");
   world.clock.advance(31_000);
   assert.equal(a.send().topologyDescriptionRequired, false);
+});
+
+/** A subtopology that reads the repartition topic which it writes. */
+function cycleWith(sourceTopics: string[]): Topology {
+  const part = { ...counts.subtopologies[1]!, sourceTopics, repartitionSinkTopics: [REPARTITION] };
+  return { epoch: 0, subtopologies: [part] };
+}
+
+test("a repartition topic in a cycle gets the partitions of the topics that flow into it", () => {
+  const { image } = streamsWorld();
+  const { missingTopics } = configureTopology(cycleWith([ORDERS]), image);
+  assert.deepEqual(
+    missingTopics.map(({ name, partitions }) => [name, partitions]),
+    [
+      [REPARTITION, 4],
+      [CHANGELOG, 4],
+    ],
+  );
+  const { problem } = configureTopology(cycleWith([]), image);
+  assert.equal(problem?.statusCode, StreamsStatus.INCORRECTLY_PARTITIONED_TOPICS);
 });
