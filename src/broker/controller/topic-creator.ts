@@ -39,7 +39,8 @@ export interface TopicCreatorHost {
 
 /**
  * Creates topics on first use: those that clients name, and the internal topics of coordinators. An
- * internal topic gets at most as many replicas as there are brokers.
+ * internal topic gets at most as many replicas as there are brokers. Another topic gets the numbers of partitions and
+ * replicas that are set on this broker, and else those of the controller.
  */
 export class TopicCreator {
   readonly #broker: TopicCreatorHost;
@@ -135,10 +136,12 @@ export class TopicCreator {
     const { config } = this.#broker;
     const internal = internalTopic(name);
     if (internal === undefined) {
+      const own = (setting: "num.partitions" | "default.replication.factor"): number =>
+        config.isExplicit(setting) ? config.get(setting) : CONTROLLER_DEFAULT;
       return {
         name,
-        numPartitions: CONTROLLER_DEFAULT,
-        replicationFactor: CONTROLLER_DEFAULT,
+        numPartitions: own("num.partitions"),
+        replicationFactor: own("default.replication.factor"),
         assignments: [],
         configs: [],
       };
