@@ -65,6 +65,7 @@ export interface BrokerOptions {
   readonly logManager: LogManager;
   readonly metadata: ClusterMetadata;
   readonly controller: ControllerChannel;
+  readonly brokerWatches?: BrokerParts["brokerWatches"];
   readonly listeners: Listeners;
   readonly makeGroupCoordinator: (broker: Broker) => GroupCoordinator;
   readonly makeTransactionCoordinator: (broker: Broker) => TransactionCoordinator;
@@ -83,6 +84,7 @@ export class Broker implements BrokerParts {
   readonly listeners: Listeners;
   readonly metadata: MetadataView;
   readonly controller: ControllerChannel;
+  readonly brokerWatches: BrokerParts["brokerWatches"];
   readonly topicCreator: TopicCreator;
   readonly producerIds: ProducerIds;
   readonly settingsWithoutEffect: SettingsWithoutEffect;
@@ -119,6 +121,7 @@ export class Broker implements BrokerParts {
     this.listeners = options.listeners;
     this.metadata = new MetadataView(options.metadata);
     this.controller = options.controller;
+    this.brokerWatches = options.brokerWatches;
     this.logManager = options.logManager;
     const listenerName = nodeListeners(config).interBroker;
     this.#replication = new BrokerReplication({

@@ -1,4 +1,4 @@
-import type { MetadataImage } from "../metadata/image.ts";
+import type { BrokerImage, MetadataImage } from "../metadata/image.ts";
 import type { Clock } from "../platform/clock.ts";
 
 interface Session {
@@ -14,8 +14,6 @@ export class BrokerSessions {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #sessions = new Map<number, Session>();
-  /** Epochs of the brokers whose processes have ended. */
-  readonly #ended = new Map<number, number>();
 
   constructor(clock: Clock, timeoutMs: number) {
     this.#clock = clock;
@@ -26,29 +24,21 @@ export class BrokerSessions {
   heard(brokerId: number, brokerEpoch: number): void {
     const session = this.#sessions.get(brokerId);
     if (session?.brokerEpoch === brokerEpoch) session.heardMs = this.#clock.monotonicMs();
-    if (this.#ended.get(brokerId) === brokerEpoch) this.#ended.delete(brokerId);
-  }
-
-  /** The process of a broker has ended: its session expires at once, whichever controller is active then. */
-  ended(brokerId: number, brokerEpoch: number): void {
-    this.#ended.set(brokerId, brokerEpoch);
   }
 
   /** The unfenced brokers whose sessions have expired. */
-  expired({ brokers }: MetadataImage): number[] {
+  expired({ brokers }: MetadataImage): BrokerImage[] {
     const nowMs = this.#clock.monotonicMs();
-    const ids: number[] = [];
-    for (const { id, epoch, fenced } of brokers.values()) {
+    const expired: BrokerImage[] = [];
+    for (const broker of brokers.values()) {
+      const { id, epoch, fenced } = broker;
       const session = this.#sessions.get(id);
-      if (fenced) {
-        this.#sessions.delete(id);
-        this.#ended.delete(id);
-      } else if (this.#ended.get(id) === epoch) ids.push(id);
+      if (fenced) this.#sessions.delete(id);
       else if (session?.brokerEpoch !== epoch) {
         this.#sessions.set(id, { brokerEpoch: epoch, heardMs: nowMs });
-      } else if (nowMs - session.heardMs >= this.#timeoutMs) ids.push(id);
+      } else if (nowMs - session.heardMs >= this.#timeoutMs) expired.push(broker);
     }
-    return ids;
+    return expired;
   }
 
   /** Another controller leads now. */

@@ -63,6 +63,7 @@ export interface Cluster {
   /** The brokers of that cluster that have sent no heartbeat since. */
   readonly silent?: readonly number[];
   readonly metadataVersion?: number;
+  readonly kraftVersion?: number;
   /** By default eligible leader replicas are in use where the metadata.version has them. */
   readonly features?: Readonly<Record<string, number>>;
 }
@@ -74,12 +75,13 @@ export function stateWith(cluster: Cluster = {}): ControllerState {
   const image = imageOf(cluster);
   const takeover = new Takeover(cluster.before === undefined ? image : imageOf(cluster.before));
   for (const broker of takeover.image.brokers.values()) {
-    if (cluster.silent?.includes(broker.id) !== true) takeover.heard(broker);
+    if (cluster.silent?.includes(broker.id) !== true) takeover.heard(broker, NEXT_OFFSET - 1);
   }
   defaultConfig ??= loadNodeConfig({ dataDirectory: "unused", flags: {} }).config;
   return {
     image,
     takeover,
+    quorum: { kraftVersion: cluster.kraftVersion ?? 0, voterIds: () => [1] },
     nextOffset: NEXT_OFFSET,
     nowMs: 0,
     clusterId: CLUSTER_ID,
@@ -204,7 +206,7 @@ export async function answerIn<Request, Response>(
       return assert.fail("there is no quorum");
     },
     describeQuorum: () => assert.fail("there is no quorum"),
-    heardFrom: (brokerId, brokerEpoch) => void heardFrom.push(`${brokerId}@${brokerEpoch}`),
+    heardFrom: ({ brokerId, brokerEpoch }) => void heardFrom.push(`${brokerId}@${brokerEpoch}`),
     askReplicas: () => Promise.resolve(() => () => ({ logs: new Map(), waitedMs: 0 })),
     submit(decide, submitted) {
       const decision = inOneStep(decide(state));

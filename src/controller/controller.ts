@@ -1,7 +1,7 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { ClusterRecord } from "../metadata/cluster-record.ts";
 import { supports } from "../metadata/features.ts";
-import { MetadataImage } from "../metadata/image.ts";
+import { MetadataImage, type BrokerImage } from "../metadata/image.ts";
 import type { MetadataState } from "../metadata/metadata-state.ts";
 import { NO_LEADER } from "../metadata/partition-image.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
@@ -18,13 +18,14 @@ import { authorizeRequest } from "./authorization.ts";
 import { BrokerSessions } from "./broker-sessions.ts";
 import { decideBootstrap } from "./decisions/bootstrap.ts";
 import { decideFenceBroker } from "./decisions/fence-broker.ts";
+import { EarlyFencing } from "./early-fencing.ts";
 import type { QuorumListener } from "./quorum-member.ts";
 import { MutationQuotas } from "./mutation-quotas.ts";
 import { PartitionRecoveries, type AskBroker } from "./partition-recoveries.ts";
 import { PeriodicDecisions } from "./periodic-decisions.ts";
 import { refusalOf } from "./refusal.ts";
 import type { ControllerApi, DecidingController, SubmitOptions } from "./rules/controller-api.ts";
-import type { RequestingClient } from "./rules/controller-api.ts";
+import type { ClientConnection, Heartbeat, RequestingClient } from "./rules/controller-api.ts";
 import {
   metadataVersionOf,
   type ControllerState,
@@ -124,6 +125,7 @@ export class Controller implements DecidingController, QuorumListener {
   readonly #postponed: (() => void)[] = [];
   #idleTimer: Timer | undefined;
   readonly #sessions: BrokerSessions;
+  readonly #early: EarlyFencing;
   #sessionTimer: Timer | undefined;
   readonly #periodic: PeriodicDecisions;
   readonly #quotas: MutationQuotas;
@@ -141,6 +143,11 @@ export class Controller implements DecidingController, QuorumListener {
       recover: () => this.#recoveries?.lookSoon(),
     });
     this.#sessions = new BrokerSessions(clock, brokerSessionMs);
+    this.#early = new EarlyFencing({
+      clock,
+      sessionMs: brokerSessionMs,
+      onChange: () => this.#checkSessions(),
+    });
     this.#quotas = new MutationQuotas(options);
   }
 
@@ -156,18 +163,34 @@ export class Controller implements DecidingController, QuorumListener {
     return this.#options.proposer.voterChanges;
   }
 
-  heardFrom(brokerId: number, brokerEpoch: number): void {
+  heardFrom(heartbeat: Heartbeat, connection: ClientConnection | undefined): void {
+    const { brokerId, brokerEpoch, currentMetadataOffset } = heartbeat;
+    const { state, config, logger, localBrokerId } = this.#options;
     this.#sessions.heard(brokerId, brokerEpoch);
-    const broker = this.#options.state.head.brokers.get(brokerId);
-    if (broker?.epoch === brokerEpoch && this.#takeover.heard(broker)) this.#recoveries?.lookSoon();
-    const isRemote = brokerId !== this.#options.localBrokerId;
+    const broker = state.head.brokers.get(brokerId);
+    if (broker?.epoch === brokerEpoch) {
+      const seemedAlive = this.#takeover.seemsAlive(broker);
+      this.#takeover.heard(broker, currentMetadataOffset);
+      if (this.#early.heard(broker, connection)) {
+        logger.warn(
+          `broker ${brokerId} was fenced because its connections were closed and its port refused new ones, but it runs. ` +
+            "If a proxy between the nodes restarts often, set broker.session.timeout.ms on the controllers: then only that counts",
+        );
+      }
+      if (!seemedAlive) this.#recoveries?.lookSoon();
+      // A node that is a broker too replicates with the same settings.
+      const isDedicated = !config.get("process.roles").includes("broker");
+      if (isDedicated && !broker.fenced) this.#recoveries?.check(broker);
+    }
+    const isRemote = brokerId !== localBrokerId;
     if (isRemote && this.#sessionTimer === undefined && this.isActive) this.#checkSessions();
   }
 
-  /** The process of a broker has ended, so it is fenced without waiting for its session to expire. */
-  brokerEnded(brokerId: number, brokerEpoch: number): void {
-    this.#sessions.ended(brokerId, brokerEpoch);
-    if (this.isActive) this.#checkSessions();
+  /** The listener of a broker is closed, which is one of the signs for {@link EarlyFencing}. */
+  brokerEnded(broker: BrokerImage): void {
+    // The watches follow the committed metadata, which may have an earlier process.
+    const isNewest = this.#options.state.head.brokers.get(broker.id)?.epoch === broker.epoch;
+    if (isNewest) this.#early.ended(broker);
   }
 
   async askReplicas(): Promise<(state: ControllerState) => FindingsOf> {
@@ -197,7 +220,11 @@ export class Controller implements DecidingController, QuorumListener {
         ? undefined
         : this.#quotas.of(this.#options.state.head, client, apiVersion >= strictQuotaVersion);
     try {
-      return await api.answer(this, request, apiVersion, { principal, quota });
+      return await api.answer(this, request, apiVersion, {
+        principal,
+        quota,
+        connection: client?.connection,
+      });
     } catch (thrown) {
       const refusal = refusalOf(thrown);
       if (refusal === undefined) throw thrown;
@@ -253,6 +280,10 @@ export class Controller implements DecidingController, QuorumListener {
   #append<R>({ records, reply }: Decision<R>, options: SubmitOptions): Promise<R> {
     const { proposer } = this.#options;
     if (records.some(concernsRecoveries)) this.#recoveries?.lookSoon();
+    for (const { kind, value } of records) {
+      if (kind !== "BrokerRegistrationChangeRecord" || value.inControlledShutdown === 0) continue;
+      this.#takeover.beganShutdown(value.brokerId, proposer.logEndOffset + records.length - 1);
+    }
     if (options.inSteps === true && records.length > RECORDS_PER_STEP_MAX && this.#canStep) {
       return this.#writeInSteps(records).then(() => this.#whenCommitted(reply));
     }
@@ -337,7 +368,8 @@ export class Controller implements DecidingController, QuorumListener {
       if (error instanceof NotLeaderError) return;
       onFailure(error instanceof Error ? error : new Error(String(error)));
     };
-    this.#takeover = new Takeover(state.head);
+    this.#takeover = new Takeover(state.head, (broker) => this.#early.seemsGone(broker));
+    this.#early.start();
     this.#recoveries = new PartitionRecoveries({
       ...this.#options,
       submit: (decide) => this.submit(decide, { inParts: true }),
@@ -360,6 +392,7 @@ export class Controller implements DecidingController, QuorumListener {
     this.#sessionTimer?.cancel();
     this.#sessionTimer = undefined;
     this.#sessions.clear();
+    this.#early.stop();
     this.#periodic.stop();
     this.#recoveries?.stop();
     this.#recoveries = undefined;
@@ -384,6 +417,10 @@ export class Controller implements DecidingController, QuorumListener {
       config,
       clusterId,
       takeover: this.#takeover,
+      quorum: {
+        kraftVersion: proposer.voterChanges.kraftVersion,
+        voterIds: () => proposer.describeQuorum().voters.map(({ id }) => id),
+      },
     };
   }
 
@@ -396,7 +433,7 @@ export class Controller implements DecidingController, QuorumListener {
     });
   }
 
-  /** Fences the brokers that were silent for too long, now and at intervals. */
+  /** Fences the brokers that have ended or were silent for too long, now and at intervals. */
   #checkSessions(): void {
     const { state, clock, brokerSessionMs, localBrokerId } = this.#options;
     this.#sessionTimer?.cancel();
@@ -405,14 +442,27 @@ export class Controller implements DecidingController, QuorumListener {
     // A heartbeat of another broker begins the checks.
     if (localBrokerId !== undefined && [...brokers.keys()].every((id) => id === localBrokerId))
       return;
-    for (const id of this.#sessions.expired(state.head)) {
-      if (id === localBrokerId) continue;
-      // If it fails, the next check tries again, or that of another controller.
-      this.submit((now) => decideFenceBroker(now, id), { inParts: true }).catch(() => undefined);
+    for (const broker of this.#early.due(state.head)) {
+      this.#early.fenced(broker);
+      this.#fence(broker, "its process has ended");
+    }
+    for (const broker of this.#sessions.expired(state.head)) {
+      if (broker.id === localBrokerId) continue;
+      this.#fence(broker, `it has sent no heartbeat for ${brokerSessionMs} ms`);
     }
     this.#sessionTimer = clock.setTimer(brokerSessionMs / SESSION_CHECKS, () => {
       if (this.isActive) this.#checkSessions();
     });
+  }
+
+  #fence(broker: BrokerImage, reason: string): void {
+    this.submit((now) => decideFenceBroker(now, broker), { inParts: true }).then(
+      (isFenced) => {
+        if (isFenced) this.#options.logger.info(`broker ${broker.id} is fenced: ${reason}`);
+      },
+      // The next check tries again, or that of another controller.
+      () => undefined,
+    );
   }
 
   /** A NoOpRecord at intervals shows the other replicas that the log moves, and the high watermark. */

@@ -17,7 +17,7 @@ const rows: readonly [string, failing: number | undefined, fetched: readonly obj
   ["an epoch that ends before the log is not", undefined, diverging(8), 1],
   ["an epoch that ends at 0 is not", undefined, diverging(0), 1],
   ["an epoch beyond the log is at least the last", undefined, diverging(-1, ErrorCode.OFFSET_OUT_OF_RANGE), 0],
-  ["a refused fetch leaves the log unknown", undefined, diverging(9, ErrorCode.TOPIC_AUTHORIZATION_FAILED), undefined],
+  ["a refused fetch leaves the log unknown", undefined, diverging(9, ErrorCode.FENCED_LEADER_EPOCH), undefined],
   ["a fetch without a diverging epoch leaves it unknown", undefined, diverging(-1), undefined],
   ["a fetch without the partition leaves it unknown", undefined, [], undefined],
   ["a refused start offset leaves it unknown", -2, diverging(9), undefined],
@@ -38,5 +38,26 @@ for (const [behaviour, failing, fetched, lastEpoch] of rows) {
     const expected =
       lastEpoch === undefined ? undefined : { startOffset: 2, endOffset: 9, lastEpoch };
     assert.deepEqual((await askLogExtents(broker, [asked])).get(asked), expected);
+  });
+}
+
+for (const api of ["ListOffsets", "Fetch"]) {
+  test(`a broker that refuses ${api} for all topics makes an error that does not pass`, async () => {
+    const request = (
+      _address: unknown,
+      call: { api: { name: string } },
+      body: ListOffsetsRequest,
+    ) => {
+      const errorCode =
+        call.api.name === api ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : ErrorCode.NONE;
+      const offset = body.topics[0]!.partitions[0]!.timestamp === -1 ? 9 : 2;
+      const partitions = [{ partitionIndex: 0, errorCode, offset }];
+      return Promise.resolve({
+        topics: [{ name: "orders", partitions }],
+        responses: [{ topicId: "id", partitions }],
+      });
+    };
+    const broker = { connections: { request } } as unknown as AskedBroker;
+    await assert.rejects(askLogExtents(broker, [asked]), { code: "REFUSED", retriable: false });
   });
 }

@@ -9,6 +9,7 @@ import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { listOffsetsRequest, listOffsetsResponse } from "../protocol/messages/list-offsets.ts";
 import type { BrokerAddress } from "../wire/address.ts";
 import { apiCall } from "../wire/api-call.ts";
+import { WireError } from "../wire/wire-error.ts";
 import type { LogExtent } from "./rules/unclean-recovery.ts";
 
 const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
@@ -44,7 +45,7 @@ interface Search extends AskedPartition {
 
 /**
  * The extents of a broker's logs. A partition for which it answers with an error is left out.
- * @throws WireError
+ * @throws WireError, also if this node may read none of the partitions
  */
 export async function askLogExtents(
   broker: AskedBroker,
@@ -66,7 +67,7 @@ export async function askLogExtents(
     }
     searches = searches.filter(({ low, high }) => low < high);
     if (searches.length === 0) return extents;
-    searches = await halve(broker, searches);
+    searches = await halve(broker, searches, extents.size > 0);
   }
 }
 
@@ -92,6 +93,7 @@ async function listOffsets(
       if (errorCode === ErrorCode.NONE) offsets.set(keyOf(name, partitionIndex), offset);
     }
   }
+  checkRights(response.topics.flatMap(({ partitions: answers }) => answers));
   return offsets;
 }
 
@@ -99,7 +101,11 @@ async function listOffsets(
  * One step of each search; returns those that go on. A fetch beyond the end of a log is answered with the offset at which
  * the fetch's epoch ends there (KIP-595), or with OFFSET_OUT_OF_RANGE if the log has only older epochs.
  */
-async function halve({ connections, address }: AskedBroker, searches: Search[]): Promise<Search[]> {
+async function halve(
+  { connections, address }: AskedBroker,
+  searches: Search[],
+  hasAnswers: boolean,
+): Promise<Search[]> {
   const topics = Array.from(
     Map.groupBy(searches, ({ topicId }) => topicId),
     ([topicId, ofTopic]) => ({
@@ -123,6 +129,7 @@ async function halve({ connections, address }: AskedBroker, searches: Search[]):
       partitions.map((answer) => [keyOf(topicId, answer.partitionIndex), answer] as const),
     ),
   );
+  if (!hasAnswers) checkRights([...answers.values()]);
   return searches.filter((search) => {
     const answer = answers.get(keyOf(search.topicId, search.partition));
     if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) search.high = middleOf(search);
@@ -132,6 +139,12 @@ async function halve({ connections, address }: AskedBroker, searches: Search[]):
     else search.high = middleOf(search);
     return true;
   });
+}
+
+function checkRights(answers: readonly { readonly errorCode: number }[]): void {
+  const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  if (answers.length === 0 || answers.some((answer) => answer.errorCode !== errorCode)) return;
+  throw new WireError("REFUSED", "this node may not read the topics", { errorCode });
 }
 
 function middleOf({ low, high }: Search): number {

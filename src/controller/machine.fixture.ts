@@ -57,6 +57,7 @@ export class Machine {
   readonly random: Random;
   image = MetadataImage.empty;
   nextOffset = 0;
+  quorum: ControllerState["quorum"] = { kraftVersion: 0, voterIds: () => [1] };
 
   constructor(
     options: {
@@ -82,7 +83,8 @@ export class Machine {
   get state(): ControllerState {
     const { image, nextOffset, random, config } = this;
     const takeover = new Takeover(MetadataImage.empty);
-    return { image, nextOffset, nowMs: 0, clusterId: CLUSTER_ID, random, config, takeover };
+    const rest = { nowMs: 0, clusterId: CLUSTER_ID, takeover, quorum: this.quorum };
+    return { image, nextOffset, random, config, ...rest };
   }
 
   /** Decides, applies the records, checks the image, and returns the reply. */
@@ -237,7 +239,8 @@ export function checkImage(image: MetadataImage): void {
         const member = image.brokers.get(id);
         assert.ok(isr.length === 1 || member?.fenced === false, "a fenced broker in sync");
       }
-      if (isr.length === 0) assert.ok(elr.length > 0 || partition.lastKnownElr.length > 0);
+      assert.ok(isr.length > 0 || image.elrEnabled, "no replica in sync");
+      assert.ok(partition.lastKnownElr.every((id) => replicas.includes(id)));
     }
   }
   checkSnapshot(image);

@@ -22,6 +22,7 @@ class Run {
   readonly asked: number[] = [];
   /** By broker id; a broker without one cannot be reached. */
   ends: Readonly<Record<number, number>> = { 1: 10, 2: 20, 3: 15 };
+  failure = new WireError("CONNECTION_FAILED", "refused");
   state;
   looks = 0;
   refusals = 0;
@@ -32,7 +33,7 @@ class Run {
       this.asked.push(id);
       await pause(this.clock, 10);
       const endOffset = this.ends[id];
-      if (endOffset === undefined) throw new WireError("CONNECTION_FAILED", "refused");
+      if (endOffset === undefined) throw this.failure;
       return new Map(
         partitions.map((asked) => [asked, { startOffset: 0, endOffset, lastEpoch: 4 }]),
       );
@@ -119,7 +120,7 @@ test("after 15 s the log says once whom partitions wait for, and the looks end a
   await run.look(3000);
   const names = Array.from(
     { length: 10 },
-    (_, i) => `orders-${i} (broker 2 does not answer, broker 3 is away)`,
+    (_, i) => `orders-${i} (broker 2 does not answer: refused, broker 3 is away)`,
   );
   const subject = "no leader, because a replica may have records that the others lack";
   assert.deepEqual(run.lines, [`${subject}: ${names.join("; ")}; and 1 more`]);
@@ -130,18 +131,34 @@ test("after 15 s the log says once whom partitions wait for, and the looks end a
   assert.equal(run.looks, looks + 1);
 });
 
-test("an absent replica is given up without another event, and a silent last leader is elected after five minutes", async () => {
+test("an absent replica is given up without another event, and a last leader that does not answer is never elected", async () => {
   const absent = new Run({ brokers: { 1: { fenced: true } }, orders: [lost] });
   await absent.look(16_000);
   assert.deepEqual(absent.records, [elected(2)]);
   const silent = new Run({ orders: [lost] });
   silent.ends = {};
   await silent.look(301_000);
-  assert.equal(
-    silent.lines.at(-1),
-    "unclean recovery: orders-0 is led by broker 3 (no replica has answered)",
-  );
+  assert.deepEqual(silent.records, []);
 });
+
+for (const [failure, lines] of [
+  [new WireError("CONNECTION_FAILED", "refused"), 0],
+  [new WireError("SASL_REQUIRED", "it wants a login"), 1],
+] as const) {
+  test(`each process of a broker is tried once before a crash, and ${failure.code} makes ${lines} warnings`, async () => {
+    const run = new Run({ orders: [{}] });
+    run.ends = {};
+    run.failure = failure;
+    const broker = run.state.image.brokers.get(2)!;
+    for (const epoch of [200, 200, 900]) {
+      run.recoveries.check({ ...broker, epoch });
+      await run.look(100);
+    }
+    assert.deepEqual([run.asked, run.lines.length], [[2, 2], lines]);
+    for (const line of run.lines)
+      assert.match(line, /broker 2 .*a login.*inter\.broker\.listener\.name/);
+  });
+}
 
 test("a look whose records are refused is repeated, but none after the stop", async () => {
   const run = new Run(away);

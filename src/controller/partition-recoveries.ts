@@ -50,6 +50,10 @@ export class PartitionRecoveries {
   #waiting = new Map<string, Waiting>();
   /** Brokers with a question under way. */
   readonly #asking = new Set<number>();
+  /** By broker id, why its last question failed. */
+  readonly #failures = new Map<number, WireError>();
+  /** By broker id, the epoch of the last process that {@link check} has tried. */
+  readonly #checked = new Map<number, number>();
   #timer: Timer | undefined;
   #pauseMs = PAUSE_MS_MIN;
   #isStopped = false;
@@ -62,6 +66,13 @@ export class PartitionRecoveries {
   lookSoon(): void {
     this.#pauseMs = PAUSE_MS_MIN;
     this.#lookAfter(0);
+  }
+
+  /** Tries once for each process whether this node can ask it, so that the operator hears of wrong settings before a crash. */
+  check(broker: BrokerImage): void {
+    if (this.#checked.get(broker.id) === broker.epoch || this.#asking.has(broker.id)) return;
+    this.#checked.set(broker.id, broker.epoch);
+    void this.#askBroker(broker, []);
   }
 
   stop(): void {
@@ -167,13 +178,27 @@ export class PartitionRecoveries {
         const log = logs.get(waiting);
         if (log !== undefined) waiting.answers.set(broker.id, { brokerEpoch: broker.epoch, log });
       }
+      this.#failures.delete(broker.id);
       if (logs.size > 0) this.lookSoon();
     } catch (thrown) {
       // The next look asks again.
       if (!(thrown instanceof WireError)) throw thrown;
+      this.#noteFailure(broker.id, thrown);
     } finally {
       this.#asking.delete(broker.id);
     }
+  }
+
+  /** A failure that does not pass by itself comes from the settings, and is logged once. */
+  #noteFailure(brokerId: number, failure: WireError): void {
+    const isKnown = this.#failures.get(brokerId)?.code === failure.code;
+    this.#failures.set(brokerId, failure);
+    if (isKnown || failure.retriable || this.#isStopped) return;
+    this.#options.logger.warn(
+      `this controller cannot ask broker ${brokerId} where its logs end: ${failure.message}. After a crash of all in-sync ` +
+        "replicas their partitions stay without a leader until it can. Give this node the brokers' inter.broker.listener.name, " +
+        "with its security protocol, certificate or login, and the right to read all topics",
+    );
   }
 
   #findings(image: MetadataImage, topic: TopicImage, partitionId: number): Findings {
@@ -198,10 +223,15 @@ export class PartitionRecoveries {
       waiting.isReported = true;
       const missing = topic.partitions[waiting.partition]!.replicas.filter(
         (id) => !logs.has(id),
-      ).map((id) => `broker ${id} ${isActive(image, id) ? "does not answer" : "is away"}`);
+      ).map((id) => `broker ${id} ${isActive(image, id) ? this.#describeSilence(id) : "is away"}`);
       lines.push(`${topicPartitionName(topic.name, waiting.partition)} (${missing.join(", ")})`);
     }
     this.#warn("no leader, because a replica may have records that the others lack", lines);
+  }
+
+  #describeSilence(brokerId: number): string {
+    const failure = this.#failures.get(brokerId);
+    return failure === undefined ? "does not answer" : `does not answer: ${failure.message}`;
   }
 
   #warn(subject: string, partitions: readonly string[]): void {

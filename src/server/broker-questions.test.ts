@@ -24,7 +24,7 @@ for (const [behaviour, endpoints, outcome] of [
     [listener("SECURE", 1), listener("OTHER", 0)],
     /other:9092/,
   ],
-  ["nowhere without such a listener", [listener("SECURE", 1)], /^0 logs$/],
+  ["nowhere without such a listener", [listener("SECURE", 1)], /none of its listeners \(SECURE\)/],
 ] as const) {
   test(`a controller asks a broker ${behaviour}`, async () => {
     const world = new SimWorld({ seed: 1 });

@@ -4,6 +4,7 @@ import { askLogExtents } from "../controller/log-extents.ts";
 import type { AskBroker } from "../controller/partition-recoveries.ts";
 import type { Platform } from "../platform/platform.ts";
 import { PeerConnections } from "../raft/peers/peer-connections.ts";
+import { WireError } from "../wire/wire-error.ts";
 import type { NodeSecurity } from "./security/node-security.ts";
 
 const REQUEST_MS_MAX = 5000;
@@ -23,7 +24,11 @@ export function askBrokerOf(
     const address =
       endpoints.find(({ name }) => name === interBroker) ??
       endpoints.find(({ securityProtocol }) => securityProtocol === protocol);
-    if (address === undefined) return new Map();
+    if (address === undefined) {
+      const names = endpoints.map(({ name }) => name).join(", ");
+      const message = `none of its listeners (${names}) has the name or the security protocol of ${interBroker}`;
+      throw new WireError("CONNECTION_FAILED", message, { retriable: false });
+    }
     const connections = new PeerConnections({
       ...platform,
       clientId: `controller-${config.nodeId}-recovery`,

@@ -178,8 +178,9 @@ test("a broker joins and leaves although the controller has no time for every se
         : route.handle(request, context, broker),
   });
   return SimulatedCluster.run({ roles: "controller", replaceRoute }, async (cluster) => {
-    await Promise.all([4, 5].map((id) => cluster.start(id, { roles: "broker" })));
+    await Promise.all([4, 5, 6].map((id) => cluster.start(id, { roles: "broker" })));
     const [first, second] = cluster.running.filter(({ nodeId }) => nodeId > 3);
+    assert.equal(await cluster.createTopic(first!, "orders"), "NONE");
     await first!.close();
     const known = second!.broker.metadata.image.brokers.get(first!.nodeId);
     assert.equal(known?.inControlledShutdown, true);

@@ -63,9 +63,10 @@ export class NodeRoles {
   readonly isOnlyController: boolean;
   /** Of a node with the role `broker`. */
   readonly lifecycle: BrokerLifecycle | undefined;
+  /** Unless sessions alone count. */
+  readonly brokerWatches: BrokerWatches | undefined;
   readonly #nodeId: number;
   readonly #registrationManager: ControllerRegistrationManager | undefined;
-  #brokerWatches: BrokerWatches | undefined;
   #isClosed = false;
 
   /**
@@ -123,7 +124,7 @@ export class NodeRoles {
       this.#registrationManager = manager;
       this.quorum.onMetadata((image) => manager.publish(image));
     }
-    if (roles.includes("controller")) this.#watchBrokers(config, options.watchBroker);
+    this.brokerWatches = this.#watchBrokers(options);
     if (!roles.includes("broker")) return;
     this.lifecycle = new BrokerLifecycle({
       nodeId,
@@ -139,6 +140,7 @@ export class NodeRoles {
         : { heartbeats: { clock, intervalMs: config.get("broker.heartbeat.interval.ms") } }),
     });
     this.quorum.onLeader(() => this.lifecycle?.controllerChanged());
+    this.quorum.onMetadata((image) => this.lifecycle?.publish(image));
     if (others === undefined) this.lifecycle.register();
   }
 
@@ -147,16 +149,21 @@ export class NodeRoles {
     if (!this.isOnlyController) await this.lifecycle?.join();
   }
 
-  #watchBrokers(config: BrokerConfig, watch: WatchProcess | undefined): void {
-    if (watch === undefined) return;
+  #watchBrokers({
+    config,
+    platform,
+    watchBroker: watch,
+  }: NodeRolesOptions): BrokerWatches | undefined {
+    if (watch === undefined) return undefined;
     const watches = new BrokerWatches({
       nodeId: config.nodeId,
       listenerName: nodeListeners(config).interBroker,
+      clock: platform.clock,
       watch,
-      onEnded: (id, epoch) => this.controller.brokerEnded(id, epoch),
+      onEnded: (broker) => this.controller.brokerEnded(broker),
     });
-    this.#brokerWatches = watches;
     this.quorum.onMetadata((image) => watches.publish(image));
+    return watches;
   }
 
   #openChannel(options: NodeRolesOptions, others: OtherControllers): QuorumChannel {
@@ -202,7 +209,7 @@ export class NodeRoles {
 
   #closeChannel(): void {
     this.#registrationManager?.close();
-    this.#brokerWatches?.close();
+    this.brokerWatches?.close();
     if (this.channel instanceof QuorumChannel) this.channel.close();
   }
 }

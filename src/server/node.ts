@@ -511,7 +511,7 @@ class Node implements RunningNode {
     };
   }
 
-  #makeBroker({ quorum, channel }: NodeRoles, security: NodeSecurity): Broker {
+  #makeBroker({ quorum, channel, brokerWatches }: NodeRoles, security: NodeSecurity): Broker {
     const { config, platform, logger } = this.#options;
     return new Broker({
       nodeId: this.nodeId,
@@ -525,6 +525,7 @@ class Node implements RunningNode {
       logManager: this.#logManager,
       metadata: quorum,
       controller: channel,
+      brokerWatches,
       listeners: {
         servedApis: (listenerName) => this.#routesFor(this.#kindOf(listenerName)),
         kindOf: (listenerName) => this.#kindOf(listenerName),

@@ -77,6 +77,31 @@ test("neither silence, a lost connection nor an address that was never reached i
     assert.equal(found.ended, 0);
   }));
 
+test("a reset and a refusal, as of a firewall, are not the end of a process, even long after an orderly close", () =>
+  run(async ({ world, accepted, found, listen, watch }) => {
+    const listener = await listen();
+    watch();
+    await pause(world, 3000);
+    accepted[0]!.destroy();
+    await pause(world, 3000);
+    await listener.close();
+    world.network.reset(world.network.connections()[0]!);
+    await pause(world, 5000);
+    assert.equal(found.ended, 0);
+  }));
+
+test("the watch goes on after a report, which may have been about a proxy", () =>
+  run(async ({ world, found, listen, watch }) => {
+    watch();
+    for (const reports of [1, 2]) {
+      await listen();
+      await pause(world, 5000);
+      world.host("watched").kill();
+      await pause(world, 50);
+      assert.equal(found.ended, reports);
+    }
+  }));
+
 test("a closed watch reports nothing and leaves no connection", () =>
   run(async ({ world, found, listen, watch }) => {
     await listen();

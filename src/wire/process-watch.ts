@@ -13,14 +13,18 @@ const CONNECT_MS_MAX = 5000;
  */
 const PAUSE_MS_MIN = 10;
 const PAUSE_MS_MAX = 1000;
+/** A refusal counts only so soon after the other system has closed a connection. */
+const CLOSE_TO_REFUSAL_MS_MAX = 2000;
 /** Nothing is expected on the connection; what comes is dropped. */
 const RECEIVE_BYTES = 1024;
 
 /** What to watch. */
 export interface WatchedProcess {
   readonly address: { readonly host: string; readonly port: number };
-  /** Called once. */
+  /** Called once, and again only if the address has accepted a connection since. */
   readonly onEnded: () => void;
+  /** The other system has closed the connection. If the process has ended, `onEnded` follows within a round trip. */
+  readonly onClosed?: () => void;
 }
 
 /** Begins to watch a process. */
@@ -34,14 +38,16 @@ interface ProcessWatchOptions extends WatchedProcess {
 }
 
 /**
- * Notices at once that the process at an address has ended, by an open connection: the system closes it, and refuses the
- * next one. Silence proves nothing, and neither does an address that could never be reached.
+ * Notices at once that the process at an address has ended, by an open connection on which nothing is sent: the system
+ * closes it in order (FIN), and refuses the next one. Silence proves nothing. Neither do resets and refusals alone, which
+ * firewalls send too. A proxy that ends looks like the process behind it, so a report may be wrong.
  */
 export class ProcessWatch {
   readonly #options: ProcessWatchOptions;
   #connection: Connection | undefined;
   #timer: Timer | undefined;
-  #wasConnected = false;
+  /** When the other system last closed a connection in order. */
+  #closedMs = -Infinity;
   #pauseMs = 0;
   #isClosed = false;
 
@@ -57,7 +63,7 @@ export class ProcessWatch {
   }
 
   async #connect(): Promise<void> {
-    const { network, clock, address, tls, onEnded } = this.#options;
+    const { network, clock, address, tls, onEnded, onClosed } = this.#options;
     let connection: Connection;
     try {
       const { host, port } = address;
@@ -65,10 +71,12 @@ export class ProcessWatch {
     } catch (thrown) {
       if (!(thrown instanceof NetworkError)) throw thrown;
       if (this.#isClosed) return;
-      if (this.#wasConnected && thrown.code === "ECONNREFUSED") {
-        this.close();
+      this.#connectLater();
+      const wasClosed = clock.monotonicMs() - this.#closedMs <= CLOSE_TO_REFUSAL_MS_MAX;
+      if (wasClosed && thrown.code === "ECONNREFUSED") {
+        this.#closedMs = -Infinity;
         onEnded();
-      } else this.#connectLater();
+      }
       return;
     }
     if (this.#isClosed) {
@@ -76,16 +84,18 @@ export class ProcessWatch {
       return;
     }
     this.#connection = connection;
-    this.#wasConnected = true;
     const connectedMs = clock.monotonicMs();
     const buffer = new Uint8Array(RECEIVE_BYTES);
     connection.start({
       receiveBuffer: () => buffer,
       received: () => undefined,
-      closed: () => {
+      closed: (error) => {
         if (this.#isClosed) return;
         if (clock.monotonicMs() - connectedMs >= PAUSE_MS_MAX) this.#pauseMs = 0;
         this.#connectLater();
+        if (error !== undefined) return;
+        this.#closedMs = clock.monotonicMs();
+        onClosed?.();
       },
     });
   }

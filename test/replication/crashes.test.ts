@@ -10,6 +10,10 @@ import {
   electLeadersRequest,
   electLeadersResponse,
 } from "../../src/protocol/messages/elect-leaders.ts";
+import {
+  updateFeaturesRequest,
+  updateFeaturesResponse,
+} from "../../src/protocol/messages/update-features.ts";
 import { PeerConnections } from "../../src/raft/peers/peer-connections.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
 import type { RunningNode } from "../../src/server/node.ts";
@@ -136,6 +140,33 @@ test("a replica that returns after the recovery keeps the records that only it h
         line.startsWith("3: orders-0: the leader lacks the offsets 4 to 5"),
       ),
     );
+  }));
+
+test("without eligible leader replicas the last one in sync does not cut the records that it has lost from the others", () =>
+  Orders.run({}, async (orders) => {
+    const { cluster } = orders;
+    const update = {
+      feature: "eligible.leader.replicas.version",
+      maxVersionLevel: 0,
+      upgradeType: 2,
+    };
+    const request = { featureUpdates: [update] };
+    await cluster.sendToController(
+      await cluster.elected(),
+      updateFeaturesRequest,
+      updateFeaturesResponse,
+      request,
+    );
+    await write(orders, RECORDS);
+    for (const id of [2, 3, 1]) {
+      cluster.kill(orders.node(id));
+      await cluster.pause(3000);
+    }
+    keepOnly(cluster, 1, 2);
+    await orders.start(1);
+    await cluster.pause(5000);
+    await Promise.all([2, 3].map((id) => orders.start(id)));
+    assert.equal((await orders.areEqual()).log.logEndOffset, RECORDS);
   }));
 
 async function write(orders: Orders, records: number): Promise<void> {

@@ -3,15 +3,19 @@ import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import { brokerHeartbeat } from "../../controller/decisions/broker-heartbeat.ts";
 import { brokerRegistration } from "../../controller/decisions/broker-registration.ts";
-import { supportedFeatures } from "../../metadata/features.ts";
+import { supportedFeatures, supports, type Ability } from "../../metadata/features.ts";
 import type { EndpointImage, MetadataImage } from "../../metadata/image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
+import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import type {
   BrokerHeartbeatRequest,
   BrokerHeartbeatResponse,
 } from "../../protocol/messages/broker-heartbeat.ts";
-import type { BrokerRegistrationResponse } from "../../protocol/messages/broker-registration.ts";
+import type {
+  BrokerRegistrationRequest,
+  BrokerRegistrationResponse,
+} from "../../protocol/messages/broker-registration.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { ControllerChannel } from "./controller-channel.ts";
@@ -35,13 +39,15 @@ export interface BrokerLifecycleOptions {
 }
 
 const RETRY_MS = 50;
+/** From here a heartbeat can name cordoned directories (KIP-1066). */
+const CORDONED_VERSION = 2;
 /** Heartbeats to a new leader of the quorum that is not active yet, before the usual interval counts again. */
 const QUICK_RETRIES_MAX = 20;
 /**
- * How long a broker that stops waits for an active controller. Controllers that can elect one have done so by then; if
- * they all stop at the same time they can't.
+ * How long a broker that stops waits for the controller's consent. Controllers that can elect an active one have done so
+ * by then, and brokers that run know the new leaders. If all controllers stop at the same time, there is no consent.
  */
-const ELECTION_MS_MAX = 5000;
+const CONSENT_MS_MAX = 5000;
 /** How long a broker that stops waits until its last change is committed; the next process repeats it. */
 const FENCE_MS_MAX = 300;
 /**
@@ -68,6 +74,8 @@ export class BrokerLifecycle {
   #quickRetries = 0;
   #isStopped = false;
   #shutdown: Promise<void> | undefined;
+  #brokers: MetadataImage["brokers"] | undefined;
+  #isAmending = false;
 
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options;
@@ -80,16 +88,22 @@ export class BrokerLifecycle {
 
   /** Sends the registration. {@link unfence} waits for the response. */
   register(): void {
-    const { nodeId, incarnationId, rack, listeners, controller, logManager } = this.#options;
+    const { nodeId, controller } = this.#options;
     const before = this.#options.metadata().brokers.get(nodeId);
     this.#isNew = before === undefined;
-    const logDirs = this.#logDirs(false);
     // The only node knows that its last process has ended. In a cluster the controller decides that: one of Apache Kafka
     // would hand the partitions of a broker that fences its predecessor to brokers that have crashed too.
     if (before?.fenced === false && this.#options.heartbeats === undefined) {
       this.#notify({ brokerEpoch: before.epoch, wantFence: true });
     }
-    this.#registration = controller.send(brokerRegistration, {
+    this.#registration = controller.send(brokerRegistration, this.#registrationRequest());
+    // `unfence` reports a failure. A start that is aborted before has no use for it.
+    this.#registration.catch(() => undefined);
+  }
+
+  #registrationRequest(): BrokerRegistrationRequest {
+    const { nodeId, incarnationId, rack, listeners, logManager } = this.#options;
+    return {
       brokerId: nodeId,
       clusterId: logManager.clusterId,
       incarnationId,
@@ -99,11 +113,37 @@ export class BrokerLifecycle {
       }),
       rack,
       isMigratingZkBroker: false,
-      logDirs,
+      logDirs: this.#logDirs(false),
       previousBrokerEpoch: logManager.previousBrokerEpoch,
-    });
-    // `unfence` reports a failure. A start that is aborted before has no use for it.
-    this.#registration.catch(() => undefined);
+    };
+  }
+
+  /** Called with every committed image. */
+  publish(image: MetadataImage): void {
+    if (this.#brokerEpoch < 0 || this.#isStopped) return;
+    this.#amendRegistration(image);
+    if (image.brokers === this.#brokers) return;
+    this.#brokers = image.brokers;
+    // A broker that stops waits until the others have reported that they know the new leaders.
+    const isAwaited = [...image.brokers.values()].some((b) => b.inControlledShutdown && !b.fenced);
+    if (isAwaited && this.#timer !== undefined) this.#scheduleHeartbeat(0);
+  }
+
+  /** A registration from before the metadata.version had directories names none, so it is repeated after the upgrade. */
+  #amendRegistration(image: MetadataImage): void {
+    const { nodeId, controller } = this.#options;
+    const own = image.brokers.get(nodeId);
+    if (this.#isAmending || own?.epoch !== this.#brokerEpoch || own.logDirs.length > 0) return;
+    if (!has(image, "directoryAssignment")) return;
+    this.#isAmending = true;
+    const amend = async (): Promise<void> => {
+      // The metadata are still being published.
+      await Promise.resolve();
+      const { errorCode } = await controller.send(brokerRegistration, this.#registrationRequest());
+      // The next image tries again.
+      if (passing.has(errorCode)) this.#isAmending = false;
+    };
+    amend().catch(() => undefined);
   }
 
   /**
@@ -145,7 +185,7 @@ export class BrokerLifecycle {
     const isKnown = known?.incarnationId === incarnationId;
     this.#brokerEpoch = isKnown ? known.epoch : (await registered(registration)).brokerEpoch;
     // Apache Kafka's brokers report their cordoned directories once before they are unfenced.
-    if (this.#isNew) this.#notify({ wantFence: true, cordonedLogDirs: [] });
+    if (this.#isNew) this.#notify({ wantFence: true, cordonedLogDirs: this.#cordonedLogDirs() });
     const [{ errorCode }] = await Promise.all([this.#heartbeat({}), registered(registration)]);
     if (errorCode !== ErrorCode.NONE) throw refused("unfence", errorCode);
   }
@@ -153,7 +193,7 @@ export class BrokerLifecycle {
   /** Sends heartbeats until the controller has unfenced the broker, and then at intervals. */
   async #unfenceElsewhere(): Promise<void> {
     for (;;) {
-      const { errorCode, isFenced } = await this.#heartbeat({ cordonedLogDirs: [] });
+      const { errorCode, isFenced } = await this.#heartbeat({});
       if (errorCode === ErrorCode.NONE && !isFenced) break;
       if (errorCode !== ErrorCode.NONE && !passing.has(errorCode))
         throw refused("unfence", errorCode);
@@ -218,7 +258,7 @@ export class BrokerLifecycle {
 
   async #giveUpLeaderships(): Promise<void> {
     const clock = this.#options.heartbeats?.clock;
-    const untilMs = (clock?.monotonicMs() ?? 0) + ELECTION_MS_MAX;
+    const untilMs = (clock?.monotonicMs() ?? 0) + CONSENT_MS_MAX;
     for (;;) {
       const response = await this.#heartbeat({ wantShutDown: true });
       const { errorCode, shouldShutDown } = response;
@@ -269,9 +309,16 @@ export class BrokerLifecycle {
       wantFence: this.#timer !== undefined && this.#options.logManager.isMetadataSpaceUsedUp,
       wantShutDown: false,
       offlineLogDirs: this.#logDirs(true),
-      cordonedLogDirs: null,
+      cordonedLogDirs: this.#options.heartbeats === undefined ? null : this.#cordonedLogDirs(),
       ...state,
     });
+  }
+
+  /** None is cordoned. `null` where the metadata.version or the controller is too old for the field. */
+  #cordonedLogDirs(): Uuid[] | null {
+    const { controller, metadata } = this.#options;
+    const version = controller.versions?.get(ApiKey.BROKER_HEARTBEAT)?.[1] ?? CORDONED_VERSION;
+    return version >= CORDONED_VERSION && has(metadata(), "cordonedLogDirs") ? [] : null;
   }
 
   /** Ids of the log directories that are offline, or of those that are not. */
@@ -282,6 +329,10 @@ export class BrokerLifecycle {
     }
     return ids.sort();
   }
+}
+
+function has({ features: { metadataVersion } }: MetadataImage, ability: Ability): boolean {
+  return metadataVersion !== undefined && supports(metadataVersion, ability);
 }
 
 async function registered(

@@ -24,7 +24,12 @@ export interface ControllerChannel {
     api: ControllerApi<Request, Response>,
     request: Request,
   ): Promise<Response>;
+  /** The versions of the controller in another process that this broker last reached; `undefined` if they are its own. */
+  readonly versions?: ApiRanges | undefined;
 }
+
+/** First and last version by API key. */
+export type ApiRanges = ReadonlyMap<number, readonly [min: number, max: number]>;
 
 /** Above the versions of every API. */
 const NEWEST_VERSION = 0x7fff;

@@ -10,7 +10,7 @@ import type { PeerConnections } from "../../raft/peers/peer-connections.ts";
 import type { BrokerAddress } from "../../wire/address.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { WireError } from "../../wire/wire-error.ts";
-import type { ControllerChannel, ForwardedContext } from "./controller-channel.ts";
+import type { ApiRanges, ControllerChannel, ForwardedContext } from "./controller-channel.ts";
 import { enclose } from "./envelope.ts";
 
 const envelope = apiCall(ApiKey.ENVELOPE, envelopeRequest, envelopeResponse);
@@ -40,10 +40,20 @@ type Attempt<Response> = { readonly response: Response } | { readonly refusal: A
  */
 export class QuorumChannel implements ControllerChannel {
   readonly #options: QuorumChannelOptions;
+  #versions: ApiRanges | undefined;
   #isClosed = false;
 
   constructor(options: QuorumChannelOptions) {
     this.#options = options;
+  }
+
+  get versions(): ApiRanges | undefined {
+    const { controller, leaderAddress, ownConnections } = this.#options;
+    if (controller.isActive) return undefined;
+    const address = leaderAddress();
+    if (address !== undefined)
+      this.#versions = ownConnections.versionsAt(address) ?? this.#versions;
+    return this.#versions;
   }
 
   async forward<Request, Response>(
@@ -106,6 +116,11 @@ export class QuorumChannel implements ControllerChannel {
       const enclosed = enclose(api, request, context);
       const answer = await clientConnections.request(address, envelope, enclosed);
       if (answer.errorCode === ErrorCode.NOT_CONTROLLER) return { refusal: noController() };
+      if (answer.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
+        // The client has asked for this broker's versions while another controller was active.
+        const message = `the active controller does not have version ${apiVersion} of ${api.call.api.name}; connect again`;
+        return { response: api.refuse(request, apiError("UNSUPPORTED_VERSION", message)) };
+      }
       if (answer.errorCode !== ErrorCode.NONE || answer.responseData === null) {
         const message = `the controller refused the forwarded request: ${errorName(answer.errorCode)}`;
         return { response: api.refuse(request, apiError("UNKNOWN_SERVER_ERROR", message)) };

@@ -1,3 +1,4 @@
+import { apiOf } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   apiVersionsRequest,
@@ -8,7 +9,9 @@ import {
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
 
-type Parts = Uses<"clientSoftware" | "clusterId" | "listeners" | "metadata" | "nodeId">;
+type Parts = Uses<
+  "clientSoftware" | "clusterId" | "controller" | "listeners" | "metadata" | "nodeId"
+>;
 
 /** Older clients do not understand a feature range that begins at 0 (KIP-584, KIP-1022). */
 const ZERO_MINIMUM_VERSION = 4;
@@ -44,13 +47,7 @@ function handle(
   const { supported, finalized, finalizedEpoch } = broker.metadata.features();
   return {
     errorCode: ErrorCode.NONE,
-    apiKeys: broker.listeners
-      .servedApis(context.listenerName)
-      .map(({ key, minVersion, maxVersion }) => ({
-        apiKey: key,
-        minVersion,
-        maxVersion,
-      })),
+    apiKeys: offeredApis(broker, context.listenerName),
     supportedFeatures: supported.filter(
       (feature) => apiVersion >= ZERO_MINIMUM_VERSION || feature.minVersion > 0,
     ),
@@ -61,6 +58,22 @@ function handle(
       minVersionLevel: level,
     })),
   };
+}
+
+/** A request is forwarded in the client's version, so those APIs have only the versions of the controller (KIP-590). */
+function offeredApis(
+  { listeners, controller }: Parts,
+  listenerName: string,
+): { apiKey: number; minVersion: number; maxVersion: number }[] {
+  const ranges = listeners.kindOf(listenerName) === "broker" ? controller.versions : undefined;
+  return listeners.servedApis(listenerName).flatMap(({ key: apiKey, minVersion, maxVersion }) => {
+    if (ranges === undefined || apiOf(apiKey)?.forwardable !== true) {
+      return [{ apiKey, minVersion, maxVersion }];
+    }
+    const [min, max] = ranges.get(apiKey) ?? [0, -1];
+    const both = { minVersion: Math.max(minVersion, min), maxVersion: Math.min(maxVersion, max) };
+    return both.minVersion <= both.maxVersion ? [{ apiKey, ...both }] : [];
+  });
 }
 
 function isSoftwareNamed(request: ApiVersionsRequest): boolean {

@@ -11,11 +11,14 @@ import type { Answer } from "../request/answer.ts";
 import { isInternalTopic } from "../metadata/internal-topics.ts";
 import { inTurns, mapInSteps, type Steps } from "../turns/turns.ts";
 import type { TopicImage } from "../../metadata/image.ts";
+import { NO_LEADER } from "../../metadata/partition-image.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { invalidTopicName } from "../../controller/rules/topic-names.ts";
 import { route, type Uses } from "./route.ts";
 
-type Parts = Uses<"clock" | "clusterId" | "config" | "metadata" | "nodeId" | "topicCreator">;
+type Parts = Uses<
+  "brokerWatches" | "clock" | "clusterId" | "config" | "metadata" | "nodeId" | "topicCreator"
+>;
 
 type TopicAnswer = NonNullable<MetadataResponseInput["topics"]>[number];
 type PartitionAnswer = NonNullable<TopicAnswer["partitions"]>[number];
@@ -56,6 +59,8 @@ function* metadataInSteps(
   const rights = new MetadataRights(context.access, request, wantsAll(context, request));
   const missing = yield* topicsToCreate(broker, context, request, rights);
   if (missing.length > 0) yield broker.topicCreator.create(missing, context);
+  const settled = broker.brokerWatches?.settled();
+  if (settled !== undefined) yield settled;
   return {
     brokers: broker.metadata.endpoints(context.listenerName),
     clusterId: broker.clusterId,
@@ -183,10 +188,13 @@ function describeTopic(broker: Parts, topic: TopicImage, rights: MetadataRights)
     topicId: topic.id,
     isInternal: isInternalTopic(topic.name),
     partitions: topic.partitions.map((partition, index) => {
+      // librdkafka asks at once when a leader ends. If it is told the same leader again, it waits a second or two.
+      const hasEnded = broker.brokerWatches?.hasJustEnded(partition.leader) === true;
+      const leaderId = hasEnded ? NO_LEADER : partition.leader;
       const answer: PartitionAnswer = {
-        errorCode: partition.leader < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE,
+        errorCode: leaderId < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE,
         partitionIndex: index,
-        leaderId: partition.leader,
+        leaderId,
         leaderEpoch: partition.leaderEpoch,
         replicaNodes: partition.replicas,
         isrNodes: partition.isr,

@@ -1,4 +1,5 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
+import type { BrokerWatches } from "../../controller/broker-watches.ts";
 import { assert } from "../../core/assert.ts";
 import type { GroupCoordinator } from "../../coordinator/group/group-coordinator.ts";
 import type { ShareCoordinator } from "../../coordinator/share/share-coordinator.ts";
@@ -53,6 +54,8 @@ export interface BrokerParts {
   readonly listeners: Listeners;
   readonly metadata: MetadataView;
   readonly controller: ControllerChannel;
+  /** What this node knows of the processes of other brokers, ahead of the metadata. */
+  readonly brokerWatches: Pick<BrokerWatches, "hasJustEnded" | "settled"> | undefined;
   readonly topicCreator: TopicCreator;
   readonly producerIds: ProducerIds;
   readonly settingsWithoutEffect: SettingsWithoutEffect;

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ELIGIBLE_LEADER_REPLICAS_VERSION } from "../../metadata/features.ts";
+import { featureLevelRecord } from "../../metadata/image-writer.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import { Machine } from "../machine.fixture.ts";
 import { decideAlterPartitionReassignments } from "./alter-partition-reassignments.ts";
 import { decideListPartitionReassignments } from "./list-partition-reassignments.ts";
+import { recoverPartitions } from "./recover-partitions.ts";
 
 /** A partition of `orders` on brokers 1 to 3 of six. */
 function machineWithPartition(settings: readonly string[] = []): Machine {
@@ -86,18 +89,30 @@ test("a cancelled reassignment leaves the replicas of before", () => {
   assert.equal(stateOf(machine), "1,2,3 isr 1,2,3 leader 1");
 });
 
-test("a cancellation that would lose records needs unclean elections", () => {
-  const machine = machineWithPartition();
-  reassign(machine, [4, 5, 6]);
-  machine.joinInSync(4);
-  for (const id of [1, 2, 3]) machine.heartbeat(id, { wantFence: true });
-  machine.heartbeat(2);
-  assert.equal(stateOf(machine), "+4,+5,+6,-1,-2,-3 isr 4 leader 4");
-  assert.equal(reassign(machine, null), "INVALID_REPLICA_ASSIGNMENT");
-  machine.setTopicConfig("orders", "unclean.leader.election.enable", "true");
-  assert.equal(reassign(machine, null), "NONE");
-  assert.equal(stateOf(machine), "1,2,3 isr 2 leader 2");
-});
+for (const [elr, after] of [
+  [1, "1,2,3 isr  leader -1"],
+  [0, "1,2,3 isr 1 leader -1"],
+] as const) {
+  test(`a cancellation that would lose records needs unclean elections, and leaves the choice to a recovery (ELR ${elr})`, () => {
+    const machine = machineWithPartition();
+    machine.apply([featureLevelRecord(ELIGIBLE_LEADER_REPLICAS_VERSION, elr)]);
+    reassign(machine, [4, 5, 6]);
+    machine.joinInSync(4);
+    for (const id of [1, 2, 3]) machine.heartbeat(id, { wantFence: true });
+    for (const id of [1, 2]) machine.heartbeat(id);
+    assert.equal(stateOf(machine), "+4,+5,+6,-1,-2,-3 isr 4 leader 4");
+    assert.equal(reassign(machine, null), "INVALID_REPLICA_ASSIGNMENT");
+    machine.setTopicConfig("orders", "unclean.leader.election.enable", "true");
+    assert.equal(reassign(machine, null), "NONE");
+    machine.heartbeat(3);
+    assert.equal(stateOf(machine), after);
+    const logs = new Map(
+      [1, 2, 3].map((id) => [id, { startOffset: 0, endOffset: id === 2 ? 9 : 5, lastEpoch: 0 }]),
+    );
+    machine.apply(recoverPartitions(machine.state, () => ({ logs, waitedMs: 0 })));
+    assert.equal(stateOf(machine), "1,2,3 isr 2 leader 2");
+  });
+}
 
 test("a running reassignment can get other replicas, and waits for those that it still adds", () => {
   const machine = machineWithPartition();

@@ -121,23 +121,24 @@ function refusalOf(
   return refused === undefined ? undefined : apiError("INVALID_REPLICA_ASSIGNMENT", refused);
 }
 
-/** Ends a reassignment. If only new replicas are in sync, that loses records, so the topic must allow it. */
+/**
+ * Ends a reassignment. If only new replicas are in sync, that loses records, so the topic must allow it. The partition
+ * has no leader then, until an unclean recovery has found the most complete of the former replicas.
+ */
 function cancellation(intent: PartitionIntent, name: string): PartitionIntent | ApiError {
-  const { partition, rules, isAcceptableLeader: canLead } = intent;
+  const { partition, rules } = intent;
   if (!isReassigning(partition)) {
     return apiError("NO_REASSIGNMENT_IN_PROGRESS", "No partition reassignment is in progress.");
   }
   const assignment = cancelled(partition);
   const isr = partition.isr.filter((id) => assignment.replicas.includes(id));
-  if (isr.length > 0) return { ...intent, assignment, targetIsr: isr };
-  if (!rules.allowUnclean) {
+  if (isr.length === 0 && !rules.allowUnclean) {
     const message =
       `Unable to revert partition assignment for ${name}:${intent.partitionId} because it would require an ` +
       `unclean leader election.`;
     return apiError("INVALID_REPLICA_ASSIGNMENT", message);
   }
-  const leader = assignment.replicas.find(canLead) ?? assignment.replicas[0]!;
-  return { ...intent, assignment, targetIsr: [leader] };
+  return { ...intent, assignment, targetIsr: isr };
 }
 
 function refuseAll(request: Request, error: ApiError): Response {

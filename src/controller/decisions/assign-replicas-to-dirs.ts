@@ -1,4 +1,4 @@
-import { fullDirectoryId, type Uuid } from "../../core/uuid.ts";
+import { DIRECTORY_LOST, fullDirectoryId, type Uuid } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { recordVersionsAt, supports } from "../../metadata/features.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
@@ -82,7 +82,8 @@ function assign(
   const place = partition.replicas.indexOf(brokerId);
   if (place < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
   const logDirs = state.image.brokers.get(brokerId)?.logDirs ?? [];
-  const isOnline = logDirs.includes(directoryId);
+  const isOnline =
+    logDirs.length === 0 ? directoryId !== DIRECTORY_LOST : logDirs.includes(directoryId);
   const isFull = logDirs.includes(fullDirectoryId(directoryId));
   const wasFull = isDirectoryFull(state.image, partition, brokerId);
   const mustLeave = isFull && partition.isr.includes(brokerId);

@@ -33,7 +33,7 @@ test("in a controlled shutdown a broker's leaderships move before it may stop", 
   machine.createTopics({ assignments: [{ partitionIndex: 0, brokerIds: [1, 2] }] });
   assert.deepEqual(leaders(machine), [1]);
   const response = machine.heartbeat(1, { wantShutDown: true });
-  assert.deepEqual([response.shouldShutDown, response.isFenced], [true, false]);
+  assert.deepEqual([response.shouldShutDown, response.isFenced], [false, false]);
   assert.deepEqual(leaders(machine), [2]);
   machine.heartbeat(1, { wantShutDown: true });
   machine.heartbeat(1, { wantFence: true });
@@ -87,8 +87,14 @@ const rows: readonly [string, Cluster, Partial<BrokerHeartbeatRequest>, answer: 
   ["an active broker that is behind stays active", {}, { currentMetadataOffset: 99 }, { isCaughtUp: false }, []],
   ["an active broker is fenced if it wants to be", { orders: [{}] }, { wantFence: true }, { isFenced: true }, ["orders-0 isr=[2,3] leader=2", FENCED]],
   ["a broker that wants both is fenced, and may shut down", {}, { wantFence: true, wantShutDown: true }, { isFenced: true, shouldShutDown: true }, [FENCED]],
-  ["a controlled shutdown begins with the move of its partitions", { orders: [{}] }, { wantShutDown: true }, { shouldShutDown: true }, ["broker 1@100 v1 inControlledShutdown=1", "orders-0 isr=[2,3] leader=2"]],
-  ["a controlled shutdown writes its records once", stopping, { wantShutDown: true }, { shouldShutDown: true }, []],
+  ["a controlled shutdown begins with the move of its partitions", { orders: [{}] }, { wantShutDown: true }, {}, ["broker 1@100 v1 inControlledShutdown=1", "orders-0 isr=[2,3] leader=2"]],
+  ["a broker without leaderships is fenced, and may shut down at once", { orders: [{ leader: 2 }] }, { wantShutDown: true }, { isFenced: true, shouldShutDown: true }, ["orders-0 isr=[2,3]", FENCED]],
+  ["a controlled shutdown waits for an active broker that may not know of it", { ...stopping, silent: [2] }, { wantShutDown: true }, {}, []],
+  ["a controlled shutdown does not wait for brokers that are fenced or stop too", { brokers: { ...stopping.brokers, 2: { fenced: true }, 3: { inControlledShutdown: true } }, silent: [2, 3] }, { wantShutDown: true }, { isFenced: true, shouldShutDown: true }, [FENCED]],
+  ["a controlled shutdown ends with the fencing when all know of it", stopping, { wantShutDown: true }, { isFenced: true, shouldShutDown: true }, [FENCED]],
+  ["a replica that may lack records is not elected by its heartbeat", { ...fenced, features: {}, orders: [{ leader: -1, isr: [1], leaderRecovering: true }] }, {}, {}, [UNFENCED]],
+  ["a broker that registered before the metadata.version had directories is elected", { brokers: { 1: { fenced: true, logDirs: [] } }, orders: [waiting] }, {}, {}, [UNFENCED, "orders-0 isr=[1] leader=1 elr=[] lastKnownElr=[]"]],
+  ["a late heartbeat does not unfence a broker that has stopped", { brokers: { 1: { fenced: true, inControlledShutdown: true } }, orders: [waiting] }, {}, { isFenced: true }, []],
   ["cordoned directories are noted", {}, { cordonedLogDirs: [directoryOf(1)] }, {}, ["broker 1@100 v3 cordonedLogDirs=[d1]"]],
   ["a partition in a failed directory moves once if the broker is fenced too", { brokers: { 1: twoDirectories }, orders: [{}] }, { ...lost, wantFence: true }, { isFenced: true }, [LOST, "orders-0 isr=[2,3] leader=2", FENCED]],
   ["a broker is not elected in a directory that the same heartbeat reports as failed", { brokers: { 1: { ...twoDirectories, fenced: true } }, orders: [waiting] }, lost, {}, [LOST, UNFENCED]],

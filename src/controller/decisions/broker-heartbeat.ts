@@ -1,4 +1,5 @@
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
+import type { BrokerImage, MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   brokerHeartbeatRequest,
@@ -14,13 +15,13 @@ import {
   unfence,
 } from "../rules/broker-changes.ts";
 import type { ControllerApi } from "../rules/controller-api.ts";
-import { stateAfter, type ControllerState, type Decision } from "../rules/decision.ts";
+import { isActive, stateAfter, type ControllerState, type Decision } from "../rules/decision.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 
 export const brokerHeartbeat: ControllerApi<BrokerHeartbeatRequest, BrokerHeartbeatResponse> = {
   call: remoteCall(brokerHeartbeatRequest, brokerHeartbeatResponse),
-  answer(controller, request) {
-    controller.heardFrom(request.brokerId, request.brokerEpoch);
+  answer(controller, request, _apiVersion, { connection }) {
+    controller.heardFrom(request, connection);
     return controller.submit((state) => decideBrokerHeartbeat(state, request), { inParts: true });
   },
   refuse: (_request, { code }) => refuse(code),
@@ -28,7 +29,7 @@ export const brokerHeartbeat: ControllerApi<BrokerHeartbeatRequest, BrokerHeartb
 
 /**
  * BrokerHeartbeat: the state in which a broker is, and wants to be. It is unfenced once it has applied its
- * own registration. It may shut down at once, because all its leaderships move with the same records.
+ * own registration, and fenced when it {@link mayShutDown}.
  */
 export function decideBrokerHeartbeat(
   state: ControllerState,
@@ -44,7 +45,10 @@ export function decideBrokerHeartbeat(
   const now = lost.length === 0 ? state : stateAfter(state, lost);
   const broker = now.image.brokers.get(brokerId) ?? registered;
   const cordoned = cordonedLogDirs === null ? [] : cordonLogDirs(now, broker, cordonedLogDirs);
-  const isFenced = wantFence || (broker.fenced && (wantShutDown || !isCaughtUp));
+  const shouldShutDown = wantShutDown && (wantFence || mayShutDown(now, broker));
+  // A late heartbeat does not bring back a process that has stopped.
+  const staysFenced = broker.fenced && (broker.inControlledShutdown || !isCaughtUp);
+  const isFenced = wantFence || shouldShutDown || staysFenced;
   let wanted: readonly ClusterRecord[] = [];
   if (isFenced !== broker.fenced) wanted = isFenced ? fence(now, broker) : unfence(now, broker);
   else if (wantShutDown) wanted = beginControlledShutdown(now, broker);
@@ -55,9 +59,28 @@ export function decideBrokerHeartbeat(
       errorCode: ErrorCode.NONE,
       isCaughtUp,
       isFenced,
-      shouldShutDown: wantShutDown,
+      shouldShutDown,
     },
   };
+}
+
+/**
+ * A broker that has led partitions goes on answering until all active brokers know the new leaders. Before that they
+ * would send clients to a port that is closed.
+ */
+function mayShutDown({ image, takeover }: ControllerState, broker: BrokerImage): boolean {
+  if (broker.fenced) return true;
+  if (!broker.inControlledShutdown) return !leadsAnything(image, broker.id);
+  return [...image.brokers.keys()].every(
+    (id) => !isActive(image, id) || takeover.knowsOfShutdown(id, broker.id),
+  );
+}
+
+function leadsAnything(image: MetadataImage, brokerId: number): boolean {
+  for (const { partitions } of image.topicsById.values()) {
+    if (partitions.some(({ leader }) => leader === brokerId)) return true;
+  }
+  return false;
 }
 
 function refuse(errorCode: ErrorCode): BrokerHeartbeatResponse {

@@ -77,8 +77,10 @@ const checks: readonly [string, Cluster, Partial<BrokerRegistrationRequest>, key
   ["that does not know a feature that is off", { features: {} }, { features: [versions] }, "NONE"],
   ["that knows a feature which the cluster does not", {}, { features: [versions, elr, feature("future.version", 0, 3)] }, "NONE"],
   ["that needs a feature which is off", {}, { features: [versions, elr, feature("group.version", 1, 1)] }, "UNSUPPORTED_VERSION"],
-  ["that needs a kraft.version, which the quorum keeps", {}, { features: [versions, elr, feature("kraft.version", 1, 1)] }, "NONE"],
-  ["that names no kraft.version, which the quorum keeps", { features: { "kraft.version": 1 } }, {}, "NONE"],
+  ["that needs a kraft.version which the quorum lacks", {}, { features: [versions, elr, feature("kraft.version", 1, 1)] }, "UNSUPPORTED_VERSION"],
+  ["that knows the quorum's kraft.version", { kraftVersion: 1 }, { features: [versions, elr, feature("kraft.version", 0, 1)] }, "NONE"],
+  ["that is too old for the quorum's kraft.version", { kraftVersion: 1 }, { features: [versions, elr, feature("kraft.version", 0, 0)] }, "UNSUPPORTED_VERSION"],
+  ["that names no kraft.version while the voters are in the log", { kraftVersion: 1 }, {}, "UNSUPPORTED_VERSION"],
 ];
 for (const [broker, cluster, change, error] of checks) {
   test(`the registration of a broker ${broker}: ${error}`, async () => {
@@ -105,7 +107,9 @@ const restarts: readonly [string, Cluster, Partial<BrokerRegistrationRequest>, r
   ["after a clean stop it leaves the ISR, and is eligible", inSync, {}, ["orders-0 isr=[2] leader=2 elr=[1]"]],
   ["after an unclean stop it leaves the ISR, and is not eligible", inSync, unclean, ["orders-0 isr=[2] leader=2"]],
   ["an unclean stop leaves other partitions alone", { orders: [{ leader: -1, isr: [2] }] }, unclean, []],
-  ["without eligible leader replicas it stays the last one in sync", { features: {}, orders: [{ leader: -1, isr: [1] }] }, unclean, []],
+  ["without eligible leader replicas it stays the last one in sync after a clean stop", { features: {}, orders: [{ leader: -1, isr: [1] }] }, {}, []],
+  ["without them it is marked after an unclean stop", { features: {}, orders: [{ leader: -1, isr: [1] }] }, unclean, ["orders-0 recovering=1"]],
+  ["without them an only replica is not marked", { features: {}, orders: [{ leader: -1, replicas: [1] }] }, unclean, []],
   ["the same process leaves nothing", inSync, { ...sameProcess, ...unclean }, []],
 ];
 for (const [behaviour, cluster, change, changes] of restarts) {

@@ -81,7 +81,7 @@ function leftByIncarnation(
   before: BrokerImage,
   request: BrokerRegistrationRequest,
 ): ClusterRecord[] {
-  const unclean = state.image.elrEnabled && request.previousBrokerEpoch !== before.epoch;
+  const unclean = request.previousBrokerEpoch !== before.epoch;
   return partitionChangesFor(
     state,
     unclean ? { uncleanShutdown: before.id } : { leaving: before.id },
@@ -101,11 +101,11 @@ function refusal(
   }
   if (request.isMigratingZkBroker) return ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!hasGoodDirectories(image, request)) return ErrorCode.INVALID_REGISTRATION;
-  return supportsFeatures(image, request) ? undefined : ErrorCode.UNSUPPORTED_VERSION;
+  return supportsFeatures(state, request) ? undefined : ErrorCode.UNSUPPORTED_VERSION;
 }
 
 /**
- * An unfenced broker is alive as far as the controller knows, unless the controller has never heard from it and a new
+ * An unfenced broker is alive as far as the controller knows, unless it was never heard from or seems gone, and a new
  * process has one of its directories, which a process locks. Kafka waits for the end of the session even then.
  */
 function hasEnded(
@@ -113,9 +113,7 @@ function hasEnded(
   before: BrokerImage,
   request: BrokerRegistrationRequest,
 ): boolean {
-  return (
-    !takeover.hasHeardFrom(before) && before.logDirs.some((id) => request.logDirs.includes(id))
-  );
+  return !takeover.seemsAlive(before) && before.logDirs.some((id) => request.logDirs.includes(id));
 }
 
 function hasGoodDirectories(image: MetadataImage, request: BrokerRegistrationRequest): boolean {
@@ -130,7 +128,10 @@ function hasGoodDirectories(image: MetadataImage, request: BrokerRegistrationReq
 }
 
 /** The broker must support the finalised level of every feature, which is 0 for one that is off. */
-function supportsFeatures(image: MetadataImage, request: BrokerRegistrationRequest): boolean {
+function supportsFeatures(
+  { image, quorum }: ControllerState,
+  request: BrokerRegistrationRequest,
+): boolean {
   const covers = (name: string, level: number): boolean =>
     request.features.some(
       (feature) =>
@@ -144,8 +145,11 @@ function supportsFeatures(image: MetadataImage, request: BrokerRegistrationReque
     ...request.features.map(({ name }) => name),
   ]);
   names.delete(METADATA_VERSION);
-  names.delete(KRAFT_VERSION);
-  return [...names].every((name) => covers(name, image.featureLevel(name)));
+  // The quorum has this level in a record of its own. A broker without it could not read the voters in the log.
+  if (quorum.kraftVersion > 0) names.add(KRAFT_VERSION);
+  return [...names].every((name) =>
+    covers(name, name === KRAFT_VERSION ? quorum.kraftVersion : image.featureLevel(name)),
+  );
 }
 
 function response(errorCode: ErrorCode, brokerEpoch: number): BrokerRegistrationResponse {

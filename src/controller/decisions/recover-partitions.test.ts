@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DIRECTORY_MIGRATING } from "../../core/uuid.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
 import { describeRecord, stateWith, type Cluster } from "../cluster-state.fixture.ts";
 import { directoryOf } from "../machine.fixture.ts";
@@ -86,8 +87,24 @@ table("broker 1 is away", { brokers: { 1: fenced }, waitedMs: SOON }, [
 table("an active broker does not answer", { waitedMs: LATE }, [
   ["it is waited for five minutes", { waitedMs: LATE - 1 }, [undefined, LONG, SHORT], undefined],
   ["then the best of the others leads, if the last leader is among them", {}, [undefined, LONG, SHORT], 2],
-  ["the last leader leads without an answer, as in Kafka", {}, [], 3],
-  ["the last leader does not lead without its directory", { brokers: { 3: { logDirs: [directoryOf(7)] } } }, [], undefined],
+  ["the last leader does not lead without an answer", {}, [], undefined],
+  ["the others do not lead without the answer of the last leader", {}, [LONG, LONG], undefined],
+  ["the answer of the last leader does not count without its directory", { brokers: { 3: { logDirs: [directoryOf(7)] } } }, [undefined, SHORT, EMPTY], undefined],
+]);
+
+const unproven = { isr: [3], lastKnownElr: [], leaderRecovering: true };
+const withoutDirectories = { directories: Array(3).fill(DIRECTORY_MIGRATING) };
+
+// prettier-ignore
+table("without eligible leader replicas the last one in sync has crashed", { features: {}, partition: unproven }, [
+  ["a replica with more records wins", {}, [SHORT, LONG, SHORT], 2],
+  ["it does not lead before the others have answered", {}, [undefined, undefined, SHORT], undefined],
+  ["it leads at once after a clean stop", { partition: { leaderRecovering: false } }, [], 3],
+  ["it leads when absent replicas have been waited for", { brokers: { 1: fenced, 2: fenced }, waitedMs: SOON }, [undefined, undefined, SHORT], 3],
+  ["it leads then without records, if it has its directory", { brokers: { 1: fenced, 2: fenced }, waitedMs: SOON }, [undefined, undefined, EMPTY], 3],
+  ["it does not lead then on a new disk", { brokers: { 1: fenced, 2: fenced, 3: { logDirs: [directoryOf(7)] } }, waitedMs: LATE }, [undefined, undefined, EMPTY], undefined],
+  ["it does not lead then without records, if its directory is unknown", { brokers: { 1: fenced, 2: fenced }, partition: withoutDirectories, waitedMs: LATE }, [undefined, undefined, EMPTY], undefined],
+  ["it wins a forced election without answers", { isForced: true }, [], 3],
 ]);
 
 const minIsr = (count: number) => ({ "min.insync.replicas": String(count) });

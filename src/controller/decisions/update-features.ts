@@ -7,6 +7,7 @@ import {
   metadataVersionOfLevel,
   metadataVersions,
   supportedFeatures,
+  supports,
 } from "../../metadata/features.ts";
 import { featureLevelRecord } from "../../metadata/image-writer.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
@@ -135,19 +136,27 @@ function whoDoesNotSupport(
       return `Local controller ${nodeId} ${range(local.min, local.max)}`;
     }
   }
-  if (level === 0) return undefined;
   const nodes = [
     ...[...state.image.brokers.values()].map((broker) => ["Broker", broker] as const),
     ...[...state.image.controllers.values()].map((node) => ["Controller", node] as const),
   ];
   for (const [kind, node] of nodes) {
     const supported = node.features.find(({ name }) => name === feature);
+    if (supported === undefined && level === 0) continue;
     if (supported === undefined) return `${kind} ${node.id} does not support this feature.`;
     if (level < supported.min || level > supported.max) {
       return `${kind} ${node.id} ${range(supported.min, supported.max)}`;
     }
   }
-  return undefined;
+  return unregisteredVoter(state);
+}
+
+/** A controller that cannot read the records of a level would stop at the first one, and its vote would be lost. */
+function unregisteredVoter({ image, config, quorum }: ControllerState): string | undefined {
+  if (!supports(metadataVersionOf(image), "controllerRegistration")) return undefined;
+  const id = quorum.voterIds().find((one) => one !== config.nodeId && !image.controllers.has(one));
+  if (id === undefined) return undefined;
+  return `controller ${id} has not registered, and may not support this feature`;
 }
 
 /** A downgrade across a level with new records would lose metadata. */

@@ -21,15 +21,29 @@ export interface DecidingController {
   submit<R>(decide: Decide<R>, options?: SubmitOptions): Promise<R>;
   describeQuorum(): QuorumDescription;
   /** A heartbeat of a broker has arrived; its session goes on. */
-  heardFrom(brokerId: number, brokerEpoch: number): void;
+  heardFrom(heartbeat: Heartbeat, connection: ClientConnection | undefined): void;
   /** Asks the replicas of partitions without a leader for their logs. The result tells which answers hold in a state. */
   askReplicas(): Promise<(state: ControllerState) => FindingsOf>;
+}
+
+/** Who has sent a heartbeat, and how far its metadata are. */
+export interface Heartbeat {
+  readonly brokerId: number;
+  readonly brokerEpoch: number;
+  readonly currentMetadataOffset: number;
+}
+
+/** The connection on which a request has arrived. */
+export interface ClientConnection {
+  /** Calls `run` when the connection has ended. A later call with the same key replaces it. */
+  whenClosed(key: string, run: () => void): void;
 }
 
 /** The client whose request a broker forwards. */
 export interface RequestingClient {
   readonly principal: { readonly type: string; readonly name: string };
   readonly clientId: string;
+  readonly connection?: ClientConnection;
 }
 
 /** What is known of the client of one request. */
@@ -37,6 +51,7 @@ export interface Asked {
   readonly principal: RequestingClient["principal"];
   /** `controller_mutation_rate`, if it counts for this request. */
   readonly quota: MutationQuota | undefined;
+  readonly connection?: ClientConnection | undefined;
 }
 
 /**

@@ -19,6 +19,7 @@ export interface ControllerState {
   /** The settings of this controller. */
   readonly config: BrokerConfig;
   readonly takeover: Takeover;
+  readonly quorum: { readonly kraftVersion: number; readonly voterIds: () => readonly number[] };
 }
 
 /** The records to append, and the reply for when they are committed. */
@@ -95,9 +96,9 @@ export function isActive(image: MetadataImage, brokerId: number): boolean {
   return broker !== undefined && !broker.fenced && !broker.inControlledShutdown;
 }
 
-/** Whether new replicas may be placed on a broker. It may be fenced, but needs a directory that is not cordoned. */
+/** Whether new replicas may be placed on a broker. It may be down, but not stopping, and needs a directory that is not cordoned. */
 export function isUsable(broker: BrokerImage): boolean {
-  if (broker.inControlledShutdown) return false;
+  if (broker.inControlledShutdown && !broker.fenced) return false;
   return broker.logDirs.length === 0 || !isWhollyCordoned(broker);
 }
 

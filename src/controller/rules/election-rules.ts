@@ -48,7 +48,7 @@ export function isAcceptableLeader(
   if (!isActive(image, brokerId) || !isDirectoryOnline(image, partition, brokerId)) return false;
   // A leader stays until its session expires. Any other broker may have ended with the former controller: elected, it
   // would become the one replica that the partition trusts, although it is the one most likely to be damaged.
-  return brokerId === partition.leader || state.takeover.hasHeardFrom(image.brokers.get(brokerId)!);
+  return brokerId === partition.leader || state.takeover.seemsAlive(image.brokers.get(brokerId)!);
 }
 
 /** Whether the broker still has the directory of its replica. */
@@ -58,7 +58,9 @@ export function isDirectoryOnline(
   brokerId: number,
 ): boolean {
   const directory = partition.directories[partition.replicas.indexOf(brokerId)];
-  return isOnline(directory, image.brokers.get(brokerId)?.logDirs ?? []);
+  const logDirs = image.brokers.get(brokerId)?.logDirs;
+  // A broker that registered before the metadata.version had directories has named none, and has lost none.
+  return logDirs?.length === 0 ? directory !== DIRECTORY_LOST : isOnline(directory, logDirs ?? []);
 }
 
 /** Whether the broker has reported that the directory of its replica is full. The replica still has its records. */

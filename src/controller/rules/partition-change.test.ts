@@ -73,7 +73,7 @@ table("unclean elections", { down: [1] }, [
   ["none is held without a recovery, whatever the topic allows", leaderless, { allowUnclean: true }, undefined],
   ["the replica that a recovery has chosen leads", leaderless, { uncleanLeader: 3 }, "isr=[3] leader=3 recovering=1"],
   ["a replica in sync comes first", { isr: [1, 3] }, { ...UNCLEAN, targetIsr: [3] }, "isr=[3] leader=3"],
-  ["an only replica needs eligible leader replicas to lead by itself", { leader: NONE, replicas: [2], isr: [] }, {}, undefined],
+  ["an only replica leads although eligible leader replicas were switched off while it was away", { leader: NONE, replicas: [2], isr: [] }, {}, "isr=[2] leader=2"],
   ["a partition that recovers goes on recovering", { ...leaderless, leaderRecovering: true }, { ...UNCLEAN, hasRecovered: true }, "isr=[2] leader=2"],
 ]);
 

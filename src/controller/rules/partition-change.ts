@@ -28,11 +28,22 @@ export interface PartitionIntent {
 
 export type PartitionChange = Extract<ClusterRecord, { kind: "PartitionChangeRecord" }>;
 
+/**
+ * Whether the last in-sync replica may lack committed records, so that its election would cut them from the others.
+ * Without eligible leader replicas it cannot leave the ISR. It is marked as recovering instead, which a controller of
+ * Apache Kafka takes as it does after an unclean election.
+ */
+export function isUnproven({ leader, leaderRecovering, isr, replicas }: PartitionImage): boolean {
+  return leader === NO_LEADER && leaderRecovering && isr.length === 1 && replicas.length > 1;
+}
+
 /** The state of the partition after the change, before its election. */
 interface Target {
   readonly assignment: Assignment;
   readonly isr: readonly number[];
   readonly elr: readonly number[];
+  /** See {@link isUnproven}. */
+  readonly isUnproven: boolean;
 }
 
 interface Election {
@@ -65,6 +76,7 @@ export function partitionChange(intent: PartitionIntent): PartitionChange | unde
         : elr.filter((id) => id !== election.leader);
     }
   }
+  if (target.isUnproven && !partition.leaderRecovering) value.leaderRecoveryState = 1;
   if (intent.hasRecovered === true && partition.leaderRecovering && !election.unclean) {
     value.leaderRecoveryState = 0;
   }
@@ -75,7 +87,7 @@ export function partitionChange(intent: PartitionIntent): PartitionChange | unde
   }
   if (election.unclean || !elrEnabled) elr = [];
   if (!sameIds(elr, partition.eligibleLeaderReplicas)) value.eligibleLeaderReplicas = elr;
-  if (elrEnabled) noteLastLeader(partition, value);
+  if (elrEnabled) noteLastLeader(partition, target.assignment, value);
   if (isNothing(value)) return undefined;
   const version = recordVersionsAt(metadataVersion).partitionChange;
   return { kind: "PartitionChangeRecord", version, value };
@@ -88,7 +100,23 @@ function targetOf(intent: PartitionIntent): Target {
     isr: intent.targetIsr ?? partition.isr,
   };
   const { assignment, isr } = completedReassignment(wanted.assignment, wanted.isr) ?? wanted;
-  return { assignment, isr, elr: targetElr(intent, assignment, isr) };
+  const { replicas } = assignment;
+  const wasUnproven = isUnproven(partition) && replicas.length > 1;
+  // An ISR is empty without eligible leader replicas only if they were switched off meanwhile.
+  const staysEmpty = partition.isr.length === 0 && replicas.length > 1;
+  if (intent.rules.elrEnabled || isr.length > 0 || staysEmpty) {
+    const elr = wasUnproven ? [] : targetElr(intent, assignment, isr);
+    return { assignment, isr, elr, isUnproven: wasUnproven };
+  }
+  // The ISR stays as it is. If none of its members stays a replica, the first replica stands in for them.
+  const isStaying = partition.isr.some((id) => replicas.includes(id));
+  const hasLostRecords = partition.isr.every((id) => intent.uncleanShutdown?.includes(id) === true);
+  return {
+    assignment,
+    isr: isStaying ? isr : replicas.slice(0, 1),
+    elr: [],
+    isUnproven: replicas.length > 1 && (wasUnproven || hasLostRecords || !isStaying),
+  };
 }
 
 type MutableChange = {
@@ -139,7 +167,8 @@ function targetElr(
  * Only a replica that `canLead` is elected cleanly: one in sync, or an eligible one if none is in sync. Any other may lack
  * committed records, which the followers would then cut from their logs.
  */
-function elect(intent: PartitionIntent, { assignment, isr, elr }: Target): Election {
+function elect(intent: PartitionIntent, target: Target): Election {
+  const { assignment, isr, elr } = target;
   const { partition, isAcceptableLeader, rules } = intent;
   const { replicas } = assignment;
   const electFromElr = rules.elrEnabled && isr.length === 0;
@@ -149,7 +178,8 @@ function elect(intent: PartitionIntent, { assignment, isr, elr }: Target): Elect
   const first =
     intent.election === "preferred" && canLead(preferred) ? preferred : partition.leader;
   const clean = canLead(first) ? first : replicas.find(canLead);
-  if (clean !== undefined) return { leader: clean, unclean: false, fromElr: !isr.includes(clean) };
+  if (clean !== undefined && !target.isUnproven)
+    return { leader: clean, unclean: false, fromElr: !isr.includes(clean) };
   // An only replica needs no comparison with others.
   const isAlone = electFromElr && replicas.length === 1 && isAcceptableLeader(preferred);
   const leader = isAlone ? preferred : (intent.uncleanLeader ?? NO_LEADER);
@@ -190,16 +220,23 @@ function shrinkBumpsEpoch(
   if (shrinks) value.leader = intent.partition.leader;
 }
 
-/** The leader that has left the in-sync replicas without a successor, until the partition has a leader again. */
-function noteLastLeader(partition: PartitionImage, value: MutableChange): void {
+/**
+ * The leader that has left the in-sync replicas without a successor, until the partition has a leader again or it is no
+ * replica any more.
+ */
+function noteLastLeader(
+  partition: PartitionImage,
+  { replicas }: Assignment,
+  value: MutableChange,
+): void {
   const known = partition.lastKnownElr;
   const leads =
     value.leader === NO_LEADER_CHANGE ? partition.leader !== NO_LEADER : value.leader !== NO_LEADER;
-  if (!leads && value.isr?.includes(partition.leader) === false) {
-    if (partition.leader !== NO_LEADER && (known.length !== 1 || known[0] !== partition.leader)) {
+  const hasLeft = !leads && value.isr?.includes(partition.leader) === false;
+  if (hasLeft && replicas.includes(partition.leader)) {
+    if (known.length !== 1 || known[0] !== partition.leader)
       value.lastKnownElr = [partition.leader];
-    }
-  } else if (leads && known.length > 0) {
+  } else if (known.some((id) => leads || !replicas.includes(id))) {
     value.lastKnownElr = [];
   }
 }

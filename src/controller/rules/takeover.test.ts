@@ -34,3 +34,19 @@ test("a new process is starting until it sends a heartbeat while it is unfenced"
   takeover.heard(next);
   assert.equal(takeover.isStarting(fenced), false);
 });
+
+test("a broker that was heard from does not seem alive while the signs say that it is gone", () => {
+  const takeover = new Takeover(image, ({ epoch }) => epoch === old.epoch);
+  takeover.heard(old);
+  assert.deepEqual([takeover.seemsAlive(old), takeover.seemsAlive(next)], [false, true]);
+});
+
+test("a broker knows of a controlled shutdown when it has reported the last of its records", () => {
+  const takeover = new Takeover(image);
+  takeover.beganShutdown(2, 1005);
+  const known = [1004, 1005].map((offset) => {
+    takeover.heard(old, offset);
+    return takeover.knowsOfShutdown(1, 2);
+  });
+  assert.deepEqual(known, [false, true]);
+});

@@ -2,10 +2,17 @@
  * Unclean recovery (KIP-966): the choice of a leader when no replica is known to have all committed records. The other
  * replicas cut their logs to the leader's, so every record that the leader lacks leaves the partition.
  */
+import { isReservedUuid } from "../../core/uuid.ts";
 import type { PartitionImage, TopicImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { isActive, type ControllerState } from "./decision.ts";
-import { isAcceptableLeader, isDirectoryOnline, type ElectionRules } from "./election-rules.ts";
+import {
+  isAcceptableLeader,
+  isDirectoryFull,
+  isDirectoryOnline,
+  type ElectionRules,
+} from "./election-rules.ts";
+import { isUnproven } from "./partition-change.ts";
 
 /** How long a recovery waits for replicas that it can do without. */
 export const ABSENT_REPLICA_WAIT_MS = 15_000;
@@ -42,6 +49,7 @@ export interface Recovery extends Findings {
 export function needsRecovery({ image }: ControllerState, partition: PartitionImage): boolean {
   const { leader, isr, eligibleLeaderReplicas, replicas } = partition;
   if (leader !== NO_LEADER || replicas.length === 1) return false;
+  if (isUnproven(partition)) return true;
   const mayLead = (id: number): boolean =>
     isActive(image, id) && isDirectoryOnline(image, partition, id);
   return !(isr.length > 0 ? isr : eligibleLeaderReplicas).some(mayLead);
@@ -62,10 +70,8 @@ export function recoveredLeader(state: ControllerState, recovery: Recovery): num
   const isComing = unanswered.length > 0 || missing.some((id) => isStarting(state, id));
   if (waitedMs < (isComing ? RUNNING_REPLICA_WAIT_MS : ABSENT_REPLICA_WAIT_MS)) return undefined;
   if (haveEndedTogether(state, recovery)) return best;
-  const lastLeader = lastLeaderOf(partition);
-  if (lastLeader === undefined) return undefined;
   // Apache Kafka elects the last leader without asking, so no choice here is worse than its own.
-  return logs.has(lastLeader) ? best : unanswered.find((id) => id === lastLeader);
+  return hasLastLeaderAnswered(state, recovery) ? best : undefined;
 }
 
 /**
@@ -87,7 +93,7 @@ function mostComplete({ replicas }: PartitionImage, logs: Findings["logs"]): num
 /** Of replicas whose logs are unknown: the last leader, else one that no reassignment has just added. */
 function likeliest(partition: PartitionImage, ids: readonly number[]): number | undefined {
   return (
-    ids.find((id) => partition.lastKnownElr.includes(id)) ??
+    ids.find((id) => partition.lastKnownElr.includes(id) || partition.isr.includes(id)) ??
     ids.find((id) => !partition.addingReplicas.includes(id)) ??
     ids[0]
   );
@@ -98,9 +104,23 @@ function isStarting({ image, takeover }: ControllerState, brokerId: number): boo
   return broker !== undefined && takeover.isStarting(broker);
 }
 
+/**
+ * Whether the log of the last leader is among the answers, from the disk on which it led. Where the metadata have no
+ * directories, an empty log may be on a new disk.
+ */
+function hasLastLeaderAnswered({ image }: ControllerState, { partition, logs }: Recovery): boolean {
+  const id = lastLeaderOf(partition);
+  const log = id === undefined ? undefined : logs.get(id);
+  if (id === undefined || log === undefined) return false;
+  const directory = partition.directories[partition.replicas.indexOf(id)]!;
+  if (!image.elrEnabled && isReservedUuid(directory) && log.endOffset === 0) return false;
+  return isDirectoryOnline(image, partition, id) || isDirectoryFull(image, partition, id);
+}
+
 /** The last leader, unless a replica is still eligible: that one has all committed records, and is waited for. */
 function lastLeaderOf(partition: PartitionImage): number | undefined {
   const { isr, eligibleLeaderReplicas, lastKnownElr } = partition;
+  if (isUnproven(partition)) return isr[0];
   const isWaiting = isr.length > 0 || eligibleLeaderReplicas.length > 0;
   return isWaiting || lastKnownElr.length !== 1 ? undefined : lastKnownElr[0];
 }

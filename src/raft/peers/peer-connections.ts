@@ -61,6 +61,11 @@ export class PeerConnections {
     return peer.connection.request(call, body, { timeoutMs: this.#options.requestTimeoutMs });
   }
 
+  /** The API versions of the node at an address, as of the last connection to it. */
+  versionsAt(address: BrokerAddress): BrokerConnection["versions"] | undefined {
+    return this.#peers.get(addressText(address))?.connection?.versions;
+  }
+
   /** Closes all connections; requests under way are rejected. */
   close(): void {
     this.#isClosed = true;
