@@ -107,16 +107,27 @@ function pomOf(name: string): string {
 
 /** All that a pom of this suite asks for, as a class path. */
 async function jars(
-  name: "broker" | "tools" | "streams" | "spring" | "flink" | "schemas" | "connect",
+  name:
+    | "broker"
+    | "older-broker"
+    | "tools"
+    | "streams"
+    | "spring"
+    | "flink"
+    | "schemas"
+    | "connect",
+  kafkaVersion?: string,
 ): Promise<string> {
   need("java");
   const pom = pomOf(name);
-  const folder = await cached(`java-${name}`, [pom], async (into) => {
+  const suffix = kafkaVersion === undefined ? "" : `-${kafkaVersion}`;
+  const folder = await cached(`java-${name}${suffix}`, [pom], async (into) => {
     need("mvn");
     const copy = join(into, "maven");
     mkdirSync(copy);
     cpSync(pom, join(copy, "pom.xml"));
     const args = [`${dependencyPlugin}:copy-dependencies`, `-DoutputDirectory=${into}/lib`];
+    if (kafkaVersion !== undefined) args.push(`-Dkafka.version=${kafkaVersion}`);
     const env = { MAVEN_OPTS: [...QUICK_JVM, process.env.MAVEN_OPTS ?? ""].join(" ") };
     await must("mvn", ["-q", "-B", ...args, "-DincludeScope=runtime"], { cwd: copy, env });
   });
@@ -144,6 +155,11 @@ export async function classArchive(
 /** The class path of Apache Kafka 4.4.0: broker and clients. */
 export function javaClassPath(): Promise<string> {
   return jars("broker");
+}
+
+/** The class path of the broker of an earlier Apache Kafka. */
+export function olderKafkaClassPath(version: string): Promise<string> {
+  return jars("older-broker", version);
 }
 
 /** The class path of Kafka's command-line tools. */

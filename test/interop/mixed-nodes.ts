@@ -4,7 +4,14 @@ import { join } from "node:path";
 import { formatStorage, type InitialQuorum } from "../../src/controller/format.ts";
 import { nodePlatform } from "../../src/platform/node/platform.ts";
 import { untilStarted, waitUntilReady, type Product } from "./broker.ts";
-import { KAFKA_CLUSTER_ID, prepareKafka, quickKafkaJvm, SMALL_HEAP } from "./kafka.ts";
+import { QUICK_JVM } from "./jvm.ts";
+import {
+  KAFKA_CLUSTER_ID,
+  prepareKafka,
+  quickKafkaJvm,
+  SMALL_HEAP,
+  type KafkaOptions,
+} from "./kafka.ts";
 import { prepareMoldau } from "./moldau.ts";
 import { reservePort } from "../real-time/ports.fixture.ts";
 import { start, type Running } from "./processes.ts";
@@ -29,6 +36,8 @@ export interface MixedNodesOptions {
   readonly ofProduct?: Partial<Record<Product, Settings>>;
   /** The first node is the only voter, and the others join it (KIP-853). Default: all are voters from the start. */
   readonly votersJoin?: boolean;
+  /** The nodes of Apache Kafka and the metadata.version are of this release. Default: 4.4. */
+  readonly olderKafka?: { readonly version: string; readonly classPath: string };
 }
 
 /** A cluster with nodes of Apache Kafka and of Moldau. */
@@ -83,12 +92,13 @@ export class MixedNodes {
     const logPath = join(this.#folder, `node-${id}.${this.#starts}.${product}.log`);
     const settings = { ...this.#settingsOf(node), ...this.#options.ofProduct?.[product] };
     const quorum = this.#quorumOf(node);
+    const { olderKafka } = this.#options;
     // Moldau formats an empty directory itself, but only as a voter.
-    if (product === "kafka" || quorum.kind !== "static") format(node, quorum);
+    if (product === "kafka" || quorum.kind !== "static") format(node, quorum, olderKafka?.version);
     const common = { dataDir: node.dataDir, port: node.port, logPath, settings };
     const command =
       product === "kafka"
-        ? await prepareKafka({ ...common, jvm: [...SMALL_HEAP, ...(await quickKafkaJvm())] })
+        ? await prepareKafka({ ...common, ...(await this.#java()) })
         : await prepareMoldau(common);
     const env = { CLUSTER_ID: KAFKA_CLUSTER_ID };
     const running = start(command.program, command.args, logPath, { env });
@@ -109,6 +119,13 @@ export class MixedNodes {
   async stopAll(): Promise<void> {
     const ids = [...this.#running.keys()];
     await Promise.all(ids.map((id) => this.stop(id, "SIGKILL")));
+  }
+
+  async #java(): Promise<Pick<KafkaOptions, "jvm" | "classPath">> {
+    const { olderKafka } = this.#options;
+    if (olderKafka === undefined) return { jvm: [...SMALL_HEAP, ...(await quickKafkaJvm())] };
+    const logging = "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn";
+    return { jvm: [...SMALL_HEAP, ...QUICK_JVM, logging], classPath: olderKafka.classPath };
   }
 
   #node(id: number): MixedNode {
@@ -160,8 +177,13 @@ export class MixedNodes {
 }
 
 /** Formats the directory of a node as `kafka-storage format` does, without a JVM. */
-function format({ id, roles, dataDir }: MixedNode, quorum: InitialQuorum): void {
+function format(
+  { id, roles, dataDir }: MixedNode,
+  quorum: InitialQuorum,
+  releaseVersion: string | undefined,
+): void {
   formatStorage({
+    ...(releaseVersion === undefined ? {} : { releaseVersion }),
     platform: nodePlatform,
     logDirs: [dataDir],
     metadataLogDir: dataDir,

@@ -24,6 +24,7 @@ import { kcatPart } from "./parts/kcat.ts";
 import { mixedClusterPart } from "./parts/mixed-cluster.ts";
 import { mixedVotersPart } from "./parts/mixed-voters.ts";
 import { mixedGroupPart, ownMemberPart } from "./parts/mixed-group.ts";
+import { olderKafkaPart } from "./parts/older-kafka.ts";
 import { refusedLoginsPart } from "./parts/refused-logins.ts";
 import { schemasPart } from "./parts/schemas.ts";
 import { springPart } from "./parts/spring.ts";
@@ -108,6 +109,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   clientMemoryPart,
   mixedClusterPart,
   mixedVotersPart,
+  olderKafkaPart,
   docsPart,
   consoleExamplesPart,
   adminMethodsPart,
