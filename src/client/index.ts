@@ -262,6 +262,7 @@ export type {
   MetadataEvent,
   ProducerBatchTrace,
   RebalanceEvent,
+  RegistryEvent,
   RequestTrace,
 } from "./diagnostics/channels.ts";
 export type {
@@ -311,6 +312,7 @@ export type {
   AcquireMode,
   ShareDecodeErrorPolicy,
   ShareOptions,
+  ShareRetryOptions,
 } from "./share/share-options.ts";
 export { ShareLease } from "./share/share-lease.ts";
 export { ShareRecord } from "./share/share-record.ts";

@@ -43,6 +43,16 @@ const CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
 /** Longest part of a registry's error that a message quotes. */
 const REASON_LENGTH_MAX = 1000;
 
+/** Errors that a registry has found itself have five digits. Others may come from a proxy, or a wrong path. */
+const OWN_ERROR_CODE_MIN = 10_000;
+/** These statuses are about the schema in a request: incompatible, too large, invalid. */
+const SCHEMA_STATUSES: ReadonlySet<number> = new Set([409, 413, 422]);
+const SCHEMA_NOT_FOUND = 40_403;
+const LOGIN_REMEDIES: Readonly<Record<number, string>> = {
+  401: "Check the user and password for the registry.",
+  403: "Allow the user this request. With Moldau's registry, reading needs the ACL read on the topic _schemas, and a change needs write.",
+};
+
 /** An error in a response: `errorCode` is the registry's own, such as 40401. */
 export class RegistryRefusal extends SchemaProblem {
   readonly status: number;
@@ -52,19 +62,37 @@ export class RegistryRefusal extends SchemaProblem {
 
   constructor(where: string, status: number, errorCode: number, reason: string) {
     const isMissing = status === 404;
-    const isLogin = status === 401 || status === 403;
+    const remedy = LOGIN_REMEDIES[status];
     super(
       isMissing ? "SCHEMA_NOT_FOUND" : "REGISTRY_REFUSED",
       `the schema registry at ${where} refuses it: ${reason} (${errorCode})`,
       {
         retriable: status >= 500,
-        ...(isLogin ? { remedy: "Check the user and password for the registry." } : {}),
+        ...(remedy === undefined ? {} : { remedy }),
       },
     );
     this.status = status;
     this.errorCode = errorCode;
     this.reason = reason;
   }
+}
+
+/**
+ * Whether an error says nothing about a schema or a message, because the registry is away or refuses the login. **Only
+ * the registry's own verdict makes a message invalid**; otherwise consumers would skip valid records during an outage.
+ */
+export function isRegistryOutage(thrown: unknown): thrown is SchemaProblem {
+  if (!(thrown instanceof RegistryRefusal)) {
+    return thrown instanceof SchemaProblem && thrown.code === "REGISTRY_UNAVAILABLE";
+  }
+  const { status, errorCode } = thrown;
+  if (status === 400 || status === 404) return errorCode < OWN_ERROR_CODE_MIN;
+  return !SCHEMA_STATUSES.has(status);
+}
+
+/** A schema by its id. Newer registries add one of its subjects, whose name has the context. */
+export interface FoundSchema extends SchemaText {
+  readonly subject?: string;
 }
 
 interface Call {
@@ -104,10 +132,21 @@ export class RegistryClient {
     return `${first?.origin ?? ""}${first?.pathname ?? ""}`.replace(/\/$/, "");
   }
 
-  /** The schema that messages name. */
-  async schema(name: SchemaName): Promise<SchemaText> {
-    const path = "id" in name ? `schemas/ids/${name.id}` : `schemas/guids/${name.guid}`;
-    return schemaTextOf(await this.call({ method: "GET", path }));
+  /** The schema that messages name. An id is unique only within a context, which the registry finds by the subject. */
+  async schema(name: SchemaName, subject?: string): Promise<FoundSchema> {
+    const query = subject === undefined ? "" : `?subject=${encodeURIComponent(subject)}`;
+    const path = "id" in name ? `schemas/ids/${name.id}${query}` : `schemas/guids/${name.guid}`;
+    try {
+      const answer = await this.call({ method: "GET", path });
+      const { subject: found } = recordOf(answer);
+      return { ...schemaTextOf(answer), ...(isText(found) ? { subject: found } : {}) };
+    } catch (thrown) {
+      if (!(thrown instanceof RegistryRefusal) || thrown.status !== 404) throw thrown;
+      if (!isRegistryOutage(thrown)) throw thrown;
+      // An older registry does not know the path for GUIDs. A server that is no registry knows no path at all.
+      await this.call({ method: "GET", path: "schemas/types" });
+      throw new RegistryRefusal(this.where, 404, SCHEMA_NOT_FOUND, "it has no such schema");
+    }
   }
 
   /** A version of a subject: its number, or `latest`. */
@@ -193,9 +232,10 @@ export class RegistryClient {
     return typeof answer === "number" ? [answer] : listOf(answer, isNumber);
   }
 
-  /** Sends a request to the first address that responds. */
+  /** Sends a request to the first address that responds without an error of its own. */
   async call({ method, path, body }: Call): Promise<unknown> {
     let failure: unknown;
+    let failedAnswer: HttpAnswer | undefined;
     for (const address of this.#addresses) {
       const url = new URL(path, address);
       url.username = "";
@@ -219,8 +259,10 @@ export class RegistryClient {
         failure = thrown;
         continue;
       }
-      return this.#content(answer);
+      if (answer.status < 500) return this.#content(answer);
+      failedAnswer = answer;
     }
+    if (failedAnswer !== undefined) return this.#content(failedAnswer);
     throw new SchemaProblem(
       "REGISTRY_UNAVAILABLE",
       `the schema registry does not respond: ${messageOf(failure)}`,

@@ -17,6 +17,11 @@ export class SchemaProblem extends MoldauError {
   }
 }
 
+/** The program cannot use a schema, because its own is invalid or a library is missing. That is not the fault of a message. */
+export class UnusableSchema extends MoldauError {
+  override readonly name = "UnusableSchema";
+}
+
 export type SchemaProblemCode =
   /** The text is not a valid schema. */
   | "INVALID_SCHEMA"

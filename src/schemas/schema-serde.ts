@@ -1,12 +1,14 @@
-import type { RegistryClient } from "./registry-client.ts";
+import { messageOf } from "../core/errors.ts";
+import { isRegistryOutage, type FoundSchema, type RegistryClient } from "./registry-client.ts";
 import { parseSchema } from "./parse-schema.ts";
 import type {
   MessageSchema,
+  Reading,
   ReferencedSchema,
   SchemaReference,
   SchemaText,
 } from "./schema-format.ts";
-import { SchemaProblem } from "./schema-problem.ts";
+import { SchemaProblem, UnusableSchema } from "./schema-problem.ts";
 import {
   readFrame,
   readMessageIndexes,
@@ -29,6 +31,17 @@ interface Known {
   misses: number;
 }
 
+/** Where a message comes from, and how the program wants to get it. */
+export interface Decoding {
+  /** The subject of the topic's keys or values, by which the registry finds the context of an id. */
+  readonly subject?: string | undefined;
+  readonly reading?: Reading | undefined;
+}
+
+type SchemasOfSubject = Map<number | string, Known>;
+
+const NO_DECODING: Decoding = {};
+
 /** A schema with its id, for writing. */
 export interface WritingSchema {
   readonly id: number;
@@ -39,7 +52,10 @@ export interface WritingSchema {
 /** Reads and writes messages in Confluent's wire format. Schemas are requested once. */
 export class SchemaSerde {
   readonly client: RegistryClient;
-  readonly #known = new Map<number | string, Known>();
+  /** By the subject that was sent with the request, because the same id may be another schema in another context. */
+  readonly #known = new Map<string | undefined, SchemasOfSubject>();
+  /** Removes each known schema, the oldest first. */
+  readonly #removals = new Map<Known, () => void>();
 
   constructor(client: RegistryClient) {
     this.client = client;
@@ -49,14 +65,14 @@ export class SchemaSerde {
    * Decodes a message. `header` is the value of its header with the schema's name, if it has one. Returns a promise
    * only if the schema is not known yet.
    */
-  decode(bytes: Buffer, header?: Uint8Array | null): unknown {
+  decode(bytes: Buffer, header?: Uint8Array | null, { subject, reading } = NO_DECODING): unknown {
     const frame = readFrame(bytes, header);
-    const known = this.#find(frame.schema);
+    const known = this.#find(frame.schema, subject);
     const decode = (schema: MessageSchema): unknown => {
-      if (schema.schemaType !== "PROTOBUF") return schema.decode(frame.payload);
+      if (schema.schemaType !== "PROTOBUF") return schema.decode(frame.payload, undefined, reading);
       const isInHeader = frame.indexes === "header";
       const { indexes, rest } = readMessageIndexes(isInHeader ? frame.headerRest : frame.payload);
-      return schema.decode(isInHeader ? frame.payload : rest, indexes);
+      return schema.decode(isInHeader ? frame.payload : rest, indexes, reading);
     };
     if (known.schema !== undefined) return decode(known.schema);
     if (known.problem !== undefined) throw known.problem;
@@ -67,10 +83,11 @@ export class SchemaSerde {
   loadedSchema(
     bytes: Buffer,
     header?: Uint8Array | null,
+    subject?: string,
   ): MessageSchema | "not loaded" | undefined {
     const name = schemaNameOf(bytes, header);
     if (name === undefined) return undefined;
-    const known = this.#known.get(keyOf(name));
+    const known = this.#known.get(subject)?.get(keyOf(name));
     return known?.problem === undefined ? (known?.schema ?? "not loaded") : undefined;
   }
 
@@ -96,9 +113,17 @@ export class SchemaSerde {
   }
 
   /** Parses a schema with its references, which the registry has. */
-  async parse(text: SchemaText): Promise<MessageSchema> {
-    const { schemaType, schema, references } = text;
-    return parseSchema(schemaType, schema, await this.references(references));
+  async parse(text: FoundSchema): Promise<MessageSchema> {
+    const { schemaType, schema } = text;
+    const references = await this.references(referencesOf(text));
+    try {
+      return await parseSchema(schemaType, schema, references);
+    } catch (cause) {
+      if (cause instanceof SchemaProblem) throw cause;
+      const message = `the library for ${schemaType} schemas has failed: ${messageOf(cause)}`;
+      const remedy = 'If the program is a bundle, see "Bundling" in docs/client.md of the package.';
+      throw new UnusableSchema(message, { code: "INVALID_SCHEMA", cause, remedy });
+    }
   }
 
   /** The texts of references and of theirs, each before those that use it. */
@@ -118,7 +143,7 @@ export class SchemaSerde {
       }
       open.add(name);
       const text = await this.client.version(subject, version);
-      for (const inner of text.references) await visit(inner);
+      for (const inner of referencesOf(text)) await visit(inner);
       found.set(name, { name, schema: text.schema });
       open.delete(name);
     };
@@ -126,32 +151,49 @@ export class SchemaSerde {
     return [...found.values()];
   }
 
-  #find(name: SchemaName): Known {
+  #find(name: SchemaName, subject: string | undefined): Known {
     const key = keyOf(name);
-    const before = this.#known.get(key);
-    if (before !== undefined && (before.problem === undefined || ++before.misses < MISSED_MAX)) {
-      return before;
+    const before = this.#known.get(subject)?.get(key);
+    if (before !== undefined) {
+      if (before.problem === undefined || ++before.misses < MISSED_MAX) return before;
+      this.#removals.get(before)?.();
     }
     const known: Known = {
       misses: 0,
-      loading: this.client
-        .schema(name)
-        .then(async (text) => (known.schema = await this.parse(text))),
+      loading: this.client.schema(name, subject).then(async (text) => {
+        known.schema = await this.parse(subject === undefined ? text : { subject, ...text });
+        return known.schema;
+      }),
     };
     known.loading.catch((thrown: unknown) => {
-      // A registry that does not respond may do so for the next message.
-      if (thrown instanceof SchemaProblem && !thrown.retriable) known.problem = thrown;
-      else this.#known.delete(key);
+      // A registry that is away may be back for the next message.
+      const isVerdict = thrown instanceof SchemaProblem && !isRegistryOutage(thrown);
+      if (isVerdict) known.problem = thrown;
+      else this.#removals.get(known)?.();
     });
-    this.#known.set(key, known);
-    if (this.#known.size > KEPT_MAX) {
-      for (const oldest of this.#known.keys()) {
-        this.#known.delete(oldest);
-        break;
-      }
-    }
+    this.#keep(subject, key, known);
     return known;
   }
+
+  #keep(subject: string | undefined, key: number | string, known: Known): void {
+    if (this.#removals.size >= KEPT_MAX) this.#removals.values().next().value?.();
+    const schemas: SchemasOfSubject = this.#known.get(subject) ?? new Map();
+    this.#known.set(subject, schemas.set(key, known));
+    this.#removals.set(known, () => {
+      this.#removals.delete(known);
+      schemas.delete(key);
+      if (schemas.size === 0) this.#known.delete(subject);
+    });
+  }
+}
+
+/** The references of a schema. Those that name no context are in the context of its subject, such as `:.stage:`. */
+function referencesOf({ subject = "", references }: FoundSchema): readonly SchemaReference[] {
+  const context = /^:\.[^:]+:/.exec(subject)?.[0];
+  if (context === undefined) return references;
+  return references.map((one) =>
+    one.subject.startsWith(":.") ? one : { ...one, subject: `${context}${one.subject}` },
+  );
 }
 
 function keyOf(name: SchemaName): number | string {

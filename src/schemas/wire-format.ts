@@ -32,8 +32,7 @@ export function schemaNameOf(
   if (header !== null && header !== undefined) {
     return nameIn(Buffer.from(header.buffer, header.byteOffset, header.length))?.schema;
   }
-  const isNamed = bytes[0] === MAGIC_ID && bytes.length >= ID_END;
-  return isNamed ? { id: bytes.readInt32BE(1) } : undefined;
+  return nameIn(bytes)?.schema;
 }
 
 /**
@@ -48,7 +47,7 @@ export function readFrame(bytes: Buffer, header: Uint8Array | null | undefined):
     }
     return { schema: named.schema, indexes: "header", headerRest: named.rest, payload: bytes };
   }
-  const named = bytes[0] === MAGIC_ID ? nameIn(bytes) : undefined;
+  const named = nameIn(bytes);
   if (named === undefined) {
     throw new SchemaProblem(
       "NO_SCHEMA_ID",

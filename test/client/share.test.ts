@@ -164,7 +164,7 @@ test("released records are delivered again, rejected ones are not, and each is a
       await record.accept();
       assert.equal((await refusalOf(record.release())).code, "INVALID_RECORD_STATE");
     }
-    if (record.deliveryCount === 2) break;
+    if (text === "v5") break;
   }
   assert.deepEqual(Object.fromEntries(counts), { v0: 1, v1: 2, v2: 1, v3: 1, v4: 1, v5: 1 });
   await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
@@ -181,9 +181,9 @@ test("a record beyond the delivery limit is not delivered again", async () => {
     seen.push(`${textOf(record)} ${record.deliveryCount}`);
     if (textOf(record) === "v0") await record.release();
     else await record.accept();
-    if (record.deliveryCount === 2) break;
+    if (textOf(record) === "v1") break;
   }
-  assert.deepEqual(seen, ["v0 1", "v1 1", "v0 2"]);
+  assert.deepEqual(seen, ["v0 1", "v0 2", "v1 1"]);
   await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   await share.close();
 });
@@ -510,6 +510,11 @@ test("an error of a record that cannot be decoded has the record, to be acknowle
     record instanceof ShareRecord ? record.deliveryCount : 0,
   );
   assert.deepEqual(counts, [1, 2]);
+  for await (const record of share) {
+    seen.push(record.value.id);
+    await record.accept();
+    break;
+  }
   assert.deepEqual(seen, [0, 2]);
   await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   await share.close();

@@ -130,6 +130,19 @@ export interface CommitTrace {
   error?: unknown;
 }
 
+/** A producer or consumer waits for a schema registry that is away or refuses the login, or the registry answers again. */
+export interface RegistryEvent {
+  readonly kind: "unavailable" | "available";
+  readonly clientId: string;
+  /** The topic of the record that needs a schema. */
+  readonly topic: string;
+  /** Failed attempts so far. */
+  readonly failures: number;
+  /** Since the first of them. */
+  readonly durationMs: number;
+  readonly error?: unknown;
+}
+
 /** A channel for single events. */
 export interface EventChannel<T> {
   /** The name to subscribe to. */
@@ -212,6 +225,9 @@ export const metadataChannel: EventChannel<MetadataEvent> = new MomentChannel(
 );
 export const rebalanceChannel: EventChannel<RebalanceEvent> = new MomentChannel(
   "moldau:client:consumer:rebalance",
+);
+export const registryChannel: EventChannel<RegistryEvent> = new MomentChannel(
+  "moldau:client:registry",
 );
 export const requestChannel: TraceChannel<RequestTrace> = new SpanChannel("moldau:client:request");
 export const producerBatchChannel: TraceChannel<ProducerBatchTrace> = new SpanChannel(

@@ -57,7 +57,7 @@ export const producerOptions = declareOptions({
   requestBytesMax: bytes({ min: 1 }).or(MIB),
   /** Memory for records that are not acknowledged [`buffer.memory`]. Default 32 MiB. */
   bufferBytes: bytes().or(32 * MIB),
-  /** How long `send` waits for space in the buffer and for metadata [`max.block.ms`]. Default 60,000. */
+  /** How long `send` waits for space in the buffer, for metadata and for a schema registry [`max.block.ms`]. Default 60,000. */
   blockTimeoutMs: timeout().or(60_000),
   /**
    * How long a record may take until it is acknowledged, including retries [`delivery.timeout.ms`]. Default 120,000.

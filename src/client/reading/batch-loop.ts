@@ -36,7 +36,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   protected isOpen = true;
   /** Whether a batch is being put together, so that its records have not reached the program. */
   protected isGathering = false;
-  readonly #max: number;
+  protected readonly max: number;
   readonly #withinMs: number;
   #hasBegun = false;
   /** Whether the program has a batch. */
@@ -51,7 +51,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
     const { max, withinMs } = batchesOptions.read(options);
     this.owner = owner;
     this.taker = new RecordTaker(owner);
-    this.#max = max;
+    this.max = max;
     this.#withinMs = withinMs;
   }
 
@@ -142,7 +142,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
       this.#put(first);
       try {
         const count = this.#putAvailable(1);
-        if (count < this.#max && this.#withinMs > 0) await this.#putWithin(count);
+        if (count < this.max && this.#withinMs > 0) await this.#putWithin(count);
       } catch (thrown) {
         this.#failure = { thrown };
       }
@@ -159,7 +159,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
 
   /** Adds records that are available immediately. Takes and returns the number of records in the batch. */
   #putAvailable(count: number): number {
-    for (; count < this.#max; count++) {
+    for (; count < this.max; count++) {
       const record = this.taker.takeMore();
       if (record === undefined) break;
       this.#put(record);
@@ -170,7 +170,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   async #putWithin(count: number): Promise<void> {
     const { clock } = this.owner.core.cluster.platform;
     const untilMs = clock.monotonicMs() + this.#withinMs;
-    while (count < this.#max) {
+    while (count < this.max) {
       const leftMs = untilMs - clock.monotonicMs();
       if (leftMs <= 0) return;
       const record = await this.taker.take(leftMs);

@@ -25,6 +25,8 @@ export interface RecordLoop<P> {
   readonly bodyLocation: string;
   /** Whether the program calls `poll`: then only its next call shows that records are processed. */
   readonly isPolled?: boolean;
+  /** How many more records the program can start on now, for loops over several at a time. */
+  readonly room?: number;
   /** Another loop starts: puts back records that have not reached the program. */
   abandon(): void;
 }
@@ -49,6 +51,8 @@ export abstract class ReadingCore<P> {
    * has.
    */
   isStopping = false;
+  /** Whether loops get no records for now, because the next one needs a schema registry that is not available. */
+  isHeldUp = false;
   /** Whether loops must call {@link progressed}. */
   watchesProgress = false;
   readonly #closing = new AbortController();

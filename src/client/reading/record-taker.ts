@@ -53,8 +53,8 @@ export interface LoopOwner<P, R> {
   finish(): Promise<void>;
   /** Called for each record that the program has processed. */
   readonly done?: (record: R) => void;
-  /** Called for the record at which the program left the loop. */
-  readonly left?: (record: R) => void;
+  /** Called for the record at which the program left the loop, with the error if it is known. */
+  readonly left?: (record: R, cause?: unknown) => void;
   /** Called when a loop ends in any way. */
   readonly ended?: () => void;
 }
@@ -151,7 +151,7 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
     this.#turnLeft--;
     const core = this.#core;
     for (;;) {
-      if (core.isStopping) return undefined;
+      if (core.isStopping || core.isHeldUp) return undefined;
       const record = core.buffer.take();
       if (record === undefined) return undefined;
       const partition = core.buffer.takenFrom!;

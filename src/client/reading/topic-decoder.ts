@@ -2,11 +2,25 @@ import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import { RecordError } from "../errors.ts";
 import { codecAt, decodeAtOf, type Codec } from "../topics/codec.ts";
+import { asRegistryRequest, isRegistryRequest } from "../topics/registry-wait.ts";
 import type { AnyTopic, HeaderShape } from "../topics/topic.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 
 /** A record of any topic. */
 export type AnyRecord = ConsumerRecord<unknown, unknown, unknown>;
+
+/** A null value in a topic whose declaration does not allow one. */
+class UndeclaredTombstone extends MoldauError {
+  override readonly name = "UndeclaredTombstone";
+
+  constructor() {
+    super("it is null (a tombstone), which the declaration of the topic does not allow", {
+      code: "MALFORMED",
+      remedy:
+        "Declare the topic with tombstones: true, and treat a null value as the deletion of its key.",
+    });
+  }
+}
 
 /** A record that the codecs of its topic cannot decode. `cause` is the codec's error. */
 export class RecordDecodeError extends RecordError {
@@ -28,7 +42,8 @@ export class RecordDecodeError extends RecordError {
       code: "DECODE_FAILED",
       context: { topic, partition, offset },
       cause,
-      remedy,
+      // Skipping a tombstone would keep a deleted key for ever.
+      remedy: cause instanceof UndeclaredTombstone ? cause.remedy : remedy,
     });
     this.offset = offset;
     this.part = part;
@@ -47,7 +62,8 @@ export class TopicDecoder {
     this.#key = keyDecoder(codecAt(topic.key, platform));
     this.#value = valueDecoder(codecAt(topic.value, platform));
     this.#headers = Object.entries(topic.headers);
-    this.#allowsNull = topic.config["cleanup.policy"]?.includes("compact") === true;
+    this.#allowsNull =
+      topic.tombstones === true || topic.config["cleanup.policy"]?.includes("compact") === true;
   }
 
   /**
@@ -57,27 +73,31 @@ export class TopicDecoder {
   decode(record: ConsumerRecord): Promise<void> | undefined {
     let part: RecordDecodeError["part"] = "key";
     let key: unknown = null;
+    let value: unknown = null;
     try {
       key = this.#key(record);
       part = "value";
-      const value = record.isTombstone ? this.#nullValue() : this.#value(record);
+      value = record.isTombstone ? this.#nullValue() : this.#value(record);
       part = "headers";
       const header = this.#headers.length === 0 ? undefined : this.#declaredHeaders(record);
       if (key instanceof Promise || value instanceof Promise) {
-        return decodedLater(record, key, value, header);
+        const decoding = decodedLater(record, key, value, header);
+        const isRequest = isRegistryRequest(key) || isRegistryRequest(value);
+        return isRequest ? asRegistryRequest(decoding) : decoding;
       }
       record.decoded(key, value, header);
       return undefined;
     } catch (thrown) {
       // The other part may reject later, without effect.
       if (key instanceof Promise) key.catch(() => undefined);
+      if (value instanceof Promise) value.catch(() => undefined);
       throw new RecordDecodeError(record, part, thrown);
     }
   }
 
   #nullValue(): null {
     if (this.#allowsNull) return null;
-    throw refused("it is null, which only topics with cleanup.policy=compact allow");
+    throw new UndeclaredTombstone();
   }
 
   #declaredHeaders({ headers }: ConsumerRecord): Record<string, string> {

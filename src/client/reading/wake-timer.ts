@@ -25,5 +25,6 @@ export class WakeTimer {
 
   cancel(): void {
     this.#timer?.cancel();
+    this.#atMs = Infinity;
   }
 }

@@ -29,10 +29,30 @@ export interface Acquirer extends LeaseSession {
   add(partition: SharePartition, acknowledgement: Acknowledgement): void;
 }
 
+/** Learns how the jobs of a chunk end. */
+export interface JobListener {
+  finished(durationMs: number): void;
+  /** Returns a promise if it takes care of the job, which the broker is then not told about. */
+  failed(
+    chunk: AcquiredChunk,
+    record: ShareRecord,
+    isRejected: boolean,
+    cause: unknown,
+  ): Promise<void> | undefined;
+}
+
+/** Locks are renewed after this share of their time. */
+const RENEW_AFTER = 0.5;
+/** The time that the acknowledgement of a job may need to reach the broker. */
+const ACKNOWLEDGE_MS = 1_000;
+
 export interface AcquiredOptions {
   readonly checkCrcs: boolean;
   readonly decompressedMaxBytes: number;
   readonly lockedUntilMs: number;
+  readonly jobs?: JobListener | undefined;
+  /** How often this member has tried the records before. Default 0. */
+  readonly retries?: number;
 }
 
 /**
@@ -45,12 +65,24 @@ export class AcquiredChunk
 {
   readonly place: SharePartition;
   readonly seeks = 0;
-  /** The end of the locks, unless they are renewed. */
-  readonly lockedUntilMs: number;
+  readonly retries: number;
+  /** The end of the locks of records that were not taken, unless they are renewed. */
+  lockedUntilMs: number;
+  /** When {@link renew} is due. */
+  renewAtMs: number;
+  readonly #bytes: Buffer;
+  readonly #options: AcquiredOptions;
   readonly #acquirer: Acquirer;
   readonly #ranges: readonly AcquiredRange[];
   /** Records that were taken and not acknowledged. */
   readonly #held = new Map<number, ShareRecord>();
+  /** The held records whose locks are not renewed: the body of the loop has ended, or the broker has refused. */
+  #loose: Set<number> | undefined;
+  /** The held records that stay locked although the body of the loop has ended. */
+  #kept: Set<number> | undefined;
+  /** Whether the broker has refused to renew the records that were not taken. */
+  #isExpiring = false;
+  #longestJobMs = 0;
   /** The current range, and the first offset in it that was not taken. */
   #at = 0;
   #from: number;
@@ -78,6 +110,10 @@ export class AcquiredChunk
     super(owner, bytes, measure, { ...options, aborted: undefined });
     this.place = place;
     this.lockedUntilMs = options.lockedUntilMs;
+    this.retries = options.retries ?? 0;
+    this.renewAtMs = renewalTime(acquirer.nowMs(), acquirer.lockedUntilMs(), options.lockedUntilMs);
+    this.#bytes = bytes;
+    this.#options = options;
     this.#acquirer = acquirer;
     this.#ranges = ranges;
     this.#from = firstOffset;
@@ -111,7 +147,12 @@ export class AcquiredChunk
   /** Whether all records are acknowledged, or their locks lost. */
   get isDone(): boolean {
     if (this.isGone) return true;
-    return this.#held.size === 0 && (this.#isDropped || this.#at >= this.#ranges.length);
+    return this.#held.size === 0 && !this.hasUntaken;
+  }
+
+  /** Whether there are locked records that were not taken. */
+  get hasUntaken(): boolean {
+    return !this.isOver && this.#at < this.#ranges.length;
   }
 
   /** Records that the program has and has not acknowledged. */
@@ -164,6 +205,105 @@ export class AcquiredChunk
     if (this.#isDropped) return;
     if (isLocked) this.#acknowledgeTo(Infinity, AcknowledgeType.RELEASE);
     this.#isDropped = true;
+  }
+
+  /**
+   * Drops the records that were not taken if their locks have expired. If the locks cannot be renewed, releases them
+   * as soon as a job might outlast its lock, because that job would run twice.
+   */
+  dropIfLate(): void {
+    const leftMs = this.lockedUntilMs - this.nowMs();
+    if (leftMs <= 0) this.drop(false);
+    else if (this.#isExpiring && leftMs < this.#longestJobMs + ACKNOWLEDGE_MS) this.drop(true);
+  }
+
+  /** Renews the locks of records that were not taken, and of those that the loop works on. */
+  renew(): void {
+    const nowMs = this.nowMs();
+    const lockedUntilMs = this.#acquirer.lockedUntilMs();
+    this.renewAtMs = Infinity;
+    if (this.isGone) return;
+    const held = [...this.#held.values()].filter(({ offset }) => this.#loose?.has(offset) !== true);
+    const hasUntaken = this.hasUntaken && !this.#isExpiring && this.lockedUntilMs > nowMs;
+    if (held.length === 0 && !hasUntaken) return;
+    this.renewAtMs = renewalTime(nowMs, lockedUntilMs, lockedUntilMs);
+    for (const record of held) {
+      const { offset, lockRemainingMs } = record;
+      this.acknowledge(offset, AcknowledgeType.RENEW, nowMs + lockRemainingMs, (refusal) => {
+        if (refusal === undefined) record.renewed(lockedUntilMs);
+        else (this.#loose ??= new Set()).add(offset);
+      });
+    }
+    if (hasUntaken) this.#renewUntaken(lockedUntilMs);
+  }
+
+  #renewUntaken(renewedUntilMs: number): void {
+    const { lockedUntilMs } = this;
+    const from = this.#from;
+    // A refused range is sent again in parts, so this may be called several times.
+    const answered = (refusal: KafkaError | undefined): void => {
+      this.#isExpiring ||= refusal !== undefined;
+      this.lockedUntilMs = this.#isExpiring ? lockedUntilMs : renewedUntilMs;
+      for (const record of this.#held.values()) {
+        if (record.offset >= from) record.renewed(this.lockedUntilMs);
+      }
+    };
+    for (const range of this.#ranges.slice(this.#at)) {
+      const offsets = {
+        firstOffset: Math.max(from, range.firstOffset),
+        lastOffset: range.lastOffset,
+      };
+      const type = AcknowledgeType.RENEW;
+      this.#acquirer.add(this.place, { ...offsets, type, lockedUntilMs, answered });
+    }
+  }
+
+  letGo(offset: number, durationMs: number): void {
+    this.#longestJobMs = Math.max(this.#longestJobMs, durationMs);
+    this.#options.jobs?.finished(durationMs);
+    this.#loosen(offset);
+  }
+
+  /** No loop works on the held records any more. */
+  letGoOfAll(): void {
+    for (const offset of this.#held.keys()) this.#loosen(offset);
+  }
+
+  #loosen(offset: number): void {
+    if (!this.#held.has(offset) || this.#kept?.has(offset) === true) return;
+    (this.#loose ??= new Set()).add(offset);
+  }
+
+  failed(offset: number, isRejected: boolean, cause: unknown): Promise<void> | undefined {
+    const record = this.#held.get(offset);
+    return record && this.#options.jobs?.failed(this, record, isRejected, cause);
+  }
+
+  /** Keeps a held record locked whatever the loop does. Returns the function that accepts it. */
+  keep(record: ShareRecord): () => Promise<void> {
+    const { offset } = record;
+    (this.#kept ??= new Set()).add(offset);
+    this.#loose?.delete(offset);
+    return () =>
+      new Promise((resolve, reject) => {
+        const lockedUntilMs = this.nowMs() + record.lockRemainingMs;
+        this.acknowledge(offset, AcknowledgeType.ACCEPT, lockedUntilMs, (refusal) => {
+          if (refusal === undefined) resolve();
+          else reject(refusal);
+        });
+      });
+  }
+
+  /** Moves a held record with its lock to a chunk of its own, from which it can be taken again. */
+  again({ offset, deliveryCount, lockRemainingMs }: ShareRecord, retries: 0 | 1): AcquiredChunk {
+    this.#held.delete(offset);
+    const range = { firstOffset: offset, lastOffset: offset, deliveryCount };
+    return new AcquiredChunk(this.place, this.#bytes, [range], this.#acquirer, {
+      ...this.#options,
+      checkCrcs: false,
+      lockedUntilMs: this.nowMs() + lockRemainingMs,
+      retries: this.retries + retries,
+    });
   }
 
   /** Releases records that were taken and not acknowledged. */
@@ -246,4 +386,9 @@ export class AcquiredChunk
     this.#at++;
     this.#from = this.#ranges[this.#at]?.firstOffset ?? this.owner.untilOffset;
   }
+}
+
+/** When to renew a lock that ends at `lockedUntilMs`, if one that starts now would end at `freshUntilMs`. */
+function renewalTime(nowMs: number, freshUntilMs: number, lockedUntilMs: number): number {
+  return lockedUntilMs - (freshUntilMs - nowMs) * (1 - RENEW_AFTER);
 }

@@ -382,7 +382,7 @@ export class ModelShare {
         (log.leaderId === nodeId ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER);
       const taken =
         errorCode === ErrorCode.NONE
-          ? this.#takeOf(partition, request.memberId ?? "", left)
+          ? this.#takeOf(partition, request.memberId ?? "", left, request.shareAcquireMode === 1)
           : NOTHING;
       if (errorCode === 0 && taken.acquired.length === 0 && answered === undefined) continue;
       for (const { firstOffset, lastOffset } of taken.acquired)
@@ -400,8 +400,8 @@ export class ModelShare {
     return responses;
   }
 
-  /** Complete batches with records to acquire, up to a number of records. */
-  #takeOf(partition: ModelPartition, owner: string, max: number) {
+  /** Batches with records to acquire, up to a number of records: exactly, or rounded up to complete batches. */
+  #takeOf(partition: ModelPartition, owner: string, max: number, isExact: boolean) {
     this.#expire(partition);
     const { log, records } = partition;
     const acquired: { firstOffset: number; lastOffset: number; deliveryCount: number }[] = [];
@@ -413,7 +413,7 @@ export class ModelShare {
       for (let offset = batch.baseOffset; offset <= batch.lastOffset; offset++) {
         const record = records.get(offset) ?? newRecord();
         records.set(offset, record);
-        if (record.state !== "available") continue;
+        if (record.state !== "available" || (isExact && left <= 0)) continue;
         record.state = "acquired";
         record.count++;
         record.owner = owner;

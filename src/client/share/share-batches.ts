@@ -1,4 +1,5 @@
 import { BatchLoop } from "../reading/batch-loop.ts";
+import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
 import type { ShareRecord } from "./share-record.ts";
 
@@ -6,8 +7,13 @@ import type { ShareRecord } from "./share-record.ts";
 export class ShareBatches extends BatchLoop<AcquiredChunk, ShareRecord> {
   #batch: ShareRecord[] = [];
 
+  /** A batch that is being put together counts, because the program gets it even if the consumer is closing. */
   get isAtWork(): boolean {
-    return this.isOpen && !this.isGathering && this.#batch.length > 0;
+    return this.isOpen && this.#batch.length > 0;
+  }
+
+  get room(): number {
+    return this.max - this.#batch.length;
   }
 
   firstUndone(): undefined {
@@ -33,6 +39,7 @@ export class ShareBatches extends BatchLoop<AcquiredChunk, ShareRecord> {
   }
 
   protected giveBack(): void {
-    this.leaveBatch();
+    for (const record of this.#batch) record.settle(AcknowledgeType.RELEASE);
+    this.#batch = [];
   }
 }

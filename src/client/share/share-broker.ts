@@ -11,6 +11,8 @@ import { ShareSession } from "./share-session.ts";
  * ShareFetch.
  */
 const ACKNOWLEDGE_WITHIN_MS = 500;
+/** The same as a share of a lock, for groups with short locks. */
+const ACKNOWLEDGE_WITHIN_LOCK = 0.1;
 /** The duration of locks until the broker sends it. */
 const LOCK_MS = 30_000;
 
@@ -63,7 +65,13 @@ export class SessionAcquirer implements Acquirer {
       return;
     }
     this.queue.add(partition, acknowledgement);
-    if (this.dueAtMs === Infinity) this.dueAtMs = this.nowMs() + ACKNOWLEDGE_WITHIN_MS;
+    if (this.dueAtMs === Infinity) {
+      const withinMs = Math.min(
+        ACKNOWLEDGE_WITHIN_MS,
+        this.#broker.lockMs * ACKNOWLEDGE_WITHIN_LOCK,
+      );
+      this.dueAtMs = this.nowMs() + withinMs;
+    }
     this.#onAdded();
   }
 
@@ -88,6 +96,15 @@ export class SharedBroker {
   lockMs = LOCK_MS;
   /** The request in flight. */
   working: Promise<void> | undefined;
+  /** Whether that request asks for records. */
+  isAcquiring = false;
+  /** When its response is overdue; `Infinity` without a request. */
+  overdueAtMs = Infinity;
+  /** Whether the last request for records brought some. */
+  hasBacklog = true;
+  /** The time of that request, and its number among those of the member. */
+  askedMs = -Infinity;
+  turn = 0;
   retryAtMs = 0;
   /** Failures in a row. */
   failures = 0;

@@ -52,7 +52,7 @@ export function shareFetchOf(
   session: ShareSessionRequest,
   toSend: readonly PartitionAcknowledgements[],
   options: ResolvedShareOptions,
-  maxWaitMs: number,
+  { maxWaitMs, maxRecords }: { readonly maxWaitMs: number; readonly maxRecords: number },
 ): ShareFetchRequestInput {
   const asked = toSend.map(requestedPartition);
   const named = new Set(asked.map(({ partition }) => partition.key));
@@ -65,8 +65,8 @@ export function shareFetchOf(
     maxWaitMs,
     minBytes: options.fetchMinBytes,
     maxBytes: options.fetchMaxBytes,
-    maxRecords: options.maxRecords,
-    batchSize: options.maxRecords,
+    maxRecords,
+    batchSize: maxRecords,
     shareAcquireMode: acquireModes[options.acquireMode],
     topics: byTopic(asked),
     forgottenTopicsData: [...groupBy(session.forgotten, ({ topicId }) => topicId)].map(

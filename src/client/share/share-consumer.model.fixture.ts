@@ -263,7 +263,12 @@ async function run(seed: number): Promise<void> {
     );
     clusters.push(cluster);
     members.push(
-      new ShareConsumer(cluster, "t", { group: "g", maxRecords: random.between(1, 30) }),
+      new ShareConsumer(cluster, "t", {
+        group: "g",
+        maxRecords: random.between(1, 30),
+        acquireMode: random.pick(["record_limit", "batch_optimized"]),
+        renewLocks: random.chance(0.5),
+      }),
     );
   }
   const failures: unknown[] = [];

@@ -40,7 +40,11 @@ async function inWorld(run: (scene: Scene) => Promise<void>): Promise<void> {
     const cluster = await Cluster.connect({ platform, bootstrap, requestTimeoutMs: 2_000 });
     const made: ShareConsumer<"t">[] = [];
     const consumer = (options: Partial<ShareOptions> = {}): ShareConsumer<"t"> => {
-      const one = new ShareConsumer(cluster, "t", { group: "g", ...options });
+      const one = new ShareConsumer(cluster, "t", {
+        group: "g",
+        acquireMode: "batch_optimized",
+        ...options,
+      });
       made.push(one);
       return one;
     };
@@ -296,7 +300,7 @@ test("a moved partition is read from its new leader", () =>
 test("records with expired locks are not delivered", () =>
   inWorld(async ({ log, consumer, clock }) => {
     log.append(["a", "b"]);
-    const one = consumer();
+    const one = consumer({ renewLocks: false });
     const seen: string[] = [];
     for await (const record of one) {
       seen.push(...textsOf([record]));

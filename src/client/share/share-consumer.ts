@@ -10,16 +10,17 @@ import { ClientRegistration } from "../reading/client-registration.ts";
 import { DeadLetterTopic } from "../reading/dead-letters.ts";
 import { IdleConsumer, type KeptConsumers } from "../reading/idle-consumer.ts";
 import { RecordIterator } from "../reading/record-iterator.ts";
+import { CLOSE_DRAIN_MS } from "../reading/reading-core.ts";
 import type { LoopOwner } from "../reading/record-taker.ts";
 import { TopicSelection, type TopicLike } from "../reading/topic-selection.ts";
 import { clientError } from "../errors.ts";
 import { EpochMember } from "../group/epoch/epoch-member.ts";
 import type { MembershipOptions } from "../group/membership.ts";
-import type { Topic } from "../topics/topic.ts";
+import { checkTopicName, type Topic } from "../topics/topic.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
 import { ShareBatches } from "./share-batches.ts";
-import { ShareCore, type RefusedAcknowledgement } from "./share-core.ts";
+import { FINISH_MS, ShareCore, type RefusedAcknowledgement } from "./share-core.ts";
 import { ShareDecoding } from "./share-decoding.ts";
 import { ShareForEach, type ShareForEachOptions } from "./share-for-each.ts";
 import { shareGroups } from "./share-heartbeats.ts";
@@ -35,6 +36,9 @@ const HEARTBEAT_INTERVAL_MS = 5_000;
 
 /** The default duration of locks. `share.record.lock.duration.ms` of the group decides. */
 const LOCK_MS = 30_000;
+
+/** How long records that no loop has started stay locked for the next loop. */
+const NEXT_LOOP_MS = 5_000;
 
 /** The topics of a share group: one, or several, declared or by name. */
 export type TopicsToShare = TopicLike | readonly TopicLike[];
@@ -53,6 +57,9 @@ export type ShareRecordOf<T> = T extends readonly (infer Each)[]
  * record is locked for the member that gets it, which accepts, releases or rejects it. Released records, and those
  * whose lock expires, are delivered again, so each is delivered at least once. The group setting
  * `share.auto.offset.reset` says where a new group begins: at the end, unless it is `earliest`.
+ *
+ * The consumer acquires the records that its loop can start, and renews their locks while the loop works on them. So a
+ * job may take any time, and the backlog stays available to other members.
  *
  * The consumer joins when the program asks for the first record, or calls {@link ready}. One loop runs at a time: over
  * single records (`for await (const record of consumer)`), over {@link batches}, or with {@link forEach}. It retries by
@@ -88,6 +95,7 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
       throw clientError("INVALID_ARGUMENT", message);
     }
     const resolved = resolveShareOptions(options, cluster.rack);
+    checkDeadLetter(resolved.deadLetter, selection.names);
     const metrics = cluster.metrics.addConsumer(resolved.group);
     const core = new ShareCore(cluster, selection, resolved, metrics);
     const { onDecodeError } = resolved;
@@ -107,21 +115,26 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
       decoding,
       start: () => {
         decoding.releaseFailed();
+        core.loopStarted();
         this.#idle.stop();
         return this.#start();
       },
       ended: () => {
-        // The program may still acknowledge its records, as long as they are locked.
-        const keptMs = core.buffer.hasHeld ? LOCK_MS : undefined;
-        if (this.#closing === undefined) this.#idle.loopEnded(false, keptMs);
+        core.loopEnded();
+        if (this.#closing === undefined) this.#idle.loopEnded(false, keptMsOf(core));
       },
       finish: () => (core.isStopping ? this.close() : Promise.resolve()),
-      ...(resolved.isImplicit
-        ? {
-            done: (record: ShareRecord) => record.settle(AcknowledgeType.ACCEPT),
-            left: (record: ShareRecord) => record.settle(AcknowledgeType.RELEASE),
-          }
-        : {}),
+      done: (record) => {
+        if (resolved.isImplicit) record.settle(AcknowledgeType.ACCEPT);
+        record.finished();
+      },
+      left: (record, cause) => {
+        // With `retry`, an error of `forEach` does not reach the program, which could acknowledge the record.
+        const isRetried = cause !== undefined && resolved.retryPolicy !== undefined;
+        if (resolved.isImplicit || isRetried) record.failed(cause);
+        record.finished();
+        core.pace.failed();
+      },
     };
     this.#registration.listen();
   }
@@ -145,14 +158,20 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
 
   /**
    * Calls `work` for each record, several at a time if the options say so. Resolves when there are no more records.
-   * Rejects with the first error of `work`, or with the error that ended the loop, once all calls have ended.
+   * Rejects with the first error of `work`, or with the error that ended the loop, once all calls have ended. With
+   * the option `retry` or `deadLetter`, an error of `work` fails only its job.
    */
   async forEach(
     work: (record: ShareRecordOf<T>) => unknown,
     options?: ShareForEachOptions,
   ): Promise<void> {
     checkWork(work);
-    await new ShareForEach(this.#owner, work as (record: ShareRecord) => unknown, options).run();
+    await new ShareForEach(
+      this.#core,
+      this.#owner,
+      work as (record: ShareRecord) => unknown,
+      options,
+    ).run();
   }
 
   // The group
@@ -191,13 +210,16 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
   /**
    * Ends loops, sends acknowledgements, releases records and leaves the group. Waits up to `drainMs` for records that a
    * loop is processing (default 5,000; 0 if the body of the loop itself waits for this call); after that they are
-   * delivered again. When the option `signal` closes the consumer, it waits as long as necessary.
+   * delivered again. When the option `signal` closes the consumer, it waits as long as necessary. Records that are
+   * acquired already still reach the loop for up to a second.
    */
   close(options: ConsumerCloseOptions = {}): Promise<void> {
     try {
       const { drainMs } = consumerCloseOptions.read(options);
       // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called
-      this.#closing ??= this.#close(drainMs ?? this.#core.drainMsOf(this.close));
+      this.#closing ??= this.#close(
+        drainMs ?? (this.isAtWork ? this.#core.drainMsOf(this.close) : CLOSE_DRAIN_MS),
+      );
       return this.#closing;
     } catch (thrown) {
       return Promise.reject(thrown);
@@ -253,6 +275,8 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     const core = this.#core;
     await this.#leaving;
     this.#registration.resume();
+    if (core.failedJobs !== undefined) await core.failedJobs.prepare();
+    if (core.isEnding) return;
     core.membership = new EpochMember(core.cluster, this.#membershipOptions(), core, shareGroups);
     await core.membership.join(
       core.cluster.deadline({ timeoutMs: Infinity, signal: core.closing }),
@@ -276,21 +300,52 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
 
   /** The signal of the options was aborted. */
   #stop(): void {
-    this.#core.stopThen(() => void this.close().catch(() => undefined));
+    const core = this.#core;
+    core.isEnding = true;
+    core.afterAcquired(FINISH_MS, () => {
+      core.stopThen(() => void this.close().catch(() => undefined));
+    });
   }
 
   async #close(drainMs: number): Promise<void> {
     const core = this.#core;
     this.#registration.ignoreSignal();
     this.#idle.stop();
-    core.isStopping = true;
-    core.wakeLoop();
+    core.isEnding = true;
+    const draining = core.cluster.deadline({ timeoutMs: drainMs });
+    await new Promise<void>((resolve) => {
+      core.afterAcquired(core.isStopping ? 0 : Math.min(drainMs, FINISH_MS), () => {
+        core.isStopping = true;
+        core.wakeLoop();
+        resolve();
+      });
+    });
     await this.#leaving;
-    await core.drained(drainMs);
+    await core.drained(draining.remainingMs());
+    await core.failedJobs?.written(CLOSE_DRAIN_MS);
     // Sessions have the id of the member, so it can leave the group while they end.
     const leaving = core.membership?.leave(core.cluster.deadline());
     await Promise.all([core.close(core.cluster.deadline()), leaving]);
     await this.#deadLetters?.close();
+    await core.failedJobs?.close();
     core.cluster.metrics.remove(core.metrics);
   }
+}
+
+function checkDeadLetter(deadLetter: string | undefined, topics: readonly string[]): void {
+  if (deadLetter === undefined) return;
+  checkTopicName(deadLetter);
+  if (!topics.includes(deadLetter)) return;
+  throw clientError("INVALID_ARGUMENT", `the group reads its own dead letter topic ${deadLetter}`, {
+    remedy: "Give deadLetter another topic, or failed jobs would come back for ever.",
+  });
+}
+
+/** How long a consumer keeps its records after a loop has ended; `undefined` for the default. */
+function keptMsOf({ buffer, options }: ShareCore): number | undefined {
+  // The program may still acknowledge its records, as long as they are locked.
+  if (buffer.hasHeld) return LOCK_MS;
+  const hasJobs =
+    buffer.hasWaiting || (buffer.hasUntaken && options.acquireMode === "record_limit");
+  return hasJobs ? NEXT_LOOP_MS : undefined;
 }

@@ -12,11 +12,13 @@ import { EventSubscribers } from "../event-subscribers.ts";
 import type { GivenPartition, MembershipListener } from "../group/membership.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import { AcknowledgeType, type Acknowledgement } from "./acknowledgements.ts";
-import type { AcquiredChunk } from "./acquired-chunk.ts";
+import type { AcquiredChunk, JobListener } from "./acquired-chunk.ts";
+import { FailedJobs } from "./failed-jobs.ts";
 import { ShareBuffer } from "./share-buffer.ts";
 import type { ShareMember } from "./share-calls.ts";
 import { ShareFetcher, type ShareContext } from "./share-fetcher.ts";
 import type { ResolvedShareOptions } from "./share-options.ts";
+import { SharePace } from "./share-pace.ts";
 import { SharePartition } from "./share-partition.ts";
 import type { ShareRecord } from "./share-record.ts";
 
@@ -37,6 +39,9 @@ const words: Readonly<Record<AcknowledgeType, RefusedAcknowledgement["acknowledg
   [AcknowledgeType.RENEW]: "renew",
 };
 
+/** How long a loop that is to end may go on with the jobs that it has acquired. */
+export const FINISH_MS = 1_000;
+
 /** The state of a share consumer: assigned partitions, acquired records and their acknowledgements. */
 export class ShareCore
   extends ReadingCore<AcquiredChunk>
@@ -46,6 +51,19 @@ export class ShareCore
   readonly selection: TopicSelection;
   readonly partitions = new Map<string, SharePartition>();
   readonly buffer: ShareBuffer;
+  readonly pace: SharePace;
+  /** Set with the option `retry` or `deadLetter`. */
+  readonly failedJobs: FailedJobs | undefined;
+  readonly jobs: JobListener = {
+    finished: (durationMs) => this.pace.finished(durationMs),
+    failed: (chunk, record, isRejected, cause) => {
+      this.pace.failed();
+      return this.failedJobs?.handle(chunk, record, isRejected, cause);
+    },
+  };
+  waitsUntilMs = Infinity;
+  /** Whether the consumer is about to close, and acquires no more records. */
+  isEnding = false;
   readonly refusals = new EventSubscribers<RefusedAcknowledgement>();
   /** A share group has no end. */
   readonly isFinished = false;
@@ -53,6 +71,10 @@ export class ShareCore
   onMembershipFailed: (() => void) | undefined;
   readonly #fetcher: ShareFetcher;
   readonly #tracker: TopicTracker;
+  #isLooping = false;
+  /** The callers of {@link afterAcquired} that wait. */
+  readonly #finishing = new Set<() => void>();
+  #hasWarnedOfLocks = false;
 
   constructor(
     cluster: Cluster,
@@ -63,7 +85,10 @@ export class ShareCore
     super(cluster, "share", metrics);
     this.selection = selection;
     this.options = options;
-    this.buffer = new ShareBuffer(metrics);
+    this.buffer = new ShareBuffer(this, cluster.platform.clock);
+    this.pace = new SharePace(options.maxRecords);
+    const { retryPolicy } = options;
+    this.failedJobs = retryPolicy === undefined ? undefined : new FailedJobs(this, retryPolicy);
     this.#fetcher = new ShareFetcher(this);
     this.#tracker = new TopicTracker(cluster, this.closing, {
       onTopics: () => this.#onTopics(),
@@ -78,14 +103,61 @@ export class ShareCore
     return { groupId: group, memberId: this.membership?.metadata.memberId ?? "" };
   }
 
-  get wantsRecords(): boolean {
-    return this.isWaitedFor && this.buffer.isEmpty && !this.isStopping && !this.isFailing;
+  get room(): number {
+    const isEnding = this.isEnding || this.isStopping || this.#finishing.size > 0;
+    if (isEnding || this.isFailing || this.isHeldUp) return 0;
+    return this.isWaitedFor && this.buffer.needsRecords ? (this.loop?.room ?? 1) : 0;
   }
 
-  override waitForChange(maxWaitMs?: number): Promise<void> {
+  override waitForChange(maxWaitMs = Infinity): Promise<void> {
     const change = super.waitForChange(maxWaitMs);
+    this.waitsUntilMs = this.cluster.platform.clock.monotonicMs() + maxWaitMs;
+    if (this.#finishing.size > 0 && !this.#hasAcquired) this.#finished();
     this.#fetcher.wake();
     return change;
+  }
+
+  admits(record: ShareRecord): boolean {
+    if (record.deliveryCount === 1) return true;
+    this.pace.failed();
+    return this.failedJobs?.takesLastDelivery(record) !== true;
+  }
+
+  loopStarted(): void {
+    this.#isLooping = true;
+    this.buffer.letGoOfAll();
+  }
+
+  loopEnded(): void {
+    this.#isLooping = false;
+    this.#finished();
+  }
+
+  /**
+   * Acquires no more records, and calls `then` when the loop has started those that are acquired or on their way, at the
+   * latest after the time. A released record would count as delivered.
+   */
+  afterAcquired(withinMs: number, then: () => void): void {
+    const isPossible = this.#isLooping && this.options.acquireMode === "record_limit";
+    if (!isPossible || withinMs <= 0 || !this.#hasAcquired) {
+      then();
+      return;
+    }
+    const finish = (): void => {
+      timer.cancel();
+      this.#finishing.delete(finish);
+      then();
+    };
+    const timer = this.cluster.platform.clock.setTimer(withinMs, finish);
+    this.#finishing.add(finish);
+  }
+
+  get #hasAcquired(): boolean {
+    return !this.isHeldUp && (this.buffer.hasUntaken || this.#fetcher.isAcquiring);
+  }
+
+  #finished(): void {
+    for (const finish of this.#finishing) finish();
   }
 
   retry(): void {
@@ -107,6 +179,7 @@ export class ShareCore
     const { firstOffset, lastOffset, type, answered } = acknowledgement;
     const { topic, partition: index } = partition;
     answered?.(error);
+    if (type === AcknowledgeType.RENEW) this.#warnOfLocks(error);
     this.cluster.logger.debug("an acknowledgement was refused", {
       topic,
       partition: index,
@@ -117,6 +190,16 @@ export class ShareCore
     });
     const acknowledged = { firstOffset, lastOffset, acknowledgement: words[type] };
     this.refusals.publish({ topic, partition: index, ...acknowledged, error });
+  }
+
+  #warnOfLocks({ code, message }: KafkaError): void {
+    const isRefused = code === "UNSUPPORTED_VERSION" || code === "INVALID_RECORD_STATE";
+    if (!isRefused || this.#hasWarnedOfLocks) return;
+    this.#hasWarnedOfLocks = true;
+    this.cluster.logger.warn(
+      "a lock cannot be renewed, so slow jobs are delivered again; raise share.record.lock.duration.ms of the group",
+      { group: this.options.group, reason: message },
+    );
   }
 
   // Assignments

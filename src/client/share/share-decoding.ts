@@ -18,7 +18,7 @@ export class ShareDecoding extends RecordDecoding<AcquiredChunk, ShareRecord> {
   #failed: ShareRecord | undefined;
 
   constructor(core: ShareCore, deadLetters: DeadLetterTopic | undefined) {
-    super();
+    super(core);
     this.#core = core;
     this.#deadLetters = deadLetters;
   }
@@ -29,6 +29,11 @@ export class ShareDecoding extends RecordDecoding<AcquiredChunk, ShareRecord> {
     this.#failed = undefined;
   }
 
+  protected postpone(chunk: AcquiredChunk, record: ShareRecord): void {
+    // A consumer that is closing has released the record.
+    if (!record.isAcknowledged) this.#core.buffer.addFirst(chunk.again(record, 0));
+  }
+
   protected failed(
     _chunk: AcquiredChunk,
     record: ShareRecord,
@@ -37,6 +42,7 @@ export class ShareDecoding extends RecordDecoding<AcquiredChunk, ShareRecord> {
     const { onDecodeError } = this.#core.options;
     if (!(thrown instanceof RecordDecodeError) || onDecodeError === "throw") {
       this.#failed = record;
+      record.finished();
       if (!(thrown instanceof RecordDecodeError)) throw thrown;
       throw new RecordDecodeError(record, thrown.part, thrown.cause, REMEDY);
     }

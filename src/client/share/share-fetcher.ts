@@ -24,7 +24,7 @@ import {
   type Acknowledgement,
   type PartitionAcknowledgements,
 } from "./acknowledgements.ts";
-import { AcquiredChunk } from "./acquired-chunk.ts";
+import { AcquiredChunk, type JobListener } from "./acquired-chunk.ts";
 import { SharedBroker } from "./share-broker.ts";
 import type { ShareBuffer } from "./share-buffer.ts";
 import {
@@ -36,13 +36,17 @@ import {
   type ShareMember,
 } from "./share-calls.ts";
 import type { ResolvedShareOptions } from "./share-options.ts";
+import type { SharePace } from "./share-pace.ts";
 import { partitionKey, type SharePartition } from "./share-partition.ts";
 import { FINAL_EPOCH } from "./share-session.ts";
+import { nextTurn } from "./share-turns.ts";
 
 /**
  * How long a broker may hold a ShareFetch while the program has records, whose acknowledgements wait for the response.
  */
 const HELD_FETCH_WAIT_MS = 100;
+/** A response that takes this much longer than the broker may wait is overdue. */
+const OVERDUE_MS = 1_000;
 
 type FetchedPartition = ElementOf<ElementOf<ShareFetchResponse["responses"]>["partitions"]>;
 /** The fields about a new leader, in both responses. */
@@ -62,8 +66,12 @@ export interface ShareContext {
   /** The assigned partitions, by key. */
   readonly partitions: ReadonlyMap<string, SharePartition>;
   readonly buffer: ShareBuffer;
-  /** Whether the program waits for records and none are buffered. */
-  readonly wantsRecords: boolean;
+  readonly pace: SharePace;
+  readonly jobs: JobListener;
+  /** How many records the program waits for; 0 while some are buffered. */
+  readonly room: number;
+  /** Until when it waits for them, by the monotonic clock. */
+  readonly waitsUntilMs: number;
   readonly closing: AbortSignal;
   /** Ends the loop with an error. */
   fail(error: unknown): void;
@@ -84,6 +92,7 @@ export class ShareFetcher {
   readonly #brokers = new Map<number, SharedBroker>();
   #isWoken = false;
   #isClosed = false;
+  #turns = 0;
   readonly #timer: WakeTimer;
 
   constructor(context: ShareContext) {
@@ -114,6 +123,11 @@ export class ShareFetcher {
     this.#brokers.clear();
   }
 
+  /** Whether a request for records is in flight. */
+  get isAcquiring(): boolean {
+    return [...this.#brokers.values()].some((broker) => broker.isAcquiring);
+  }
+
   /** Continues after {@link close}. */
   reactivate(): void {
     this.#isClosed = false;
@@ -126,12 +140,19 @@ export class ShareFetcher {
   #look(): void {
     if (this.#isClosed) return;
     const nowMs = this.#nowMs();
-    const wanted = this.#context.wantsRecords
-      ? this.#wanted(nowMs)
-      : new Map<number, SharePartition[]>();
-    for (const nodeId of wanted.keys()) this.#broker(nodeId);
+    const { room, options } = this.#context;
+    const wanted = room > 0 ? this.#wanted(nowMs) : new Map<number, SharePartition[]>();
+    const leaders = [...wanted.keys()].map((nodeId) => this.#broker(nodeId));
+    let waitMs = options.fetchWaitMs;
+    if (options.acquireMode === "record_limit" && leaders.length > 0) {
+      const turn = nextTurn(leaders, nowMs, waitMs);
+      for (const one of leaders) if (one !== turn.broker) wanted.delete(one.nodeId);
+      if (turn.broker === undefined) this.#timer.wakeAt(turn.againAtMs);
+      else waitMs = Math.min(turn.waitMs, Math.floor(this.#context.waitsUntilMs - nowMs));
+    }
     for (const broker of this.#brokers.values()) {
-      if (broker.working === undefined) this.#next(broker, wanted.get(broker.nodeId) ?? [], nowMs);
+      if (broker.working !== undefined) continue;
+      this.#next(broker, wanted.get(broker.nodeId) ?? [], nowMs, Math.max(0, waitMs));
     }
   }
 
@@ -173,7 +194,12 @@ export class ShareFetcher {
   }
 
   /** Sends the next request to a broker, if one is due. */
-  #next(broker: SharedBroker, wanted: readonly SharePartition[], nowMs: number): void {
+  #next(
+    broker: SharedBroker,
+    wanted: readonly SharePartition[],
+    nowMs: number,
+    waitMs: number,
+  ): void {
     const { acquirer, retryAtMs } = broker;
     const { queue, dueAtMs } = acquirer;
     if (wanted.length === 0 && queue.isEmpty) return;
@@ -182,39 +208,56 @@ export class ShareFetcher {
       return;
     }
     if (wanted.length > 0 && !queue.hasRenewals && areAmong(queue.keys, wanted)) {
-      this.#work(broker, () => this.#fetch(broker, wanted));
+      broker.isAcquiring = true;
+      broker.askedMs = nowMs;
+      broker.turn = ++this.#turns;
+      this.#work(broker, nowMs + waitMs, () => this.#fetch(broker, wanted, waitMs));
+      // Another broker gets its turn if this one does not answer.
+      if (this.#brokers.size > 1) this.#timer.wakeAt(broker.overdueAtMs);
     } else if (queue.isUrgent || wanted.length > 0 || dueAtMs <= nowMs) {
-      this.#work(broker, () => this.#acknowledge(broker));
+      this.#work(broker, nowMs, () => this.#acknowledge(broker));
     } else this.#timer.wakeAt(dueAtMs);
   }
 
-  #work(broker: SharedBroker, work: () => Promise<void>): void {
+  #work(broker: SharedBroker, dueAtMs: number, work: () => Promise<void>): void {
+    broker.overdueAtMs = dueAtMs + OVERDUE_MS;
     broker.working = work().finally(() => {
       broker.working = undefined;
+      broker.overdueAtMs = Infinity;
       this.wake();
     });
   }
 
   /** Sends a ShareFetch, with acknowledgements. Never rejects. */
-  async #fetch(broker: SharedBroker, wanted: readonly SharePartition[]): Promise<void> {
-    const { options, metrics, buffer, member } = this.#context;
+  async #fetch(
+    broker: SharedBroker,
+    wanted: readonly SharePartition[],
+    waitMs: number,
+  ): Promise<void> {
+    const { options, metrics, buffer, member, pace, room } = this.#context;
     const sent = takeFrom(broker);
-    const isHeld = buffer.hasHeld;
-    const waitMs = options.fetchWaitMs;
+    const isHeld = buffer.hasHeld || buffer.hasWaiting;
+    const maxRecords =
+      options.acquireMode === "record_limit" ? pace.next(room) : options.maxRecords;
+    const hadBacklog = broker.hasBacklog;
+    broker.hasBacklog = false;
     const maxWaitMs = isHeld ? Math.min(waitMs, HELD_FETCH_WAIT_MS) : waitMs;
     try {
       const { connection, bounds } = await this.#connect(broker, maxWaitMs);
       const session = broker.session.prepare(wanted);
-      const body = shareFetchOf(member, session, sent, options, maxWaitMs);
+      const body = shareFetchOf(member, session, sent, options, { maxWaitMs, maxRecords });
       const sentMs = this.#nowMs();
       const response = await connection.request(shareFetchCall, body, bounds);
-      metrics.fetchLatencyMs.add(this.#nowMs() - sentMs);
+      const latencyMs = this.#nowMs() - sentMs;
+      metrics.fetchLatencyMs.add(latencyMs);
       metrics.fetchThrottleTimeMs.add(response.throttleTimeMs);
       this.#throwRefusal(broker, "ShareFetch", response);
       this.#fetched(broker, sent, response);
+      if (hadBacklog && broker.hasBacklog) pace.answered(latencyMs);
     } catch (thrown) {
       this.#failed(broker, sent, wanted, thrown);
     }
+    broker.isAcquiring = false;
   }
 
   /** Sends a ShareAcknowledge. Never rejects. */
@@ -362,11 +405,12 @@ export class ShareFetcher {
     }
     partition.failures = 0;
     if (acquiredRecords.length === 0) return;
-    const { options, buffer } = this.#context;
+    broker.hasBacklog = true;
+    const { options, buffer, jobs } = this.#context;
     const { checkCrcs, decompressedMaxBytes } = options;
     const { acquirer } = broker;
     const lockedUntilMs = acquirer.lockedUntilMs();
-    const how = { checkCrcs, decompressedMaxBytes, lockedUntilMs };
+    const how = { checkCrcs, decompressedMaxBytes, lockedUntilMs, jobs };
     const bytes = records ?? NO_BYTES;
     buffer.add(new AcquiredChunk(partition, bytes, acquiredRecords, acquirer, how));
   }

@@ -7,6 +7,7 @@ import { count } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import type { RecordLoop } from "../reading/reading-core.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
+import { FINISH_MS, type ShareCore } from "./share-core.ts";
 import type { ShareRecord } from "./share-record.ts";
 
 export const forEachOptions = declareOptions({
@@ -19,24 +20,29 @@ export interface ShareForEachOptions extends TypeOf<typeof forEachOptions>, Name
 
 /**
  * Calls a function for each record, several at a time if the options say so. A record is accepted when its call
- * resolves, and released when it rejects. An error ends the loop, once all calls have ended.
+ * resolves, and released when it rejects. An error ends the loop once the acquired records are processed, unless
+ * the consumer tries failed jobs again.
  */
 export class ShareForEach implements RecordLoop<AcquiredChunk> {
   readonly isConcurrent = true;
   bodyLocation = "";
+  readonly #core: ShareCore;
   readonly #owner: LoopOwner<AcquiredChunk, ShareRecord>;
   readonly #taker: RecordTaker<AcquiredChunk, ShareRecord>;
   readonly #work: RecordWork<ShareRecord>;
   readonly #concurrency: number;
   #atWork = 0;
   #failure: { readonly thrown: unknown } | undefined;
+  #isEnding = false;
   readonly #completion = new CompletionSignal();
 
   constructor(
+    core: ShareCore,
     owner: LoopOwner<AcquiredChunk, ShareRecord>,
     work: RecordWork<ShareRecord>,
     options?: ShareForEachOptions,
   ) {
+    this.#core = core;
     this.#owner = owner;
     this.#taker = new RecordTaker(owner);
     this.#work = work;
@@ -45,6 +51,10 @@ export class ShareForEach implements RecordLoop<AcquiredChunk> {
 
   get isAtWork(): boolean {
     return this.#atWork > 0;
+  }
+
+  get room(): number {
+    return this.#concurrency - this.#atWork;
   }
 
   firstUndone(): undefined {
@@ -71,7 +81,7 @@ export class ShareForEach implements RecordLoop<AcquiredChunk> {
     for (;;) {
       this.#taker.check(this);
       while (this.#atWork >= this.#concurrency) await this.#completion.wait();
-      if (this.#failure !== undefined) return;
+      if (this.#isEnding) return;
       const record = this.#taker.takeNow() ?? (await this.#taker.take());
       if (record === undefined) return;
       this.#taker.acknowledge(this);
@@ -88,12 +98,20 @@ export class ShareForEach implements RecordLoop<AcquiredChunk> {
       await callInSpan(core, this.#work, record);
       done?.(record);
     } catch (thrown) {
-      this.#failure ??= { thrown };
-      left?.(record);
+      left?.(record, thrown ?? String(thrown));
+      if (this.#core.failedJobs === undefined) this.#fail(thrown);
     }
     this.#atWork--;
     if (core.watchesProgress) core.progressed();
     this.#completion.notify();
-    if (this.#failure !== undefined) this.#taker.interrupt();
+  }
+
+  #fail(thrown: unknown): void {
+    if (this.#failure !== undefined) return;
+    this.#failure = { thrown };
+    this.#core.afterAcquired(FINISH_MS, () => {
+      this.#isEnding = true;
+      this.#taker.interrupt();
+    });
   }
 }

@@ -2,6 +2,7 @@ import type { Kind, Named, TypeOf } from "../options/kind.ts";
 import {
   anyOf,
   bytes,
+  count,
   duration,
   flag,
   MIB,
@@ -21,14 +22,23 @@ export type AcknowledgeMode =
    * call `accept`, `release` or `reject` before.
    */
   | "implicit"
-  /** Only by calls of the program. Other records are delivered again when their lock expires. */
+  /**
+   * Only by calls of the program. A record that the body of the loop has not acknowledged is delivered again when its
+   * lock expires, unless the program calls `lease`.
+   */
   | "explicit";
 
-/** How many records a response may have (KIP-1206). */
+/** How many records a member acquires (KIP-1206). */
 export type AcquireMode =
-  /** Whole batches: the last one may exceed `maxRecords`. The fastest. */
+  /**
+   * `maxRecords` from each broker, rounded up to whole batches. The fastest, but the records that a member has not
+   * started when it ends count as delivered.
+   */
   | "batch_optimized"
-  /** Never more than `maxRecords`, for work that takes long. Brokers before 4.2 return whole batches all the same. */
+  /**
+   * The records that the loop can start now, from one broker at a time. After 500 jobs in a row that take less time than
+   * a request, also those of the next 100 ms at most. Brokers before 4.2 return whole batches all the same.
+   */
   | "record_limit";
 
 /** What to do with records that their codecs cannot decode. */
@@ -50,18 +60,43 @@ const decodeErrorPolicy: Kind<ShareDecodeErrorPolicy> = anyOf(
   oneField({ deadLetter: text() }),
 );
 
+export const retryOptions = declareOptions({
+  /** How often a job runs before it goes to `deadLetter`. Default: 5 with `deadLetter`, and no limit without it. */
+  attempts: count(),
+  /** The delay before the second attempt. It doubles with each one, and varies by 20 % at random. Default 1,000. */
+  delayMs: wireDuration().or(1_000),
+  /** The longest delay. Default: 60,000, or `delayMs` if that is longer. */
+  delayMaxMs: wireDuration(),
+});
+
+/** How a share consumer tries failed jobs again. Times are in milliseconds. */
+export interface ShareRetryOptions extends TypeOf<typeof retryOptions>, Named {}
+
 export const shareOptions = declareOptions({
   /** The share group to join. */
   group: text().required(),
   /** Default `implicit`. */
   acknowledge: oneOf("implicit", "explicit").or("implicit"),
   /**
-   * The most records of one response. They are locked for this member: no more than it can process before the locks
-   * expire (`share.record.lock.duration.ms` of the group, 30 s by default). Default 500.
+   * Tries a job again after a growing delay if the program releases it, or if the function of `forEach` throws, which
+   * then does not end the loop. The job stays locked meanwhile, and other jobs go on. Default: with `deadLetter` `{}`;
+   * without it a released job is delivered again at once, and dropped at the group's delivery limit.
    */
+  retry: retryOptions,
+  /**
+   * An existing topic for jobs that are rejected, have failed in all attempts of `retry`, or have reached the group's
+   * delivery limit. Headers describe the origin and the error.
+   */
+  deadLetter: text(),
+  /**
+   * Whether locks are renewed for records that the loop works on or has not reached yet (KIP-1222), so that a job may take
+   * any time. Otherwise they expire after `share.record.lock.duration.ms` of the group. Default true.
+   */
+  renewLocks: flag().or(true),
+  /** The most records of one response. With 1, no record is acquired ahead. Default 500. */
   maxRecords: whole({ min: 1 }).or(500),
-  /** Default `batch_optimized`. */
-  acquireMode: oneOf("batch_optimized", "record_limit").or("batch_optimized"),
+  /** Default `record_limit`. */
+  acquireMode: oneOf("batch_optimized", "record_limit").or("record_limit"),
   /** Closes the consumer when aborted. Its loops end normally. */
   signal: abortSignal(),
   /** Default `throw`. */
@@ -81,7 +116,7 @@ export const shareOptions = declareOptions({
   checkCrcs: flag().or(true),
   /** The rack of this member. Default: that of the client. */
   rack: text(),
-  /** The longest time between requests for records. After that the member leaves the group. Default 300,000. */
+  /** The longest time between requests for records. After that the member leaves the group until its next request, but keeps its locks. Default 300,000. */
   maxPollIntervalMs: duration().or(300_000),
 });
 
@@ -91,7 +126,20 @@ export interface ShareOptions extends TypeOf<typeof shareOptions>, Named {}
 /** {@link ShareOptions} with defaults. */
 export interface ResolvedShareOptions extends ReturnType<typeof shareOptions.read>, Named {
   readonly isImplicit: boolean;
+  /** Set with the option `retry` or `deadLetter`. */
+  readonly retryPolicy: RetryPolicy | undefined;
 }
+
+/** The options `retry` and `deadLetter` with defaults. */
+export interface RetryPolicy {
+  readonly attempts: number;
+  readonly delayMs: number;
+  readonly delayMaxMs: number;
+  readonly deadLetter: string | undefined;
+}
+
+const ATTEMPTS = 5;
+const DELAY_MAX_MS = 60_000;
 
 /** Throws a `KafkaError` `INVALID_ARGUMENT` for invalid options. */
 export function resolveShareOptions(
@@ -103,5 +151,29 @@ export function resolveShareOptions(
     const remedy = "Give it one; it may come from an environment variable that is empty.";
     throw invalidArgument({ message: "a group needs a name", remedy });
   }
-  return { ...given, isImplicit: given.acknowledge === "implicit", rack: given.rack ?? rack };
+  return {
+    ...given,
+    isImplicit: given.acknowledge === "implicit",
+    rack: given.rack ?? rack,
+    retryPolicy: retryPolicyOf(given),
+  };
+}
+
+function retryPolicyOf({
+  retry,
+  deadLetter,
+}: Pick<ShareOptions, "retry" | "deadLetter">): RetryPolicy | undefined {
+  if (retry === undefined && deadLetter === undefined) return undefined;
+  const {
+    attempts = deadLetter === undefined ? Infinity : ATTEMPTS,
+    delayMs,
+    delayMaxMs = Math.max(delayMs, DELAY_MAX_MS),
+  } = retryOptions.read(retry);
+  if (deadLetter === undefined && attempts !== Infinity) {
+    throw invalidArgument({
+      message: `a job would be lost after ${attempts} attempts, because there is no deadLetter`,
+      remedy: 'Add deadLetter: "topic", or leave out retry.attempts to try without a limit.',
+    });
+  }
+  return { attempts, delayMs, delayMaxMs, deadLetter };
 }

@@ -7,7 +7,13 @@ import { ShareLease, type LeaseSession } from "./share-lease.ts";
 export interface RecordHolder extends LeaseSession {
   /** Why the record is no longer locked for this member. */
   readonly ended: KafkaError | undefined;
+  /** How often this member has tried its records before, without releasing them. */
+  readonly retries: number;
   nowMs(): number;
+  /** The body of the loop has ended for the record, after this time. */
+  letGo(offset: number, durationMs: number): void;
+  /** Applies `retry` and `deadLetter` to a failed job. Returns `undefined` if the broker is to decide. */
+  failed(offset: number, isRejected: boolean, cause: unknown): Promise<void> | undefined;
   /**
    * Queues an acknowledgement for the broker. `answered` is called once with the broker's error, if there is one, and
    * with the end of a renewed lock.
@@ -27,8 +33,9 @@ export type FinalType = Exclude<
 >;
 
 /**
- * A record of a share group. It is locked for this member until it is acknowledged or its lock expires. Unless it was
- * accepted or rejected, it is delivered again, perhaps to another member.
+ * A record of a share group. It is locked for this member until it is acknowledged or its lock expires; the consumer
+ * renews the lock while the body of the loop runs. Unless the record was accepted or rejected, it is delivered again,
+ * perhaps to another member.
  *
  * Calls resolve when the broker has confirmed; you need not wait for them. They reject with a `KafkaError`:
  * `INVALID_RECORD_STATE` if the lock had expired or the record is already acknowledged, `SHARE_SESSION_NOT_FOUND` if
@@ -44,7 +51,10 @@ export class ShareRecord<
   readonly #holder: RecordHolder;
   #deliveryCount = 1;
   #lockedUntilMs = 0;
+  #takenMs = 0;
   #isAcknowledged = false;
+  /** Why the broker has refused the acknowledgement. */
+  #refused: KafkaError | undefined;
   #renewing: Promise<void> | undefined;
   #lease: ShareLease | undefined;
 
@@ -56,6 +66,11 @@ export class ShareRecord<
   /** How often the group has delivered the record, including this time. */
   get deliveryCount(): number {
     return this.#deliveryCount;
+  }
+
+  /** The number of this attempt: {@link deliveryCount}, plus the attempts of the option `retry` since the delivery. */
+  get attempt(): number {
+    return this.#deliveryCount + this.#holder.retries;
   }
 
   /** Milliseconds until the lock expires, as this client measures it; 0 afterwards. */
@@ -74,14 +89,22 @@ export class ShareRecord<
     return this.#acknowledge(AcknowledgeType.ACCEPT);
   }
 
-  /** The record could not be processed this time. It is delivered again to any member, up to the delivery limit. */
-  release(): Promise<void> {
-    return this.#acknowledge(AcknowledgeType.RELEASE);
+  /**
+   * The record could not be processed this time. It is delivered again to any member, up to the delivery limit, or tried
+   * again as the option `retry` says. `cause` is for the log and the dead letter. A lost lock is no error here, because
+   * the record is then delivered again as well.
+   */
+  release(cause?: unknown): Promise<void> {
+    if (this.#refused !== undefined || this.#holder.ended !== undefined) return Promise.resolve();
+    const refusal = this.#refusal();
+    if (refusal !== undefined) return refused(refusal);
+    const released = this.#fail(false, cause) ?? this.#acknowledge(AcknowledgeType.RELEASE);
+    return released.catch(() => undefined);
   }
 
-  /** The record cannot be processed. It is not delivered again. */
-  reject(): Promise<void> {
-    return this.#acknowledge(AcknowledgeType.REJECT);
+  /** The record cannot be processed. It is not delivered again, and goes to `deadLetter` with `cause` if there is one. */
+  reject(cause?: unknown): Promise<void> {
+    return this.#fail(true, cause) ?? this.#acknowledge(AcknowledgeType.REJECT);
   }
 
   /**
@@ -108,8 +131,8 @@ export class ShareRecord<
   }
 
   /**
-   * Renews the lock until the record is acknowledged or the lease ends, for work that takes an unknown time. The signal
-   * of the lease is aborted if the lock is lost all the same.
+   * Renews the lock until the record is acknowledged or the lease ends, for work that goes on after the body of the loop.
+   * The signal of the lease is aborted if the lock is lost all the same.
    */
   lease(): ShareLease {
     this.#lease?.end();
@@ -121,14 +144,40 @@ export class ShareRecord<
   delivered(deliveryCount: number, lockedUntilMs: number): void {
     this.#deliveryCount = deliveryCount;
     this.#lockedUntilMs = lockedUntilMs;
+    this.#takenMs = this.#holder.nowMs();
+  }
+
+  /** The consumer calls this when it has renewed the lock. */
+  renewed(lockedUntilMs: number): void {
+    this.#lockedUntilMs = lockedUntilMs;
+  }
+
+  /** The consumer calls this when the body of the loop has ended for the record. */
+  finished(): void {
+    this.#holder.letGo(this.offset, this.#holder.nowMs() - this.#takenMs);
+  }
+
+  /** The consumer calls this when the body of the loop has failed. Like {@link release}, but does not wait. */
+  failed(cause: unknown): void {
+    if (this.#fail(false, cause) === undefined) this.settle(AcknowledgeType.RELEASE);
   }
 
   /** Acknowledges the record, unless the program has. Does not wait for the response. */
   settle(type: FinalType): void {
-    if (this.#refusal() !== undefined) return;
+    if (this.#isAcknowledged || this.#holder.ended !== undefined) return;
     this.#isAcknowledged = true;
     this.#lease?.end();
     this.#afterRenewal(() => this.#tell(type));
+  }
+
+  #fail(isRejected: boolean, cause: unknown): Promise<void> | undefined {
+    if (this.#isAcknowledged || this.#holder.ended !== undefined) return undefined;
+    const handling = this.#holder.failed(this.offset, isRejected, cause);
+    if (handling === undefined) return undefined;
+    this.#isAcknowledged = true;
+    this.#lease?.end();
+    handling.catch(() => undefined);
+    return handling;
   }
 
   #acknowledge(type: FinalType): Promise<void> {
@@ -139,6 +188,7 @@ export class ShareRecord<
     return handled((resolve, reject) => {
       this.#afterRenewal(() =>
         this.#tell(type, (error) => {
+          this.#refused = error;
           if (error === undefined) resolve();
           else reject(error);
         }),
@@ -163,6 +213,7 @@ export class ShareRecord<
     const { ended } = this.#holder;
     if (ended !== undefined) return ended;
     if (!this.#isAcknowledged) return undefined;
+    if (this.#refused !== undefined) return this.#refused;
     const { topic, partition, offset } = this;
     const message = `record ${offset} of ${topic}-${partition} is already acknowledged`;
     const context = { topic, partition, offset };

@@ -256,7 +256,8 @@ export function codecOf(like: CodecLike): Codec<never, unknown> {
   });
 }
 
-function accepted<T>(result: StandardSchemaV1.Result<T>): T {
+/** The value of a result. Throws {@link SchemaError}. */
+export function accepted<T>(result: StandardSchemaV1.Result<T>): T {
   if (result.issues !== undefined) throw new SchemaError(result.issues);
   return result.value;
 }

@@ -1,16 +1,18 @@
+import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { HttpCaller } from "../../platform/http.ts";
 import { nodeHttp } from "../../platform/node/http.ts";
 import { RegistryClient, type RegistryOptions } from "../../schemas/registry-client.ts";
-import type { SchemaReference, SchemaText, SchemaType } from "../../schemas/schema-format.ts";
-import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
-import { SUBJECT_STRATEGIES, subjectName } from "../../schemas/subject-names.ts";
-import { recordNameOf } from "../../schemas/record-names.ts";
+import type { SchemaType } from "../../schemas/schema-format.ts";
+import { SchemaSerde } from "../../schemas/schema-serde.ts";
+import { SUBJECT_STRATEGIES } from "../../schemas/subject-names.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
 import { tlsOptions } from "../cluster/cluster-options.ts";
 import { anyOf, flag, listOf, oneOf, text, timeout, unchecked, whole } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import type { TypeOf } from "../options/kind.ts";
 import type { Codec } from "./codec.ts";
+import { givenSchema } from "./given-schema.ts";
+import { RegistryCodec } from "./registry-codec.ts";
 
 export const registryOptions = declareOptions({
   /** `http://host:8081`, or `https://…`. Several addresses of one registry are separated by commas. */
@@ -35,8 +37,9 @@ export const schemaCodecOptions = declareOptions({
   /** The schema registry: its URL, or an object with a login too. */
   registry: anyOf(text(), registryOptions).required(),
   /**
-   * The schema of the values that are sent: its text, or an object for Avro and JSON Schema. Default: the newest one of
-   * the subject when the first record is sent.
+   * The program's schema: its text, an object for Avro and JSON Schema, or for `jsonSchema` a Standard Schema such as
+   * zod's. Values are sent with it, and records of other versions are read with its names and defaults. Default: values
+   * are sent with the newest schema of the subject at the first record, and read as they were written.
    */
   schema: unchecked<string | object>("the text of a schema, or an object"),
   /** Whether `schema` is registered with the first record that is sent. Otherwise the registry must have it. Default true. */
@@ -52,6 +55,8 @@ export const schemaCodecOptions = declareOptions({
   subjectStrategy: oneOf(...SUBJECT_STRATEGIES).or("topic"),
   /** For Protobuf: the message type to send. Default: the first one of the schema. */
   message: text(),
+  /** Whether timestamps of Avro and Protobuf are read as `Date`. Default false. */
+  dates: flag().or(false),
 });
 
 /** Options of {@link avro}, {@link protobuf} and {@link jsonSchema}. */
@@ -59,20 +64,29 @@ export interface SchemaCodecOptions extends TypeOf<typeof schemaCodecOptions> {}
 
 /**
  * Avro with a schema registry. Values are as in JSON, with `Buffer` for bytes, `bigint` for numbers beyond 2^53 and text
- * for decimals. `moldau schema types` prints the type `T` of a subject.
+ * for decimals. `moldau schema types` prints the types: `T` for reading, and `Input` for sending.
  */
-export function avro<T = unknown>(options: SchemaCodecOptions): Codec<T> {
-  return schemaCodec<T>("avro", "AVRO", options);
+export function avro<T = unknown, Input = T>(options: SchemaCodecOptions): Codec<Input, T> {
+  return schemaCodec("avro", "AVRO", options);
 }
 
 /** Protobuf with a schema registry. Values have the JSON form of Protobuf, with the names of the .proto file. */
-export function protobuf<T = unknown>(options: SchemaCodecOptions): Codec<T> {
-  return schemaCodec<T>("protobuf", "PROTOBUF", options);
+export function protobuf<T = unknown, Input = T>(options: SchemaCodecOptions): Codec<Input, T> {
+  return schemaCodec("protobuf", "PROTOBUF", options);
 }
 
-/** JSON with a schema registry. Values are checked when they are sent. */
-export function jsonSchema<T = unknown>(options: SchemaCodecOptions): Codec<T> {
-  return schemaCodec<T>("json-schema", "JSON", options);
+/**
+ * JSON with a schema registry. Values are checked when they are sent. A Standard Schema (zod, arktype …) is registered as
+ * JSON Schema, gives the types, and also checks and transforms the values that are read.
+ *
+ * @throws KafkaError `INVALID_ARGUMENT` for a Standard Schema that cannot be converted
+ */
+export function jsonSchema<S extends StandardSchemaV1>(
+  options: SchemaCodecOptions & { readonly schema: S },
+): Codec<StandardSchemaV1.InferInput<S>, StandardSchemaV1.InferOutput<S>>;
+export function jsonSchema<T = unknown, Input = T>(options: SchemaCodecOptions): Codec<Input, T>;
+export function jsonSchema(options: SchemaCodecOptions): Codec<unknown> {
+  return schemaCodec("json-schema", "JSON", options);
 }
 
 const serdesByHttp = new WeakMap<HttpCaller, Map<string, SchemaSerde>>();
@@ -91,21 +105,30 @@ function serdeFor(registry: string | RegistryOptions, http: HttpCaller): SchemaS
   return serde;
 }
 
-function schemaCodec<T>(
+function schemaCodec<In, Out>(
   name: string,
   schemaType: SchemaType,
   options: SchemaCodecOptions,
-): Codec<T> {
-  const read = schemaCodecOptions.read(options);
-  const forTopic = (topic: string | undefined, part: "key" | "value"): Codec<T> => {
+): Codec<In, Out> {
+  const { registry, schema, ...rest } = schemaCodecOptions.read(options);
+  const given = schema === undefined ? undefined : givenSchema(schemaType, schema);
+  const forTopic = (topic: string | undefined, part: "key" | "value"): Codec<In, Out> => {
+    const settings = { ...rest, schemaType, given, topic, part };
     // Two test brokers in one process have other ids for the same schema.
-    const codecs = new WeakMap<HttpCaller, Codec<T>>();
-    const through = (http: HttpCaller): Codec<T> => {
-      let codec = codecs.get(http);
-      if (codec === undefined) {
-        codec = withSerde(serdeFor(read.registry, http), topic, part);
-        codecs.set(http, codec);
-      }
+    const codecs = new WeakMap<HttpCaller, Codec<In, Out>>();
+    const through = (http: HttpCaller): Codec<In, Out> => {
+      const known = codecs.get(http);
+      if (known !== undefined) return known;
+      const inner = new RegistryCodec(serdeFor(registry, http), settings);
+      const codec: Codec<In, Out> = {
+        name,
+        schemaHeader: schemaHeaderOf(part),
+        forTopic,
+        encode: (value) => inner.encode(value),
+        // The type is that of the program, or unknown.
+        decode: (bytes, header) => inner.decode(bytes, header) as Out | Promise<Out>,
+      };
+      codecs.set(http, codec);
       return codec;
     };
     return {
@@ -113,58 +136,5 @@ function schemaCodec<T>(
       forClient: ({ registryHttp }) => through(registryHttp ?? nodeHttp),
     };
   };
-  const withSerde = (
-    serde: SchemaSerde,
-    topic: string | undefined,
-    part: "key" | "value",
-  ): Codec<T> => {
-    let writing: WritingSchema | undefined;
-    let loading: Promise<WritingSchema> | undefined;
-    return {
-      name,
-      schemaHeader: schemaHeaderOf(part),
-      forTopic,
-      encode(value) {
-        if (writing !== undefined) return serde.encode(writing, value, read.message);
-        // After a failure, the next record tries again.
-        loading ??= writingSchema(serde, schemaType, read, topic, part).finally(() => {
-          loading = undefined;
-        });
-        return loading.then((loaded) => {
-          writing = loaded;
-          return serde.encode(loaded, value, read.message);
-        });
-      },
-      // The type is that of the program, or unknown.
-      decode: (bytes, header) => serde.decode(bytes, header) as T | Promise<T>,
-    };
-  };
   return forTopic(undefined, "value");
-}
-
-async function writingSchema(
-  serde: SchemaSerde,
-  schemaType: SchemaType,
-  options: ReturnType<typeof schemaCodecOptions.read>,
-  topic: string | undefined,
-  part: "key" | "value",
-): Promise<WritingSchema> {
-  const { schema, subject, subjectStrategy, register, message } = options;
-  const references: readonly SchemaReference[] = options.references ?? [];
-  const given: SchemaText | undefined =
-    schema === undefined
-      ? undefined
-      : {
-          schemaType,
-          references,
-          schema: typeof schema === "string" ? schema : JSON.stringify(schema),
-        };
-  const record = given === undefined ? undefined : recordNameOf(given, message);
-  const name = subject ?? subjectName(subjectStrategy, { topic, part, record });
-  if (given === undefined) return serde.writingSchema(name);
-  const parsed = await serde.parse(given);
-  const id = register
-    ? await serde.client.register(name, given)
-    : (await serde.client.lookup(name, given)).id;
-  return { id, schema: parsed, text: given };
 }

@@ -1,5 +1,5 @@
 import { MoldauError } from "../../core/errors.ts";
-import { mapOf, oneOf, settings, unchecked, whole } from "../options/kinds.ts";
+import { flag, mapOf, oneOf, settings, unchecked, whole } from "../options/kinds.ts";
 import { checkArgument, unionOf } from "../options/options.ts";
 import { codecFor, type Codec, type CodecLike, type InputOf, type OutputOf } from "./codec.ts";
 
@@ -19,11 +19,14 @@ export interface TopicOptions<
   V extends CodecLike,
   H extends HeaderShape,
   C extends Readonly<Record<string, string | number | boolean>>,
+  T extends boolean = boolean,
 > {
   /** Default `bytes`. Keys may always be null. */
   readonly key?: K;
   /** Default `bytes`. */
   readonly value?: V;
+  /** Whether values may be null, which deletes a key. They may also if `config` has `cleanup.policy=compact`. Default false. */
+  readonly tombstones?: T;
   /** Headers that programs rely on. Producers may add others. */
   readonly headers?: H;
   /** For `admin.ensure`. Default: the broker's `num.partitions`. */
@@ -45,6 +48,7 @@ type AnyTopicOptions = TopicOptions<
 const topicOptions = unionOf<AnyTopicOptions>({
   key: unchecked("a codec"),
   value: unchecked("a codec"),
+  tombstones: flag(),
   headers: mapOf(oneOf("string", "string?")),
   partitions: whole({ min: 1 }),
   replicationFactor: whole({ min: 1 }),
@@ -76,6 +80,8 @@ export interface Topic<
   readonly name: N;
   readonly key: Codec<KIn, KOut>;
   readonly value: Codec<Exclude<VIn, null>, Exclude<VOut, null>>;
+  /** Whether values may be null although `config` does not say that the topic is compacted. */
+  readonly tombstones?: boolean | undefined;
   readonly headers: HeaderShape;
   readonly partitions: number | undefined;
   readonly replicationFactor: number | undefined;
@@ -89,7 +95,7 @@ export interface Topic<
 /** Any typed topic. */
 export type AnyTopic = Topic<never, unknown, never, unknown, unknown>;
 
-type TombstoneOf<C> = IsCompacted<C> extends true ? null : never;
+type TombstoneOf<C, T> = true extends T | IsCompacted<C> ? null : never;
 
 /**
  * Declares a topic: `topic("orders", { key: "string", value: json(Order) })`.
@@ -104,14 +110,15 @@ export function topic<
     Record<never, never>
   >,
   const N extends string = string,
+  const T extends boolean = false,
 >(
   name: N,
-  options: TopicOptions<K, V, H, C> = {},
+  options: TopicOptions<K, V, H, C, T> = {},
 ): Topic<
   InputOf<K>,
   OutputOf<K>,
-  InputOf<V> | TombstoneOf<C>,
-  OutputOf<V> | TombstoneOf<C>,
+  InputOf<V> | TombstoneOf<C, T>,
+  OutputOf<V> | TombstoneOf<C, T>,
   HeadersOf<H>,
   N
 > {
@@ -126,9 +133,10 @@ export function topic<
     name,
     key: codecFor(options.key ?? "bytes", name, "key") as Codec<InputOf<K>, OutputOf<K>>,
     value: codecFor(options.value ?? "bytes", name, "value") as Codec<
-      Exclude<InputOf<V> | TombstoneOf<C>, null>,
-      Exclude<OutputOf<V> | TombstoneOf<C>, null>
+      Exclude<InputOf<V> | TombstoneOf<C, T>, null>,
+      Exclude<OutputOf<V> | TombstoneOf<C, T>, null>
     >,
+    ...(options.tombstones === true ? { tombstones: true } : {}),
     headers: options.headers ?? {},
     partitions: options.partitions,
     replicationFactor: options.replicationFactor,

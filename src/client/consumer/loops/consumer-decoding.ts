@@ -12,9 +12,13 @@ export class ConsumerDecoding extends RecordDecoding<AssignedPartition, Consumer
   readonly #deadLetters: DeadLetterTopic | undefined;
 
   constructor(core: ConsumerCore, deadLetters: DeadLetterTopic | undefined) {
-    super();
+    super(core);
     this.#core = core;
     this.#deadLetters = deadLetters;
+  }
+
+  protected postpone(partition: AssignedPartition, record: ConsumerRecord): void {
+    this.#core.putBack(partition, record.offset);
   }
 
   protected failed(

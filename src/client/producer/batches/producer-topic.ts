@@ -1,3 +1,4 @@
+import type { MoldauError } from "../../../core/errors.ts";
 import { assert } from "../../../core/assert.ts";
 import type { Random } from "../../../platform/random.ts";
 import type { TopicMetadata } from "../../cluster/cluster.ts";
@@ -228,6 +229,8 @@ export class ProducerTopic {
   lookUpAfterMs = 0;
   /** Whether parked records are being put into batches. */
   isUnparking = false;
+  /** The last error of the schema registry that parked records wait for. */
+  registryOutage: MoldauError | undefined;
   /** Since when brokers report that the topic does not exist, by the monotonic clock. */
   missingSinceMs: number | undefined;
 

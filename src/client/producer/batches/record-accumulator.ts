@@ -11,7 +11,13 @@ import { Flush } from "./flush.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import { partitionOfKey } from "./partitioner.ts";
 import { ProducerBatch, type BatchFormat } from "./producer-batch.ts";
-import { errorOf, invalidOption, notAccepted, recordTooLarge } from "../records/producer-error.ts";
+import {
+  errorOf,
+  invalidOption,
+  notAccepted,
+  notEncoded,
+  recordTooLarge,
+} from "../records/producer-error.ts";
 import type { ParkedRecord } from "./parked-record.ts";
 import { ProducerTopic, type PartitionQueue, type QueuedBatch } from "./producer-topic.ts";
 import { recordBound } from "../records/record-size.ts";
@@ -360,7 +366,10 @@ export class RecordAccumulator {
       if (entry.kind === "record" && !entry.isGone) {
         if (entry.deadlineMs > nowMs) break;
         const { blockTimeoutMs } = this.#options;
-        this.#failParked(topic, entry, notAccepted(topic.name, blockTimeoutMs, cause));
+        const error = entry.isEncoding
+          ? notEncoded(topic.name, blockTimeoutMs, topic.registryOutage)
+          : notAccepted(topic.name, blockTimeoutMs, cause);
+        this.#failParked(topic, entry, error);
       }
       topic.parked.shift();
       if (entry.kind === "barrier") entry.reached();

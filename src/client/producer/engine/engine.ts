@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "../../../platform/clock.ts";
-import type { NewHeader } from "../../../records/build.ts";
+import type { NewField, NewHeader } from "../../../records/build.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
 import { activeTracing, type Tracing } from "../../diagnostics/open-telemetry.ts";
@@ -19,6 +19,7 @@ import { declareOptions } from "../../options/options.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import { ParkedRecord, type EncodedRecord } from "../batches/parked-record.ts";
 import { PostFailures, type FailureReports, type PostFailureReader } from "./post-failures.ts";
+import { RegistryRetries } from "./registry-retries.ts";
 import { bufferFull, closedProducer, errorOf, invalidOption } from "../records/producer-error.ts";
 import type { ProducerTopic, QueuedBatch } from "../batches/producer-topic.ts";
 import type { RecordMetadata, TopicLike, UntypedRecord } from "../records/producer-record.ts";
@@ -96,6 +97,7 @@ export class ProducerEngine {
   readonly #lookup: TopicLookup;
   readonly #sender: Sender;
   readonly #identities: IdentitySource & { close(): void };
+  readonly #registry: RegistryRetries;
   #lastTopic: TopicLike = "";
   #lastState: ProducerTopic | undefined;
   #timeMs = 0;
@@ -109,6 +111,7 @@ export class ProducerEngine {
     this.#cluster = cluster;
     this.#clock = cluster.platform.clock;
     this.options = options;
+    this.#registry = new RegistryRetries(cluster, options.blockTimeoutMs);
     const onChange = (): void => this.#sender.schedule(false);
     this.#identities = (makeIdentities ?? defaultIdentities(cluster, options))(onChange);
     const { transactionalId, isTransactional } = this.#identities;
@@ -236,9 +239,11 @@ export class ProducerEngine {
     const { fatal } = this.#identities;
     if (fatal !== undefined) throw fatal;
     checkRecordFields(record);
-    const key = encodeKey(topic, record.key, this.#cluster.platform);
-    const value = encodeValue(topic, record.value, this.#cluster.platform);
     const headers = encodeHeaders(topic, record);
+    let key = encodeKey(topic, record.key, this.#cluster.platform);
+    if (key instanceof Promise) key = this.#late(key, topic, "key", record.key);
+    let value = encodeValue(topic, record.value, this.#cluster.platform);
+    if (value instanceof Promise) value = this.#late(value, topic, "value", record.value);
     const { partition, timestamp = this.#nowMs() } = record;
     if (record.timestamp !== undefined) checkTimestamp(record.timestamp);
     const tracing = activeTracing();
@@ -253,6 +258,18 @@ export class ProducerEngine {
           delivery,
           mayWait,
         );
+  }
+
+  #late(
+    first: Promise<NewField>,
+    topic: TopicLike,
+    part: "key" | "value",
+    field: unknown,
+  ): Promise<NewField> {
+    const late = this.#registry.encoded(first, { topic, state: this.#stateOf(topic), part, field });
+    // Nothing waits for it if the record fails for another reason before it is parked.
+    late.catch(() => undefined);
+    return late;
   }
 
   /** Puts an encoded record into a batch, or parks it. */
@@ -424,6 +441,7 @@ export class ProducerEngine {
     } finally {
       this.#lookup.close();
       this.#sender.close();
+      this.#registry.close();
       this.#identities.close();
       this.#cluster.metrics.remove(this.metrics);
     }

@@ -102,6 +102,18 @@ export function notAccepted(topic: string, timeoutMs: number, cause: unknown): K
   return clientError("TIMED_OUT", message, { context: { topic }, cause });
 }
 
+/** The error for a record whose codec took too long. `outage` is the last error of its schema registry, if there is one. */
+export function notEncoded(
+  topic: string,
+  timeoutMs: number,
+  outage: MoldauError | undefined,
+): KafkaError {
+  const because = outage === undefined ? "" : `: ${outage.message}`;
+  const message = `topic ${topic}: the record was not encoded within ${timeoutMs / 1000} s${because}`;
+  const details = { context: { topic }, cause: outage, remedy: outage?.remedy };
+  return clientError("TIMED_OUT", message, details);
+}
+
 /** The error for records that were not sent before the producer was closed. */
 export function closedBefore(topic: string): KafkaError {
   const message = `topic ${topic}: the producer was closed before the record was acknowledged`;

@@ -1,0 +1,155 @@
+import { messageOf } from "../../core/errors.ts";
+import { backoffMs } from "../../wire/backoff.ts";
+import { describeConfigs } from "../admin/configs.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { clientError, isKafkaError } from "../errors.ts";
+import { DeadLetterTopic } from "../reading/dead-letters.ts";
+import type { AcquiredChunk } from "./acquired-chunk.ts";
+import type { ShareBuffer } from "./share-buffer.ts";
+import type { RetryPolicy } from "./share-options.ts";
+import type { ShareRecord } from "./share-record.ts";
+
+/** The default of `group.share.delivery.count.limit`, for members that may not read the settings of their group. */
+const DELIVERY_LIMIT = 5;
+/** Pauses between attempts to write a dead letter. */
+const WRITE_BACKOFF = { firstMs: 1_000, maxMs: 30_000 };
+
+/** The parts of a share consumer that its failed jobs need. */
+export interface FailedJobsContext {
+  readonly cluster: Cluster;
+  readonly options: { readonly group: string };
+  readonly buffer: ShareBuffer;
+  readonly closing: AbortSignal;
+}
+
+/**
+ * Applies the options `retry` and `deadLetter`. A job stays locked while it waits for its next attempt: the protocol has
+ * no release with a delay, and each release would bring the job closer to the group's delivery limit.
+ */
+export class FailedJobs {
+  readonly #context: FailedJobsContext;
+  readonly #policy: RetryPolicy;
+  readonly #deadLetters: DeadLetterTopic | undefined;
+  readonly #writing = new Set<Promise<unknown>>();
+  #deliveryLimit = DELIVERY_LIMIT;
+
+  constructor(context: FailedJobsContext, policy: RetryPolicy) {
+    this.#context = context;
+    this.#policy = policy;
+    const { deadLetter } = policy;
+    this.#deadLetters =
+      deadLetter === undefined ? undefined : new DeadLetterTopic(context.cluster, deadLetter);
+  }
+
+  /** Learns the delivery limit. Throws if the dead letter topic is missing, before any job depends on it. */
+  async prepare(): Promise<void> {
+    const { deadLetter } = this.#policy;
+    if (deadLetter === undefined) return;
+    const { cluster, options, closing: signal } = this.#context;
+    await cluster.topic(deadLetter, { signal }).catch((cause: unknown) => {
+      if (!isKafkaError(cause) || cause.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw cause;
+      throw clientError("INVALID_ARGUMENT", `the dead letter topic ${deadLetter} does not exist`, {
+        cause,
+        context: { topic: deadLetter },
+        remedy: `Create it first: kafka.admin.ensure(topic("${deadLetter}")).`,
+      });
+    });
+    const group = { type: "group", name: options.group } as const;
+    const [outcome] = await describeConfigs(cluster, [group], { signal });
+    const settings = outcome?.value ?? [];
+    const limit = Number(settings.find(({ name }) => name === "share.delivery.count.limit")?.value);
+    if (limit > 1) this.#deliveryLimit = limit;
+  }
+
+  /**
+   * **A job on its last delivery goes to the dead letter topic without running.** If it ran and the process ended, the
+   * broker would drop it. Returns whether the record is such a job.
+   */
+  takesLastDelivery(record: ShareRecord): boolean {
+    const { deliveryCount } = record;
+    if (this.#deadLetters === undefined || deliveryCount < this.#deliveryLimit) return false;
+    const cause = `it was delivered ${deliveryCount} times, which is the limit of the group`;
+    void record.reject(cause);
+    return true;
+  }
+
+  /** Schedules the next attempt of a job, or gives it up. Returns `undefined` if the broker is to reject it. */
+  handle(
+    chunk: AcquiredChunk,
+    record: ShareRecord,
+    isRejected: boolean,
+    cause: unknown,
+  ): Promise<void> | undefined {
+    const { attempts, delayMs, delayMaxMs } = this.#policy;
+    if (isRejected || record.attempt >= attempts) {
+      if (this.#deadLetters === undefined) return undefined;
+      const reason = cause ?? (isRejected ? "it was rejected" : "it was released");
+      const writing = this.#giveUp(this.#deadLetters, chunk, record, reason);
+      const ended: Promise<unknown> = writing
+        .catch(() => undefined)
+        .then(() => this.#writing.delete(ended));
+      this.#writing.add(ended);
+      return writing;
+    }
+    const { cluster, buffer } = this.#context;
+    const bounds = { firstMs: delayMs, maxMs: delayMaxMs };
+    const waitMs = backoffMs(cluster.platform.random, record.attempt, bounds);
+    cluster.logger.warn("a job failed and is tried again", {
+      ...factsOf(record),
+      delayMs: Math.round(waitMs),
+      reason: messageOf(cause ?? "it was released"),
+    });
+    buffer.addLater(chunk.again(record, 1), waitMs);
+    return Promise.resolve();
+  }
+
+  /** Resolves when the dead letters are written, at the latest after the time. */
+  async written(timeoutMs: number): Promise<void> {
+    if (this.#writing.size === 0) return;
+    const deadline = this.#context.cluster.deadline({ timeoutMs });
+    await deadline.within(Promise.all(this.#writing)).catch(() => undefined);
+  }
+
+  /** Drops dead letters that are not written: their jobs were released. */
+  async close(): Promise<void> {
+    await this.#deadLetters?.close({ drainMs: 0 });
+  }
+
+  /** **A job is accepted only after its dead letter is written**, and stays locked until then, so it is never in neither place. */
+  async #giveUp(
+    deadLetters: DeadLetterTopic,
+    chunk: AcquiredChunk,
+    record: ShareRecord,
+    cause: unknown,
+  ): Promise<void> {
+    const { cluster, options, closing } = this.#context;
+    const { deadLetter } = this.#policy;
+    const facts = { group: options.group, attempts: `${record.attempt}`, error: messageOf(cause) };
+    const accept = chunk.keep(record);
+    for (let failures = 1; ; failures++) {
+      try {
+        await deadLetters.sendRecord(record, facts);
+        break;
+      } catch (thrown) {
+        cluster.logger.error("a dead letter cannot be written; its job stays locked", {
+          ...factsOf(record),
+          deadLetter,
+          reason: messageOf(thrown),
+        });
+        const pauseMs = backoffMs(cluster.platform.random, failures, WRITE_BACKOFF);
+        await cluster.deadline({ timeoutMs: Infinity, signal: closing }).wait(pauseMs);
+        if (closing.aborted || record.lockRemainingMs === 0) throw thrown;
+      }
+    }
+    cluster.logger.warn("a job went to the dead letter topic", {
+      ...factsOf(record),
+      deadLetter,
+      reason: facts.error,
+    });
+    await accept();
+  }
+}
+
+function factsOf({ topic, partition, offset, attempt }: ShareRecord) {
+  return { topic, partition, offset, attempt };
+}

@@ -1,0 +1,91 @@
+import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
+import { messageOf } from "../../core/errors.ts";
+import type { SchemaType } from "../../schemas/schema-format.ts";
+import { clientError, type KafkaError } from "../errors.ts";
+
+/** The option `schema` of a codec, as a registry takes it. */
+export interface GivenSchema {
+  readonly text: string;
+  /** Set if the text was converted from a Standard Schema, which also checks and transforms values. */
+  readonly validate?: StandardSchemaV1.Props["validate"] | undefined;
+}
+
+type StandardProps = Partial<StandardSchemaV1.Props & StandardJSONSchemaV1.Props>;
+
+/** The draft that all registries and clients know. */
+const DRAFT = "draft-07";
+
+/** How the schemas of a library become convertible, if they are not by themselves. */
+const CONVERSIONS: Readonly<Record<string, string>> = {
+  valibot: "Wrap it in toStandardJsonSchema() of @valibot/to-json-schema.",
+  zod: 'Import z from "zod" 4.2 or newer, or give z.toJSONSchema(schema).',
+};
+
+/**
+ * Converts the option `schema` to text. **A value that is no schema is refused**, because its JSON would be registered
+ * as a schema that allows anything, and the true schema would then be incompatible with the subject.
+ */
+export function givenSchema(schemaType: SchemaType, schema: unknown): GivenSchema {
+  if (typeof schema === "string") return { text: schema };
+  const standard = standardOf(schema);
+  if (standard !== undefined) return converted(schemaType, standard);
+  if (schemaType === "PROTOBUF") {
+    throw refused("the schema of protobuf() is not text", "Give the text of the .proto file.");
+  }
+  if (!hasJsonForm(schema)) {
+    throw refused(
+      "the option schema is neither text nor a plain object",
+      'Give the text of the schema, as from readFileSync(path, "utf8"), or its parsed JSON.',
+    );
+  }
+  return { text: JSON.stringify(schema) };
+}
+
+function standardOf(schema: unknown): StandardProps | undefined {
+  const isObject = typeof schema === "function" || (typeof schema === "object" && schema !== null);
+  if (!isObject || !("~standard" in schema)) return undefined;
+  // The result of z.toJSONSchema is a JSON Schema, and also a Standard Schema.
+  if (Object.hasOwn(schema, "$schema")) return undefined;
+  return schema["~standard"] as StandardProps;
+}
+
+function converted(schemaType: SchemaType, standard: StandardProps): GivenSchema {
+  const { vendor = "its library", jsonSchema, validate } = standard;
+  if (schemaType !== "JSON") {
+    const format = schemaType === "AVRO" ? "Avro" : "Protobuf";
+    throw refused(
+      `a schema of ${vendor} cannot be converted to ${format}`,
+      `Use it with jsonSchema({ registry, schema }), or give a schema in ${format}.`,
+    );
+  }
+  if (jsonSchema === undefined) {
+    throw refused(
+      `this schema of ${vendor} cannot be converted to JSON Schema`,
+      CONVERSIONS[vendor] ?? "Convert it with its library, and give the JSON Schema.",
+    );
+  }
+  try {
+    // Records have the value before the transformations of the schema.
+    return { text: JSON.stringify(jsonSchema.input({ target: DRAFT })), validate };
+  } catch (cause) {
+    throw refused(
+      `this schema of ${vendor} cannot be converted to JSON Schema: ${messageOf(cause)}`,
+      "Describe the value as JSON has it and transform that, such as z.iso.datetime().transform((text) => new Date(text)).",
+      cause,
+    );
+  }
+}
+
+/** Whether the JSON of a value is the schema that it stands for. */
+function hasJsonForm(schema: unknown): boolean {
+  if (typeof schema === "boolean" || Array.isArray(schema)) return true;
+  // Bytes, promises, dates and modules have other tags.
+  if (Object.prototype.toString.call(schema) !== "[object Object]") return false;
+  const prototype: unknown = Object.getPrototypeOf(schema);
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return true;
+  return typeof prototype === "object" && "toJSON" in prototype;
+}
+
+function refused(message: string, remedy: string, cause?: unknown): KafkaError {
+  return clientError("INVALID_ARGUMENT", message, { remedy, cause });
+}

@@ -1,0 +1,148 @@
+import { recordNameOf } from "../../schemas/record-names.ts";
+import { RegistryRefusal } from "../../schemas/registry-client.ts";
+import type { SchemaReference, SchemaText, SchemaType } from "../../schemas/schema-format.ts";
+import { SchemaProblem, UnusableSchema } from "../../schemas/schema-problem.ts";
+import type { Decoding, SchemaSerde, WritingSchema } from "../../schemas/schema-serde.ts";
+import { subjectName, type SubjectStrategy } from "../../schemas/subject-names.ts";
+import { messageOf } from "../../core/errors.ts";
+import { accepted } from "./codec.ts";
+import type { GivenSchema } from "./given-schema.ts";
+import { asRegistryRequest, outageIn } from "./registry-wait.ts";
+
+/** What a codec with a registry is for. */
+export interface RegistryCodecSettings {
+  readonly schemaType: SchemaType;
+  readonly given: GivenSchema | undefined;
+  readonly references: readonly SchemaReference[] | undefined;
+  readonly register: boolean;
+  readonly subject: string | undefined;
+  readonly subjectStrategy: SubjectStrategy;
+  readonly message: string | undefined;
+  readonly dates: boolean;
+  readonly topic: string | undefined;
+  readonly part: "key" | "value";
+}
+
+/** Encodes and decodes the keys or values of one topic with one registry. After a failed request the next call asks again. */
+export class RegistryCodec {
+  readonly #serde: SchemaSerde;
+  readonly #settings: RegistryCodecSettings;
+  readonly #text: SchemaText | undefined;
+  #writing: WritingSchema | undefined;
+  #loadingWriting: Promise<WritingSchema> | undefined;
+  #decoding: Decoding | undefined;
+  #loadingDecoding: Promise<Decoding> | undefined;
+
+  constructor(serde: SchemaSerde, settings: RegistryCodecSettings) {
+    const { schemaType, given, references = [], message, dates } = settings;
+    this.#serde = serde;
+    this.#settings = settings;
+    this.#text = given === undefined ? undefined : { schemaType, references, schema: given.text };
+    // A Standard Schema adds its own defaults.
+    if (given === undefined || given.validate !== undefined) {
+      this.#decoding = { subject: this.#subjectToRead(), reading: { message, dates } };
+    }
+  }
+
+  encode(value: unknown): Buffer | Promise<Buffer> {
+    const result = this.#settings.given?.validate?.(value);
+    if (result instanceof Promise) return result.then(accepted).then(() => this.#encode(value));
+    if (result !== undefined) accepted(result);
+    return this.#encode(value);
+  }
+
+  #encode(value: unknown): Buffer | Promise<Buffer> {
+    const { message } = this.#settings;
+    if (this.#writing !== undefined) return this.#serde.encode(this.#writing, value, message);
+    this.#loadingWriting ??= this.#writingSchema().finally(() => {
+      this.#loadingWriting = undefined;
+    });
+    return this.#loadingWriting.then((writing) => {
+      this.#writing = writing;
+      return this.#serde.encode(writing, value, message);
+    });
+  }
+
+  decode(bytes: Buffer, header: Buffer | null | undefined): unknown {
+    if (this.#decoding === undefined) {
+      this.#loadingDecoding ??= this.#readersDecoding().finally(() => {
+        this.#loadingDecoding = undefined;
+      });
+      const decoded = this.#loadingDecoding.then((decoding) => {
+        this.#decoding = decoding;
+        return this.decode(bytes, header);
+      });
+      return asRegistryRequest(decoded);
+    }
+    const value = this.#serde.decode(bytes, header, this.#decoding);
+    if (!(value instanceof Promise)) return this.#validated(value);
+    return asRegistryRequest(value.then((late) => this.#validated(late)));
+  }
+
+  #validated(value: unknown): unknown {
+    const result = this.#settings.given?.validate?.(value);
+    if (result === undefined) return value;
+    return result instanceof Promise ? result.then(accepted) : accepted(result);
+  }
+
+  /** The other strategies name the subject after the writer's record, which is not known before its schema. */
+  #subjectToRead(): string | undefined {
+    const { subject, subjectStrategy, topic, part } = this.#settings;
+    if (subject !== undefined || subjectStrategy !== "topic" || topic === undefined) return subject;
+    return subjectName(subjectStrategy, { topic, part });
+  }
+
+  async #readersDecoding(): Promise<Decoding> {
+    const { message, dates } = this.#settings;
+    const subject = this.#subjectToRead();
+    try {
+      const text = this.#text;
+      const reader = text && (await this.#serde.parse({ ...text, subject: subject ?? "" }));
+      return { subject, reading: { reader, message, dates } };
+    } catch (cause) {
+      if (outageIn(cause) !== undefined || cause instanceof UnusableSchema) throw cause;
+      throw new UnusableSchema(`the schema of the codec cannot be used: ${messageOf(cause)}`, {
+        code: "INVALID_SCHEMA",
+        cause,
+        remedy:
+          "Correct the option schema or references, or leave them out to read records as they were written.",
+      });
+    }
+  }
+
+  async #writingSchema(): Promise<WritingSchema> {
+    const { subjectStrategy, register, message, topic, part } = this.#settings;
+    const text = this.#text;
+    const record = text === undefined ? undefined : recordNameOf(text, message);
+    const subject = this.#settings.subject ?? subjectName(subjectStrategy, { topic, part, record });
+    if (text === undefined) return this.#serde.writingSchema(subject);
+    const schema = await this.#serde.parse({ ...text, subject });
+    const id = register
+      ? await this.#register(subject, text)
+      : (await this.#serde.client.lookup(subject, text)).id;
+    return { id, schema, text };
+  }
+
+  /** A user who may not register a schema may still use one that is registered. */
+  async #register(subject: string, text: SchemaText): Promise<number> {
+    const { client } = this.#serde;
+    try {
+      return await client.register(subject, text);
+    } catch (refusal) {
+      if (!(refusal instanceof RegistryRefusal) || refusal.status !== 403) throw refusal;
+      try {
+        return (await client.lookup(subject, text)).id;
+      } catch (thrown) {
+        if (outageIn(thrown) !== undefined) throw thrown;
+        throw new SchemaProblem(
+          "REGISTRY_REFUSED",
+          `the schema is not registered for ${subject}, and ${refusal.message}`,
+          { remedy: REGISTER_REMEDY },
+        );
+      }
+    }
+  }
+}
+
+const REGISTER_REMEDY =
+  "Register the schema beforehand (moldau schema register) and set register: false, or give the user the ACL write on the topic _schemas.";
