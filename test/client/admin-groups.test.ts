@@ -206,32 +206,34 @@ test("a classic group has its members, their assignments and their lag", async (
   await admin.deleteGroup(group);
 });
 
-test("members of a classic group are removed", async (t) => {
-  const { admin } = scene;
-  const topic = await scene.topic(t);
-  const group = uniqueName("removed");
-  const reader = await member(topic, group, "classic");
-  const before = (await admin.describeGroup(group)).members[0]?.memberId;
-  const [unknown] = await admin.removeMembers(group, [{ instanceId: "nobody" }]);
-  assert.equal(unknown?.error?.code, "UNKNOWN_MEMBER_ID");
-  const removed = await admin.removeMembers(group, "all", { reason: "a test" });
-  assert.deepEqual(
-    removed.map(({ name, error }) => [name, error]),
-    [[before, undefined]],
-  );
-  // The member joins again with another id.
-  await eventually(scene.clock, "the member has joined again", async () => {
-    const { members } = await admin.describeGroup(group);
-    return members.length === 1 && members[0]?.memberId !== before;
+for (const protocol of ["classic", "consumer"] as const) {
+  test(`members of a ${protocol} group are removed`, async (t) => {
+    const { admin } = scene;
+    const topic = await scene.topic(t);
+    const group = uniqueName("removed");
+    const reader = await member(topic, group, protocol);
+    const before = (await admin.describeGroup(group)).members[0]?.memberId;
+    const [unknown] = await admin.removeMembers(group, [{ instanceId: "nobody" }]);
+    assert.equal(unknown?.error?.code, "UNKNOWN_MEMBER_ID");
+    const removed = await admin.removeMembers(group, "all", { reason: "a test" });
+    assert.deepEqual(
+      removed.map(({ name, error }) => [name, error]),
+      [[before, undefined]],
+    );
+    // The member joins again, in a classic group with another id.
+    await eventually(scene.clock, "the member has joined again", async () => {
+      const { members } = await admin.describeGroup(group);
+      return members.length === 1 && (protocol === "consumer" || members[0]?.memberId !== before);
+    });
+    await reader.close();
+    await eventually(
+      scene.clock,
+      "the group is empty",
+      async () => (await admin.describeGroup(group)).state === "Empty",
+    );
+    assert.deepEqual(await admin.removeMembers(group, "all"), []);
   });
-  await reader.close();
-  await eventually(
-    scene.clock,
-    "the group is empty",
-    async () => (await admin.describeGroup(group)).state === "Empty",
-  );
-  assert.deepEqual(await admin.removeMembers(group, "all"), []);
-});
+}
 
 test("the lag of several groups is returned together, and is empty for a missing group", async (t) => {
   const { admin } = scene;

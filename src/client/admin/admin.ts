@@ -462,8 +462,8 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * Removes members from a classic group (KIP-345), or all with `"all"`; returns one outcome for each and does not
-   * throw. Running members join again, except static ones until their session has ended.
+   * Removes members from a classic or consumer group (KIP-345), or all with `"all"`; returns one outcome for each and
+   * does not throw. Running members join again, except static ones until their session has ended.
    */
   removeMembers(
     group: string,

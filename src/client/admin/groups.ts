@@ -137,8 +137,8 @@ export async function deleteGroups(
 }
 
 /**
- * Removes members from a classic group (KIP-345), or all with `"all"`; one outcome for each. Running members join
- * again, except static ones until their session has ended.
+ * Removes members from a classic or consumer group (KIP-345), or all with `"all"`; one outcome for each. Running
+ * members join again, except static ones until their session has ended.
  */
 export async function removeMembers(
   cluster: Cluster,
@@ -186,9 +186,11 @@ async function everyMember(
   options: CallOptions,
 ): Promise<readonly MemberSelector[]> {
   const bounds = callOptions(cluster.deadline(options));
-  const { members } = only(await describeGroups(cluster, [{ group, type: "Classic" }], bounds));
-  return members.map(({ memberId, instanceId }) =>
-    instanceId === null ? { memberId } : { instanceId },
+  const { members } = only(await describeGroups(cluster, [group], bounds));
+  return members.map((member) =>
+    "instanceId" in member && member.instanceId !== null
+      ? { instanceId: member.instanceId }
+      : { memberId: member.memberId },
   );
 }
 

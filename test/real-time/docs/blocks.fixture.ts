@@ -21,9 +21,11 @@ export class Blocks {
   readonly #scratch = scratchFolder();
   #broker: BrokerProcess | undefined;
 
-  constructor() {
+  /** `settings` are those of the broker, each `name=value`. */
+  constructor(settings: readonly string[] = []) {
     before(async () => {
-      const args = ["dev", "--port", "0", "--console", "off", "--set", NO_JOIN_DELAY];
+      const set = [NO_JOIN_DELAY, ...settings].flatMap((setting) => ["--set", setting]);
+      const args = ["dev", "--port", "0", "--console", "off", ...set];
       this.#broker = await startBroker(args, { folder: this.#scratch.path });
       const shim = `#!/bin/sh\nexec "${process.execPath}" "${bin}" "$@"\n`;
       fs.writeFileSync(join(this.#scratch.path, "moldau"), shim, { mode: 0o755 });
