@@ -30,6 +30,8 @@ export interface ClientsPlan {
   readonly topics: readonly ClientTopicPlan[];
   readonly producers: number;
   readonly groups: readonly ClientGroupPlan[];
+  /** Each new member of a group picks its protocol, and whether it subscribes by a regular expression. */
+  readonly mixesMembers: boolean;
   /** Consumers without a group. */
   readonly readers: number;
   readonly admins: number;
@@ -79,6 +81,7 @@ export function planClients(random: SimRandom): ClientsPlan {
   return {
     topics,
     groups: groups.map((group) => ({ ...group, protocol: random.pick(["classic", "auto"]) })),
+    mixesMembers: false,
     producers,
     readers,
     admins,

@@ -91,6 +91,7 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
     ],
     clients: {
       ...base.clients,
+      mixesMembers: new SimRandom(seed, "mixed members").chance(0.15),
       copiers: new SimRandom(seed, "copiers").pick([0, 0, 1, 2]),
       movers: new SimRandom(seed, "movers").pick([0, 0, 1]),
       tableWriters: new SimRandom(seed, "table writers").pick([0, 0, 1]),

@@ -37,7 +37,7 @@ type LoopKind = (typeof loopKinds)[number];
 
 interface Reading {
   readonly session: ClientSession;
-  readonly consumer: Consumer<string[]>;
+  readonly consumer: Consumer<string[] | RegExp>;
   readonly reader: ClientReader;
   readonly options: ConsumeOptions;
   /** The current way to consume. */
@@ -92,7 +92,9 @@ export class ClientConsumer extends ClientActor {
     const { scene } = this;
     const options = this.#options();
     const names = this.topics.map(({ name }) => name);
-    const consumer = session.kafka.consume(names, options);
+    const isByPattern = this.#isMixed && this.random.chance(0.5);
+    const topics = isByPattern ? new RegExp(`^(${names.join("|")})$`) : names;
+    const consumer = session.kafka.consume<string[] | RegExp>(topics, options);
     const reader = new ClientReader(`${this.name}#${session.number}`, this.group === undefined);
     const reading: Reading = { session, consumer, reader, options, kind: "records" };
     this.#reading = reading;
@@ -122,6 +124,10 @@ export class ClientConsumer extends ClientActor {
     this.#reading = undefined;
   }
 
+  get #isMixed(): boolean {
+    return this.group !== undefined && this.scene.plan.clients.mixesMembers;
+  }
+
   #options(): ConsumeOptions {
     const { random, group, scene } = this;
     const fetchMinBytes = random.pick([1, 1, 1, 500]);
@@ -146,7 +152,7 @@ export class ClientConsumer extends ClientActor {
     const isStatic = random.chance(0.2);
     return {
       ...sizes,
-      groupProtocol: protocol,
+      groupProtocol: this.#isMixed ? random.pick(["classic", "auto"]) : protocol,
       group: group.name,
       commit: random.pick(["processed", "processed", { everyMs: 0 }, { everyMs: 200 }, "manual"]),
       sessionTimeoutMs: random.pick([1500, 6000]),
