@@ -62,6 +62,11 @@ export interface ClusterPlan extends SeedPlan {
 /** Replicas that acknowledge a record with `acks=all`. */
 export const IN_SYNC_MIN = 2;
 const REPLICATION_FACTOR = 3;
+/** A node that has one of these set waits for it, and does not act on the end of another's process. */
+export const FAILOVER_TIMEOUTS = [
+  "broker.session.timeout.ms",
+  "controller.quorum.fetch.timeout.ms",
+];
 
 /** The plan of a seed for a cluster of several nodes, which only client programs use. */
 export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
@@ -78,6 +83,7 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
     ...(streamers > 0 ? streamsSettings(new SimRandom(seed, "streams settings")) : []),
   ];
   const ownNames = new Set(ownSettings.map(nameOf));
+  const unset = new SimRandom(seed, "early failover").chance(0.4) ? FAILOVER_TIMEOUTS : [];
   return {
     ...base,
     nodeCount,
@@ -87,7 +93,7 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
     keepsGroups: true,
     brokerSettings: [
       ...base.brokerSettings.filter((setting) => !ownNames.has(nameOf(setting))),
-      ...ownSettings,
+      ...ownSettings.filter((setting) => !unset.includes(nameOf(setting))),
     ],
     clients: {
       ...base.clients,

@@ -1,4 +1,4 @@
-import { nameOf, type ClusterPlan } from "./cluster-plan.ts";
+import { FAILOVER_TIMEOUTS, nameOf, type ClusterPlan } from "./cluster-plan.ts";
 import type { SeedPlan } from "./seed-plan.ts";
 
 /** Settings that a run needs, or on which its checkers rely. */
@@ -44,11 +44,13 @@ export function reductionsOf(plan: Plan): string[] {
   return [...faults, ...layout, ...programs, ...settings];
 }
 
-/** Whether a plan has all these parts. Besides those that it can do without, it has `requests`, `programs`, or both. */
+/** Whether a plan has all these parts. Besides those that it can do without, it has `requests`, `programs`, or both, and perhaps `early failover`. */
 export function hasParts(plan: Plan, names: readonly string[]): boolean {
+  const settings = plan.brokerSettings.map(nameOf);
   const parts = [
     ...reductionsOf(plan),
-    ...plan.brokerSettings.map(nameOf),
+    ...settings,
+    ...(FAILOVER_TIMEOUTS.some((name) => settings.includes(name)) ? [] : ["early failover"]),
     ...(plan.cast === "clients" ? [] : ["requests"]),
     ...(plan.cast === "requests" ? [] : ["programs"]),
   ];
