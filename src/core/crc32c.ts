@@ -1,4 +1,4 @@
-import { createRequire } from "node:module";
+import { nativeModule } from "./native-module.ts";
 
 /** For fewer bytes the tables are faster than a call of native code, which takes 0.2 µs. */
 const NATIVE_THRESHOLD_BYTES = 160;
@@ -53,13 +53,9 @@ export function crc32cTable(bytes: Uint8Array, start: number, end: number, seed 
 }
 
 function loadNative(): NativeCrc32c | undefined {
-  try {
-    const loaded = createRequire(import.meta.url)("@node-rs/crc32") as { crc32c: NativeCrc32c };
-    return loaded.crc32c;
-  } catch {
-    nativeMissing = true;
-    return undefined;
-  }
+  const loaded = nativeModule("@node-rs/crc32") as { crc32c: NativeCrc32c } | undefined;
+  nativeMissing = loaded === undefined;
+  return loaded?.crc32c;
 }
 
 type Tables = readonly [

@@ -1,8 +1,9 @@
-import { createRequire } from "node:module";
 import * as zlib from "node:zlib";
+import { nativeModule } from "../core/native-module.ts";
 import { CompressionError } from "./errors.ts";
 import { inflate } from "./inflate.ts";
 import { decompressLz4Frame } from "./lz4.ts";
+import { portableLz4Frame } from "./portable-compression.ts";
 import { compressXerial, decompressSnappy } from "./snappy.ts";
 import { decompressZstd } from "./zstd.ts";
 
@@ -96,6 +97,8 @@ let lz4: Lz4Module | undefined;
 
 /** Loaded on first use, because native code slows the startup. */
 function loadLz4(): Lz4Module {
-  lz4 ??= createRequire(import.meta.url)("lz4-napi") as Lz4Module;
+  lz4 ??= (nativeModule("lz4-napi") as Lz4Module | undefined) ?? {
+    compressFrameSync: portableLz4Frame,
+  };
   return lz4;
 }

@@ -1,6 +1,7 @@
-import { createRequire } from "node:module";
+import { nativeModule } from "../core/native-module.ts";
 import { CompressionError } from "./errors.ts";
 import { CappedOutput } from "./output.ts";
+import { portableSnappyBlock } from "./portable-compression.ts";
 
 /**
  * Kafka's Java clients write snappy in the format of xerial's `SnappyOutputStream`: a header of 16 bytes,
@@ -182,6 +183,8 @@ let snappy: SnappyModule | undefined;
 
 /** Loaded on first use, because native code slows the startup. */
 function loadSnappy(): SnappyModule {
-  snappy ??= createRequire(import.meta.url)("snappy") as SnappyModule;
+  snappy ??= (nativeModule("snappy") as SnappyModule | undefined) ?? {
+    compressSync: portableSnappyBlock,
+  };
   return snappy;
 }

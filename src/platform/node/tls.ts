@@ -11,6 +11,7 @@ import {
 } from "../network.ts";
 import { plainAddress } from "./ip-address.ts";
 import { networkError } from "./network-error.ts";
+import { handOn, READS_IN_PLACE } from "./receiving.ts";
 import { tlsErrorOf, tlsInterrupted, tlsOptionsError } from "./tls-error.ts";
 
 /** Maximal size of a TLS record, which is the most that Node delivers at once. */
@@ -167,21 +168,16 @@ class Inbox implements Incoming {
     return true;
   };
 
+  /** Takes the bytes of a `data` event. */
+  readonly take = (bytes: Uint8Array): void => {
+    if (this.#receiver === undefined) this.#early.push(bytes);
+    else handOn(this.#receiver, bytes);
+  };
+
   open(receiver: Receiver): void {
     this.#receiver = receiver;
     for (const bytes of this.#early) handOn(receiver, bytes);
     this.#early.length = 0;
-  }
-}
-
-/** Copies bytes into the receiver's buffers. */
-export function handOn(receiver: Receiver, bytes: Uint8Array): void {
-  for (let at = 0; at < bytes.length;) {
-    const place = receiver.receiveBuffer();
-    const length = Math.min(place.length, bytes.length - at);
-    place.set(bytes.subarray(at, at + length));
-    receiver.received(length);
-    at += length;
   }
 }
 
@@ -194,9 +190,9 @@ function connectOptions(
   { host, port }: ConnectAddress,
   options: TlsOptions,
   inbox: Inbox,
-): tls.ConnectionOptions & ReadOptions {
+): tls.ConnectionOptions & Partial<ReadOptions> {
   const onread = { buffer: inbox.buffer, callback: inbox.callback };
-  return { host, port, ...clientTlsOptions(host, options), onread };
+  return { host, port, ...clientTlsOptions(host, options), ...(READS_IN_PLACE ? { onread } : {}) };
 }
 
 /** Node's options to connect to a host as client. Throws `TlsError` for invalid options. */
@@ -240,6 +236,7 @@ export function openTls(address: ConnectAddress, options: TlsOptions): Promise<C
       clearTimeout(deadline);
       stage = "open";
       socket.pause();
+      if (!READS_IN_PLACE) socket.on("data", inbox.take);
       socket.setNoDelay(true);
       resolve(new TlsConnection(socket, inbox));
     });
