@@ -144,6 +144,7 @@ const rows = {
   SASL_PROTOCOL: { cause: "authentication", fatal: true },
   SASL_SERVER_UNPROVEN: { cause: "authentication", fatal: true },
   SASL_TOKEN_UNAVAILABLE: { cause: "authentication" },
+  SASL_IAM_FAILED: { cause: "authentication" },
   SASL_TOKEN_REFUSED: { cause: "authentication", fatal: true },
   SASL_AUTHENTICATION_FAILED: {
     cause: "authentication",

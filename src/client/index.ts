@@ -316,6 +316,8 @@ export type {
 } from "./share/share-options.ts";
 export { ShareLease } from "./share/share-lease.ts";
 export { ShareRecord } from "./share/share-record.ts";
+export { mskIam } from "./msk-iam.ts";
+export type { AwsCredentials, MskIamOptions } from "../security/sasl/msk-iam.ts";
 export { oauthBearerOidc } from "./oauth-bearer-oidc.ts";
 export type { OidcOptions } from "../security/sasl/oidc.ts";
 export type { OAuthToken, OAuthTokenSource } from "../security/sasl/oauth-token.ts";

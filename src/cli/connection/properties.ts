@@ -21,7 +21,7 @@ export const connectionProperties: Readonly<Record<string, PropertySpec>> = {
   "security.protocol": { about: "encryption and login", values: SECURITY_PROTOCOLS },
   "sasl.mechanism": {
     about: "login mechanism",
-    values: ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"],
+    values: ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "AWS_MSK_IAM"],
   },
   "sasl.username": { about: "user to log in as" },
   "sasl.password": { about: "password of the user", secret: true },

@@ -1,10 +1,11 @@
 import type { ClusterOptions } from "../../client/cluster/cluster.ts";
-import type { Http } from "../../platform/http.ts";
+import { mskIamTokenSource } from "../../security/sasl/msk-iam.ts";
 import { askSecret } from "../terminal/prompt.ts";
 import type { ConnectionOptions } from "../specs/common.ts";
 import { readInput, readText } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import { mskOptionsOf } from "./msk-properties.ts";
 import { loginOf, tlsOf, type Login, type TokenSource } from "./security.ts";
 
 type Sasl = NonNullable<ClusterOptions["sasl"]>;
@@ -19,25 +20,27 @@ export async function securityOptions(
   const login = await completeLogin(terminal, options, loginOf(properties));
   return {
     tls: await tlsOf(properties),
-    sasl: login === undefined ? undefined : await saslOf(login, terminal.platform.http),
+    sasl: login === undefined ? undefined : await saslOf(login, terminal),
   };
 }
 
-async function saslOf(login: Login, http: Http): Promise<Sasl> {
+async function saslOf(login: Login, terminal: Terminal): Promise<Sasl> {
   if (login.mechanism !== "OAUTHBEARER") return { ...login, password: login.password ?? "" };
   const { mechanism, token } = login;
-  return { mechanism, token: await tokenFrom(token, http) };
+  return { mechanism, token: await tokenFrom(token, terminal) };
 }
 
-async function tokenFrom(source: TokenSource, http: Http): Promise<OAuthTokenSource> {
+async function tokenFrom(source: TokenSource, terminal: Terminal): Promise<OAuthTokenSource> {
   switch (source.kind) {
     case "token":
       return () => Promise.resolve({ value: source.token.trim() });
     case "file":
       return () => Promise.resolve({ value: readText(source.path).trim() });
+    case "msk":
+      return mskIamTokenSource(mskOptionsOf(source.identity, terminal.env));
     case "endpoint": {
       const { oidcTokenSource } = await import("../../security/sasl/oidc.ts");
-      return oidcTokenSource(source.options, http);
+      return oidcTokenSource(source.options, terminal.platform.http);
     }
   }
 }

@@ -5,9 +5,13 @@ import { openKeyStore, type KeyStoreContent } from "../../security/java-key-stor
 import { readBytes, readText } from "../files/read-file.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { parseJaas } from "../../config/security/jaas.ts";
+import { mskIdentityOf, type MskIdentity } from "./msk-properties.ts";
 import { SECURITY_PROTOCOLS } from "./properties.ts";
 
 type Properties = ReadonlyMap<string, string>;
+
+/** The password of Java's own authorities. Java reads them without it, so files such as those in AWS's guide omit it. */
+const CACERTS_PASSWORD = "changeit";
 
 /** The login of a connection. */
 export type Login =
@@ -24,6 +28,7 @@ export type Login =
 export type TokenSource =
   | { readonly kind: "token"; readonly token: string }
   | { readonly kind: "file"; readonly path: string }
+  | { readonly kind: "msk"; readonly identity: MskIdentity }
   | { readonly kind: "endpoint"; readonly options: EndpointOptions };
 
 type EndpointOptions = Parameters<typeof oauthBearerOidc>[0];
@@ -71,7 +76,10 @@ async function trustOf(properties: Properties): Promise<string | undefined> {
 async function openStore(file: string, password: string | undefined): Promise<KeyStoreContent> {
   const bytes = readBytes(file);
   try {
-    return await openKeyStore(Buffer.from(bytes), password ?? "");
+    return await openKeyStore(Buffer.from(bytes), password ?? "").catch((thrown: unknown) => {
+      if (password !== undefined) throw thrown;
+      return openKeyStore(Buffer.from(bytes), CACERTS_PASSWORD);
+    });
   } catch (thrown) {
     throw new Problem("MLD3007", `${file} cannot be opened: ${messageOf(thrown)}`, {
       remedy: "check its password: ssl.truststore.password, ssl.keystore.password",
@@ -132,13 +140,15 @@ export function loginOf(properties: Properties): Login | undefined {
   const jaas = jaasOf(properties);
   const username = properties.get("sasl.username") ?? jaas?.options.get("username");
   const mechanism = (properties.get("sasl.mechanism") ?? defaultMechanism(username)).toUpperCase();
+  const identity = mskIdentityOf(mechanism, properties, jaas?.options ?? new Map());
+  if (identity !== undefined) return { mechanism: "OAUTHBEARER", token: { kind: "msk", identity } };
   if (mechanism === "OAUTHBEARER") {
     return { mechanism, token: tokenSourceOf(properties, jaas?.options ?? new Map()) };
   }
   if (mechanism !== "PLAIN" && mechanism !== "SCRAM-SHA-256" && mechanism !== "SCRAM-SHA-512") {
     throw usageProblem(
       `sasl.mechanism ${mechanism} is not supported`,
-      "use one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER",
+      "use one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM",
     );
   }
   if (username === undefined || username === "") {

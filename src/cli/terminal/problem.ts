@@ -159,6 +159,7 @@ const known: Readonly<Record<string, Known>> = {
     code: "MLD3020",
     remedy: "remove --user, or give -b the port of a listener with SASL",
   },
+  SASL_IAM_FAILED: { code: "MLD3020", exitCode: ExitCode.notAuthorised },
   SASL_TOKEN_REFUSED: { code: "MLD3020", exitCode: ExitCode.notAuthorised },
   SASL_TOKEN_UNAVAILABLE: {
     code: "MLD3020",

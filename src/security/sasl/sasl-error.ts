@@ -10,6 +10,8 @@ export type SaslErrorCode =
   | "SASL_SERVER_UNPROVEN"
   /** Getting a token failed. */
   | "SASL_TOKEN_UNAVAILABLE"
+  /** AWS's signer for Amazon MSK is missing, or has no credentials. */
+  | "SASL_IAM_FAILED"
   /** The broker refuses the token. */
   | "SASL_TOKEN_REFUSED";
 
