@@ -1,5 +1,5 @@
 import type { Incompatibility } from "./compatibility/incompatibility.ts";
-import type { SchemaType } from "./schema-format.ts";
+import { limitProblem, type SchemaType } from "./schema-format.ts";
 
 /** A parsed schema that can be compared with others of its format. */
 export interface ComparableSchema {
@@ -22,4 +22,21 @@ export interface ParseOptions {
   readonly isNew?: boolean | undefined;
   /** Whether `text` is the normalized text. Default false. */
   readonly normalize?: boolean | undefined;
+}
+
+interface Parts extends Omit<ComparableSchema, "normalizedIdentity"> {
+  /** Called when the normalized identity is first needed. */
+  readonly normalized: () => string;
+}
+
+/** Puts a schema together. A stored text must be parsed again, so one beyond the limits gives way to the given text. */
+export function comparableOf(given: string, { normalized, ...parts }: Parts): ComparableSchema {
+  let normalizedIdentity: string | undefined;
+  return {
+    ...parts,
+    text: limitProblem(parts.text) === undefined ? parts.text : given,
+    get normalizedIdentity() {
+      return (normalizedIdentity ??= normalized());
+    },
+  };
 }

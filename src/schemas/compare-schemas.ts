@@ -1,32 +1,34 @@
 import type { ComparableSchema, ParseOptions } from "./comparable-schema.ts";
 import type { Incompatibility } from "./compatibility/incompatibility.ts";
 import type { CompatibilityLevel } from "./registry-client.ts";
-import { checkSchemaText, type ReferencedSchema, type SchemaType } from "./schema-format.ts";
+import { withinLimits, type ReferencedSchema, type SchemaType } from "./schema-format.ts";
 
 /** Parses a schema to compare it. Throws a `SchemaProblem` `INVALID_SCHEMA`. */
-export async function comparableSchema(
+export function comparableSchema(
   schemaType: SchemaType,
   schema: string,
   references: readonly ReferencedSchema[],
-  _options: ParseOptions = {},
+  options: ParseOptions = {},
 ): Promise<ComparableSchema> {
-  checkSchemaText(schema);
+  return withinLimits(schema, async () =>
+    (await parserOf(schemaType))(schema, references, options),
+  );
+}
+
+type Parser = (
+  schema: string,
+  references: readonly ReferencedSchema[],
+  options: ParseOptions,
+) => ComparableSchema | Promise<ComparableSchema>;
+
+async function parserOf(schemaType: SchemaType): Promise<Parser> {
   switch (schemaType) {
     case "AVRO":
-      return (await import("./compatibility/comparable-avro.ts")).comparableAvro(
-        schema,
-        references,
-      );
+      return (await import("./compatibility/comparable-avro.ts")).comparableAvro;
     case "JSON":
-      return (await import("./compatibility/comparable-json.ts")).comparableJson(
-        schema,
-        references,
-      );
+      return (await import("./compatibility/comparable-json.ts")).comparableJson;
     case "PROTOBUF":
-      return (await import("./compatibility/comparable-protobuf.ts")).comparableProtobuf(
-        schema,
-        references,
-      );
+      return (await import("./compatibility/comparable-protobuf.ts")).comparableProtobuf;
   }
 }
 

@@ -1,3 +1,4 @@
+import { withoutComments } from "./json-text.ts";
 import type { SchemaText } from "./schema-format.ts";
 
 /** The full name of a schema's record: Avro's name, JSON Schema's title, or a message type of Protobuf. */
@@ -15,7 +16,7 @@ export function recordNameOf(
   }
   let parsed: unknown;
   try {
-    parsed = JSON.parse(schema);
+    parsed = JSON.parse(withoutComments(schema));
   } catch {
     // The name of a primitive type of Avro has no quotes.
     return undefined;

@@ -1,3 +1,4 @@
+import { withoutComments } from "./json-text.ts";
 import { SchemaProblem } from "./schema-problem.ts";
 
 /** The formats of Confluent's registry, by its names. */
@@ -50,37 +51,59 @@ export interface MessageSchema {
   indexesOf?(messageName: string | undefined): readonly number[];
 }
 
+/** The parsed form of the reader's schema, which each format keeps in `parsed`; `undefined` without a reader. */
+export function readerIn<T>(
+  parsed: WeakMap<MessageSchema, T>,
+  writer: MessageSchema,
+  reading: Reading | undefined,
+): T | undefined {
+  const reader = reading?.reader;
+  if (reader === undefined) return undefined;
+  if (reader.schemaType === writer.schemaType) return parsed.get(reader);
+  const message = `its schema is ${writer.schemaType}, and the reader's schema is ${reader.schemaType}`;
+  throw new SchemaProblem("SCHEMA_MISMATCH", message);
+}
+
 /** Longest text of a schema. Kafka's default limit for the record that stores it is 1 MiB. */
 export const SCHEMA_LENGTH_MAX = 1024 * 1024;
 /** Deepest nesting of a schema's text. */
 const NESTING_MAX = 200;
 
-/** Refuses texts that would take too much time or stack. */
-export function checkSchemaText(schema: string): void {
-  if (schema.length > SCHEMA_LENGTH_MAX) {
-    throw new SchemaProblem(
-      "INVALID_SCHEMA",
-      `the schema has ${schema.length} characters; at most ${SCHEMA_LENGTH_MAX} are allowed`,
-    );
+/**
+ * Runs a function that parses a schema. Texts that would take too much time or stack are refused, and so are types that
+ * refer to each other in a chain that is too long for the stack.
+ */
+export async function withinLimits<T>(schema: string, parse: () => Promise<T>): Promise<T> {
+  const problem = limitProblem(schema);
+  if (problem !== undefined) throw new SchemaProblem("INVALID_SCHEMA", problem);
+  try {
+    return await parse();
+  } catch (thrown) {
+    if (!(thrown instanceof RangeError)) throw thrown;
+    const message = "the types of the schema are nested too deeply";
+    throw new SchemaProblem("INVALID_SCHEMA", message, { cause: thrown });
   }
+}
+
+/** The limit that a text is beyond, as a sentence. */
+export function limitProblem(schema: string): string | undefined {
+  if (schema.length > SCHEMA_LENGTH_MAX) {
+    return `the schema has ${schema.length} characters; at most ${SCHEMA_LENGTH_MAX} are allowed`;
+  }
+  const text = withoutComments(schema);
   let depth = 0;
   let isQuoted = false;
-  for (let at = 0; at < schema.length; at++) {
-    const unit = schema.charCodeAt(at);
+  for (let at = 0; at < text.length; at++) {
+    const unit = text.charCodeAt(at);
     if (isQuoted) {
       if (unit === BACKSLASH) at++;
       else if (unit === QUOTE || unit === NEWLINE) isQuoted = false;
     } else if (unit === QUOTE) isQuoted = true;
     else if (unit === OPEN_BRACE || unit === OPEN_BRACKET) {
-      depth++;
-      if (depth > NESTING_MAX) {
-        throw new SchemaProblem(
-          "INVALID_SCHEMA",
-          `the schema is nested deeper than ${NESTING_MAX} levels`,
-        );
-      }
+      if (++depth > NESTING_MAX) return `the schema is nested deeper than ${NESTING_MAX} levels`;
     } else if (unit === CLOSE_BRACE || unit === CLOSE_BRACKET) depth--;
   }
+  return undefined;
 }
 
 const BACKSLASH = 0x5c;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseExactJson } from "../core/exact-json.ts";
+import { comparableSchema } from "./compare-schemas.ts";
 import { parseSchema } from "./parse-schema.ts";
 import { readFrame, readMessageIndexes, writeFrame, writeMessageIndexes } from "./wire-format.ts";
 
@@ -69,8 +70,8 @@ test("an Avro default of type long may have 64 bits", async () => {
   const schema = await parseSchema("AVRO", withDefault("9223372036854775807"));
   assert.deepEqual(schema.decode(schema.encode({})), { until: 2n ** 63n - 1n });
   await assert.rejects(
-    parseSchema("AVRO", withDefault("9223372036854775808")),
-    /invalid "long": 9223372036854776000/,
+    comparableSchema("AVRO", withDefault("9223372036854775808"), []),
+    /the default 9223372036854775808 of the field "until" of "R" does not fit/,
   );
 });
 

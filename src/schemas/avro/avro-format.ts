@@ -1,47 +1,24 @@
-import avsc, { type Schema, type Type } from "avsc";
-import { messageOf } from "../../core/errors.ts";
 import { addedWords } from "../added-words.ts";
-import type { MessageSchema, ReferencedSchema } from "../schema-format.ts";
-import { SchemaProblem } from "../schema-problem.ts";
-import { parseAvroJson } from "./avro-json.ts";
+import { readerIn, type MessageSchema, type ReferencedSchema } from "../schema-format.ts";
+import type { AvroNode } from "./avro-node.ts";
+import { avroNode } from "./avro-parser.ts";
 import { AvroReader } from "./avro-reader.ts";
-import { toAvro } from "./avro-values.ts";
-import { DecimalType, LONG } from "./avro-types.ts";
+import { writeAvro } from "./avro-writer.ts";
+
+const nodes = new WeakMap<MessageSchema, AvroNode>();
 
 /** Parses an Avro schema. */
 export function parseAvro(text: string, references: readonly ReferencedSchema[]): MessageSchema {
-  const type = avroType(text, references);
-  return {
+  const { node } = avroNode(text, references);
+  const schema: MessageSchema = {
     schemaType: "AVRO",
-    decode: (bytes) => new AvroReader(bytes).whole(type),
-    addsWord: addedWords([text, ...references.map(({ schema }) => schema)]),
-    encode: (value) => type.toBuffer(toAvro(type, value)),
+    decode(bytes, _indexes, reading) {
+      const reader = readerIn(nodes, schema, reading) ?? node;
+      return new AvroReader(bytes, reading?.dates === true).whole(node, reader);
+    },
+    addsWord: addedWords([text, ...references.map((reference) => reference.schema)]),
+    encode: (value) => writeAvro(node, value),
   };
-}
-
-/** The type of a schema, with the named types of its references. */
-export function avroType(text: string, references: readonly ReferencedSchema[]): Type {
-  const options = {
-    registry: {},
-    wrapUnions: true,
-    omitRecordMethods: true,
-    logicalTypes: { decimal: DecimalType },
-    typeHook: (schema: Schema) => (isLong(schema) ? LONG : undefined),
-  };
-  try {
-    for (const { schema } of references) avsc.Type.forSchema(parseAvroJson(schema), options);
-    return avsc.Type.forSchema(parseAvroJson(text), options);
-  } catch (thrown) {
-    throw new SchemaProblem("INVALID_SCHEMA", `not a valid Avro schema: ${messageOf(thrown)}`, {
-      cause: thrown,
-    });
-  }
-}
-
-/** Every long must have our type: the library's own type fails for numbers beyond 2^53. */
-function isLong(schema: unknown): boolean {
-  return (
-    schema === "long" ||
-    (typeof schema === "object" && schema !== null && "type" in schema && schema.type === "long")
-  );
+  nodes.set(schema, node);
+  return schema;
 }

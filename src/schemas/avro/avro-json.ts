@@ -1,47 +1,47 @@
-import type { Schema } from "avsc";
-
-/** The text of a value in JSON. Every supported Node has it for numbers, but not yet the types. */
-interface Source {
-  readonly source?: string;
-}
+import { parseWithNumbers, withoutComments } from "../json-text.ts";
 
 /**
- * Parses the JSON of a schema; the name of a primitive type may stand without quotes. Defaults of type long are a bigint
- * where a number would be rounded.
+ * Parses the JSON of a schema. As in Java's library it may have comments, and the name of a primitive type may stand without
+ * quotes. `JSON.stringify` writes its numbers as Java does: `0.0` and `1.0E30`, and integers in full length.
  */
-export function parseAvroJson(text: string): Schema {
-  return parsed(text, function (this: unknown, name: string, value: unknown, context?: Source) {
-    if (name !== "default" || typeof value !== "number" || Number.isSafeInteger(value))
-      return value;
-    const { source = "" } = context ?? {};
-    const isLong = JSON.stringify((this as { type?: unknown }).type ?? null).includes('"long"');
-    if (!isLong || !/^-?\d{1,19}$/.test(source)) return value;
-    const exact = BigInt(source);
-    return BigInt.asIntN(64, exact) === exact ? exact : value;
-  }) as Schema;
+export function parseAvroJson(text: string): unknown {
+  const json = withoutComments(text);
+  return /^\w+$/.test(json.trim()) ? json.trim() : parseWithNumbers(json, javaNumber);
 }
 
-/** The same with numbers that `JSON.stringify` writes as Java does: `0.0` and `1.0E30`, and integers in full length. */
-export function parseAvroJsonAsJava(text: string): unknown {
-  return parsed(text, (_name: string, value: unknown, context?: Source) => {
-    if (typeof value !== "number" || context?.source === undefined) return value;
-    const written = javaNumber(value, context.source);
-    return String(value) === written ? value : JSON.rawJSON(written);
-  });
-}
-
-function parsed(text: string, reviver: (name: string, value: unknown) => unknown): unknown {
-  const trimmed = text.trim();
-  return /^\w+$/.test(trimmed) ? trimmed : JSON.parse(trimmed, reviver);
+function javaNumber(source: string): string {
+  if (/^-?\d+$/.test(source)) return source === "-0" ? "0" : source;
+  return Number.isFinite(Number(source)) ? javaDouble(Number(source)) : source;
 }
 
 /** Doubles have a point, and an exponent below 0.001 and from 10 million. */
-function javaNumber(value: number, source: string): string {
-  if (/^-?\d+$/.test(source)) return source === "-0" ? "0" : source;
-  if (!Number.isFinite(value)) return source;
+export function javaDouble(value: number): string {
   if (value === 0) return Object.is(value, -0) ? "-0.0" : "0.0";
   const size = Math.abs(value);
   if (size >= 1e-3 && size < 1e7) return Number.isInteger(value) ? `${value}.0` : String(value);
   const [digits = "", exponent = ""] = value.toExponential().split("e");
   return `${digits.includes(".") ? digits : `${digits}.0`}E${Number(exponent)}`;
+}
+
+/** A number if it is exact, else a bigint. */
+export function exactNumber(value: bigint): number | bigint {
+  const number = Number(value);
+  return Number.isSafeInteger(number) ? number : value;
+}
+
+/** The value of a number that has kept its text. Other values stay as they are. */
+export function plainNumber(value: unknown): unknown {
+  if (!JSON.isRawJSON(value)) return value;
+  const text = JSON.stringify(value);
+  return /^-?\d+$/.test(text) ? exactNumber(BigInt(text)) : Number(text);
+}
+
+export function isInt(value: unknown): value is number {
+  return typeof value === "number" && (value | 0) === value;
+}
+
+export function isLong(value: unknown): value is number | bigint {
+  return typeof value === "bigint"
+    ? BigInt.asIntN(64, value) === value
+    : Number.isSafeInteger(value);
 }

@@ -1,102 +1,164 @@
-import type { Type, types } from "avsc";
+import { define } from "../json-text.ts";
 import { SchemaProblem } from "../schema-problem.ts";
-import { branchesOf, define, isAmbiguous } from "./avro-values.ts";
-import { DecimalType, exactNumber } from "./avro-types.ts";
+import { exactNumber } from "./avro-json.ts";
+import { decimalText, inUnits, logicalOf } from "./avro-logical.ts";
+import {
+  branchName,
+  describeType,
+  type AvroField,
+  type AvroNode,
+  type AvroRecord,
+} from "./avro-node.ts";
+import { VARINT_BYTES_MAX } from "./avro-output.ts";
+import { branchFor, isPromoted, matchFields, namesMatch, symbolFor } from "./avro-resolution.ts";
+import { defaultBytes } from "./default-bytes.ts";
 
-/** Values of a message that take no bytes, such as nulls in an array. */
+/** Records and items of a message that take no bytes, such as nulls in an array. */
 const EMPTY_VALUES_MAX = 100_000;
 const DEPTH_MAX = 1000;
-/** Bytes of a 64-bit varint. */
-const VARINT_BYTES_MAX = 10;
 
 /**
- * Reads a message. Unlike the library's own reader it stops at the end of the bytes: with the wrong schema a message
- * may claim billions of items. A union's value is in its plain form unless two branches look the same in JSON, such as
- * two records: then it is `{ "name.of.Branch": value }`.
+ * Reads a message that was written with one schema as a value of another, which may be the same. It stops at the end of the
+ * bytes: with the wrong schema a message may claim billions of items.
  */
 export class AvroReader {
   readonly #bytes: Buffer;
+  readonly #dates: boolean;
   #at = 0;
   #depth = 0;
   #emptyValues = 0;
 
-  constructor(bytes: Buffer) {
+  /** With `dates`, timestamps are read as `Date`. */
+  constructor(bytes: Buffer, dates: boolean) {
     this.#bytes = bytes;
+    this.#dates = dates;
   }
 
-  whole(type: Type): unknown {
-    const value = this.#value(type);
+  /** A topic may have several types of records. One that the reader does not know is read as it was written. */
+  whole(writer: AvroNode, reader: AvroNode): unknown {
+    const written = writer.kind === "union" ? this.#choice(writer.branches) : writer;
+    const value = this.#value(written, isOtherRecord(reader, written) ? writer : reader);
     const rest = this.#bytes.length - this.#at;
     if (rest > 0) throw unfit(`${rest} bytes are left after its last field`);
     return value;
   }
 
-  #value(type: Type): unknown {
-    if (type instanceof DecimalType) return type.read(this.#raw(type.size ?? this.#length()));
-    switch (type.typeName) {
+  #value(writer: AvroNode, reader: AvroNode): unknown {
+    if (writer.kind === "union") return this.#value(this.#choice(writer.branches), reader);
+    if (reader.kind === "union") {
+      const branch = branchFor(reader, writer);
+      if (branch === undefined) throw unread(`its union has no type for ${describeType(writer)}`);
+      const value = this.#value(writer, branch);
+      return value !== null && reader.isAmbiguous ? { [branchName(branch)]: value } : value;
+    }
+    if (writer !== reader) checkMatch(reader, writer);
+    switch (writer.kind) {
       case "null":
         return null;
       case "boolean":
         return this.#byte() !== 0;
       case "int":
-      case "abstract:long":
-        return this.#long();
+      case "long":
+        return this.#wholeNumber(writer, reader);
       case "float":
         return this.#bytes.readFloatLE(this.#skip(4));
       case "double":
         return this.#bytes.readDoubleLE(this.#skip(8));
       case "string":
-        return this.#text();
       case "bytes":
-        return this.#raw(this.#length());
+        if (reader.kind === "string") return this.#text();
+        return bytesValue(this.#raw(this.#length()), writer, reader);
       case "fixed":
-        return this.#raw((type as types.FixedType).size);
-      case "enum":
-        return this.#choice((type as types.EnumType).symbols);
+        return bytesValue(this.#raw(writer.size), writer, reader);
+      case "enum": {
+        const written = this.#choice(writer.symbols);
+        const symbol = reader.kind === "enum" ? symbolFor(reader, written) : undefined;
+        if (symbol === undefined) throw unread(`${describeType(reader)} lacks ${written}`);
+        return symbol;
+      }
       default:
-        return this.#nested(type);
+        return this.#nested(writer, reader);
     }
   }
 
-  #nested(type: Type): unknown {
+  #wholeNumber(writer: AvroNode, reader: AvroNode): unknown {
+    const number = this.#long();
+    if (reader.kind === "float") return Math.fround(Number(number));
+    if (reader.kind === "double") return Number(number);
+    const wanted = logicalOf(reader);
+    if (wanted === undefined || !("perMs" in wanted)) return number;
+    const written = logicalOf(writer);
+    // The time stays the same if the reader has another unit.
+    const perMs = written?.name === wanted.name ? written.perMs : wanted.perMs;
+    if (!this.#dates || wanted.name !== "timestamp") return inUnits(number, perMs, wanted.perMs);
+    const date = new Date(Number(inUnits(number, perMs, 1)));
+    if (Number.isNaN(date.getTime())) throw unfit(`no Date can hold the timestamp ${number}`);
+    return date;
+  }
+
+  #nested(writer: AvroNode, reader: AvroNode): unknown {
     if (++this.#depth > DEPTH_MAX) throw unfit(`it is nested deeper than ${DEPTH_MAX} levels`);
-    const value = this.#compound(type);
+    const value = this.#compound(writer, reader);
     this.#depth--;
     return value;
   }
 
-  #compound(type: Type): unknown {
-    switch (type.typeName) {
-      case "record": {
-        const record: Record<string, unknown> = {};
-        for (const field of (type as types.RecordType).fields) {
-          define(record, field.name, this.#value(field.type));
-        }
-        return record;
-      }
-      case "array": {
-        const items: unknown[] = [];
-        const { itemsType } = type as types.ArrayType;
-        this.#blocks(() => items.push(this.#value(itemsType)));
-        return items;
-      }
-      case "map": {
-        const map: Record<string, unknown> = {};
-        const valuesType = (type as types.MapType).valuesType as Type;
-        this.#blocks(() => {
-          const key = this.#text();
-          define(map, key, this.#value(valuesType));
-        });
-        return map;
-      }
-      case "union:wrapped": {
-        const branches = branchesOf(type);
-        const branch = this.#choice(branches);
-        const value = this.#value(branch);
-        return value !== null && isAmbiguous(branches) ? { [branch.branchName!]: value } : value;
-      }
-      default:
-        throw unfit(`the type ${type.typeName} is not supported`);
+  #compound(writer: AvroNode, reader: AvroNode): unknown {
+    if (writer.kind === "array" && reader.kind === "array") {
+      const items: unknown[] = [];
+      this.#blocks(() => items.push(this.#value(writer.items, reader.items)));
+      return items;
+    }
+    if (writer.kind === "map" && reader.kind === "map") {
+      const map: Record<string, unknown> = {};
+      this.#blocks(() => define(map, this.#text(), this.#value(writer.values, reader.values)));
+      return map;
+    }
+    const before = this.#at;
+    const record = this.#record(writer as AvroRecord, reader as AvroRecord);
+    // Records of empty records can double on each level.
+    if (this.#at === before) this.#countEmpty();
+    return record;
+  }
+
+  #record(writer: AvroRecord, reader: AvroRecord): unknown {
+    const record: Record<string, unknown> = {};
+    if (writer === reader) {
+      for (const { name, type } of writer.fields) define(record, name, this.#value(type, type));
+      return record;
+    }
+    const { targets, sources } = matchFields(reader, writer);
+    const values: unknown[] = [];
+    for (let index = 0; index < targets.length; index++) {
+      const { type } = writer.fields[index]!;
+      const target = targets[index];
+      if (target === undefined) this.#value(type, type);
+      else values[target] = this.#value(type, reader.fields[target]!.type);
+    }
+    for (let index = 0; index < sources.length; index++) {
+      const field = reader.fields[index]!;
+      define(
+        record,
+        field.name,
+        sources[index] === undefined ? this.#default(field) : values[index],
+      );
+    }
+    return record;
+  }
+
+  /** Each record gets a value of its own, which the program may change. */
+  #default(field: AvroField): unknown {
+    const bytes = defaultBytes(field);
+    if (bytes === undefined) {
+      throw unread(`its field "${field.name}" has no default, and the message does not have it`);
+    }
+    return new AvroReader(Buffer.from(bytes), this.#dates).#value(field.type, field.type);
+  }
+
+  #countEmpty(): void {
+    // Real messages have an empty record for each byte at most, as the branch of a union.
+    if (++this.#emptyValues > EMPTY_VALUES_MAX + this.#at) {
+      throw unfit(`it has more than ${EMPTY_VALUES_MAX} empty items`);
     }
   }
 
@@ -112,9 +174,7 @@ export class AvroReader {
       for (; count > 0; count--) {
         const before = this.#at;
         readItem();
-        if (this.#at === before && ++this.#emptyValues > EMPTY_VALUES_MAX) {
-          throw unfit(`it has more than ${EMPTY_VALUES_MAX} empty items`);
-        }
+        if (this.#at === before) this.#countEmpty();
       }
     }
   }
@@ -179,4 +239,33 @@ export class AvroReader {
 
 function unfit(reason: string): SchemaProblem {
   return new SchemaProblem("SCHEMA_MISMATCH", `it does not fit the schema: ${reason}`);
+}
+
+function unread(reason: string): SchemaProblem {
+  return new SchemaProblem("SCHEMA_MISMATCH", `the reader's schema cannot read it: ${reason}`);
+}
+
+function isOtherRecord(reader: AvroNode, writer: AvroNode): boolean {
+  if (writer.kind !== "record") return false;
+  if (reader.kind === "union") return branchFor(reader, writer) === undefined;
+  return reader.kind === "record" && !namesMatch(reader, writer);
+}
+
+function checkMatch(reader: AvroNode, writer: AvroNode): void {
+  const matches =
+    reader.kind === writer.kind
+      ? !("name" in reader && "name" in writer) || namesMatch(reader, writer)
+      : isPromoted(reader, writer);
+  if (!matches) throw unread(`${describeType(writer)} cannot be read as ${describeType(reader)}`);
+  if (reader.kind === "fixed" && writer.kind === "fixed" && reader.size !== writer.size) {
+    throw unread(`${describeType(reader)} has ${reader.size} bytes, not ${writer.size}`);
+  }
+}
+
+/** A decimal keeps its amount if the reader has another scale. */
+function bytesValue(bytes: Buffer, writer: AvroNode, reader: AvroNode): Buffer | string {
+  const wanted = logicalOf(reader);
+  if (wanted?.name !== "decimal") return bytes;
+  const written = logicalOf(writer);
+  return decimalText(bytes, (written?.name === "decimal" ? written : wanted).scale, wanted.scale);
 }

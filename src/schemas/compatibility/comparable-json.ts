@@ -4,7 +4,7 @@ import { parseJsonSchema } from "../json/json-format.ts";
 import { JsonDocument } from "../json/json-refs.ts";
 import type { ReferencedSchema } from "../schema-format.ts";
 import { jsonIncompatibilities } from "./json-compatibility.ts";
-import { orderedJson } from "./ordered-json.ts";
+import { orderedJson } from "../json-text.ts";
 
 const documents = new WeakMap<ComparableSchema, JsonDocument>();
 

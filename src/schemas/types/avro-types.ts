@@ -1,4 +1,5 @@
-import { avroNode, type AvroNode } from "../avro/avro-node.ts";
+import type { AvroNode } from "../avro/avro-node.ts";
+import { avroNode } from "../avro/avro-parser.ts";
 import type { ReferencedSchema } from "../schema-format.ts";
 import { arrayOf, Declarations, docText, interfaceText } from "./declarations.ts";
 
