@@ -1,3 +1,4 @@
+import { rmSync } from "node:fs";
 import { nodeClock } from "../../src/platform/node/clock.ts";
 import { pause } from "../../src/simulator/eventually.fixture.ts";
 import type { Product } from "../interop/broker.ts";
@@ -19,14 +20,16 @@ export class Nodes {
   readonly replicationFactor: number;
   readonly ids: readonly number[];
   readonly #nodes: MixedNodes;
+  readonly #dataDirs: ReadonlyMap<number, string>;
   readonly #kafka: number;
   readonly #running = new Set<number>();
 
-  private constructor(nodes: MixedNodes, ids: readonly number[], kafka: number) {
+  private constructor(nodes: MixedNodes, dataDirs: ReadonlyMap<number, string>, kafka: number) {
     this.#nodes = nodes;
-    this.ids = ids;
+    this.#dataDirs = dataDirs;
+    this.ids = [...dataDirs.keys()];
     this.#kafka = kafka;
-    this.replicationFactor = Math.min(REPLICAS_MAX, ids.length);
+    this.replicationFactor = Math.min(REPLICAS_MAX, dataDirs.size);
   }
 
   static async prepare(scratch: string, counts: NodeCounts): Promise<Nodes> {
@@ -45,9 +48,11 @@ export class Nodes {
       "transaction.state.log.min.isr": String(Math.max(1, replicas - 1)),
       "group.initial.rebalance.delay.ms": "100",
     });
-    const ids = Array.from({ length: counts.nodes }, (_, index) => index + 1);
-    for (const id of ids) await nodes.add(id, "broker,controller");
-    return new Nodes(nodes, ids, counts.kafka);
+    const dataDirs = new Map<number, string>();
+    for (let id = 1; id <= counts.nodes; id++) {
+      dataDirs.set(id, (await nodes.add(id, "broker,controller")).dataDir);
+    }
+    return new Nodes(nodes, dataDirs, counts.kafka);
   }
 
   get bootstrap(): string {
@@ -71,6 +76,11 @@ export class Nodes {
 
   async kill(id: number): Promise<void> {
     if (this.#running.delete(id)) await this.#nodes.stop(id, "SIGKILL");
+  }
+
+  /** Deletes all data of a node that does not run. */
+  loseDisk(id: number): void {
+    rmSync(this.#dataDirs.get(id)!, { recursive: true });
   }
 
   /** Stops a node's process for a time: it keeps its connections and answers nothing. */

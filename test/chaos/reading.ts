@@ -23,3 +23,18 @@ export async function readTopic(
     await kafka.close();
   }
 }
+
+/** What keeps a cluster from being whole: a partition or a voter that lags. `undefined` if there is none. */
+export async function whatLags(bootstrap: string): Promise<string | undefined> {
+  await using kafka = await connect(bootstrap);
+  const { admin } = kafka;
+  for (const { name } of await admin.listTopics({ includeInternal: true })) {
+    const { partitions } = await admin.describeTopic(name);
+    const lagging = partitions.find(({ replicas, isr }) => isr.length < replicas.length);
+    if (lagging !== undefined)
+      return `${name}-${lagging.partition} has only [${lagging.isr.join(", ")}] in sync`;
+  }
+  const { voters } = await admin.describeMetadataQuorum();
+  const behind = voters.find(({ lag }) => lag > 0);
+  return behind && `voter ${behind.replicaId} lacks metadata`;
+}

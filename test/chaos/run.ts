@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { printResult } from "../../scripts/lib.ts";
+import { printResult, refuseUsage } from "../../scripts/lib.ts";
 import { connect } from "../../src/client/index.ts";
 import { nodeClock } from "../../src/platform/node/clock.ts";
 import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
@@ -15,7 +15,7 @@ import { SimRandom } from "../../src/simulator/sim-random.ts";
 import { clientKinds, prepareClients, startClient, type Client } from "./clients.ts";
 import { Ledger, type LoggedRecord } from "./ledger.ts";
 import { Nodes, SEGMENT_BYTES } from "./nodes.ts";
-import { readTopic } from "./reading.ts";
+import { readTopic, whatLags } from "./reading.ts";
 
 const TOPIC = "chaos";
 const GROUP = "chaos-readers";
@@ -29,11 +29,17 @@ const LIFE_MS: readonly [min: number, max: number] = [300, 1600];
 const PAUSE_EVERY = 3;
 /** Some pauses are longer than a broker's session. */
 const PAUSE_MS: readonly [min: number, max: number] = [100, 15_000];
+/** The longest time between the starts of two nodes after a crash of all. */
+const GAPS_MS_MAX = [0, 0, 500, 3000] as const;
+/** From the last of those starts until all replicas are in sync. */
+const WHOLE_MS_MAX = 60_000;
 const READY_MS_MAX = 5000;
 const DRAIN_MS_MAX = 90_000;
 /** An audit reads the whole topic, so audits get rarer as it grows: after 10 kills, then 20, 40, 80. */
 const FIRST_AUDIT = 10;
 const ROW_EVERY = 10;
+/** Makes up for the rounding of a share of the cycles. */
+const ROUNDING = 1e-9;
 
 const invariants = [
   "nothing acknowledged is lost",
@@ -46,12 +52,14 @@ const invariants = [
   `every start serves within ${READY_MS_MAX} ms`,
   "no process ends by itself",
   "transactions copy each record once, in order, and nothing that was aborted",
+  `after a crash of all nodes every replica is in sync within ${WHOLE_MS_MAX} ms`,
 ] as const;
 
 const { values } = parseArgs({
   options: {
     nodes: { type: "string", default: "1" },
     cycles: { type: "string", default: "20" },
+    crashes: { type: "string", default: "0" },
     minutes: { type: "string", default: "0" },
     seed: { type: "string", default: "1" },
     rate: { type: "string", default: "150" },
@@ -67,6 +75,8 @@ interface ChaosOptions {
   /** Records a second of each writer. */
   readonly rate: string;
   readonly pauses: boolean;
+  /** The share of the cycles that kill all nodes, and take the disk of one. */
+  readonly crashShare: number;
   /** Whether transactions copy the topic. */
   readonly transactions: boolean;
 }
@@ -83,6 +93,8 @@ class Chaos {
   readonly #controllers = { kafka: 0, moldau: 0 };
   readonly #options: ChaosOptions;
   #nextAudit = FIRST_AUDIT;
+  /** For each crash of all nodes, the time from the last start until all replicas were in sync. */
+  readonly #recoveriesMs: number[] = [];
 
   constructor(scratch: string, nodes: Nodes, options: ChaosOptions) {
     this.#options = options;
@@ -120,6 +132,12 @@ class Chaos {
     let cycle = 0;
     while (cycle < cycles || performance.now() < endMs) await this.#cycle(++cycle);
     console.log(`${cycle} ${this.#options.pauses ? "kills and pauses" : "kills"}`);
+    if (this.#recoveriesMs.length > 0) {
+      const longestMs = Math.round(Math.max(...this.#recoveriesMs));
+      console.log(
+        `${this.#recoveriesMs.length} of them of all nodes, with a lost disk; in sync after ${longestMs} ms at most`,
+      );
+    }
     await this.#end();
   }
 
@@ -133,7 +151,9 @@ class Chaos {
     await pause(nodeClock, this.#random.between(...LIFE_MS));
     this.#checkAlive();
     const id = this.#random.pick(this.#nodes.ids);
-    if (this.#options.pauses && cycle % PAUSE_EVERY === 0) {
+    if (this.#recoveriesMs.length < Math.floor(cycle * this.#options.crashShare + ROUNDING)) {
+      await this.#crashAll(id);
+    } else if (this.#options.pauses && cycle % PAUSE_EVERY === 0) {
       await this.#nodes.pause(id, this.#random.between(...PAUSE_MS));
     } else {
       await this.#nodes.kill(id);
@@ -144,6 +164,41 @@ class Chaos {
       await this.#audit();
     }
     if (cycle % ROW_EVERY === 0) this.#printRow(cycle, await this.#look());
+  }
+
+  /** Kills all nodes at once. They return in any order, and one of them with an empty disk. */
+  async #crashAll(emptied: number): Promise<void> {
+    const random = this.#random;
+    const nodes = this.#nodes;
+    await Promise.all(nodes.ids.map((id) => nodes.kill(id)));
+    nodes.loseDisk(emptied);
+    const starts: Promise<void>[] = [];
+    for (const left = [...nodes.ids]; left.length > 0;) {
+      await pause(nodeClock, random.fraction() * random.pick(GAPS_MS_MAX));
+      starts.push(nodes.start(left.splice(random.below(left.length), 1)[0]!));
+    }
+    const startedMs = performance.now();
+    await Promise.all(starts);
+    // The next lost disk must not take the last copy of a record.
+    await this.#untilWhole();
+    this.#recoveriesMs.push(performance.now() - startedMs);
+    await this.#audit();
+  }
+
+  async #untilWhole(): Promise<void> {
+    let lagging: string | undefined = "the cluster does not answer";
+    const isWhole = async (): Promise<boolean> => {
+      lagging = await whatLags(this.#nodes.bootstrap);
+      return lagging === undefined;
+    };
+    try {
+      await eventually(nodeClock, "all replicas to be in sync", isWhole, {
+        withinMs: WHOLE_MS_MAX,
+      });
+    } catch (thrown) {
+      this.ledger.fail(invariants[10], lagging ?? String(thrown));
+      throw thrown;
+    }
   }
 
   async #start(id: number): Promise<void> {
@@ -255,12 +310,19 @@ function rowOf(...cells: readonly (string | number)[]): string {
     .join("");
 }
 
+const crashShare = Number(values.crashes) / Math.max(1, Number(values.cycles));
+if (crashShare > 0 && (crashShare > 1 || Number(values.nodes) < 3)) {
+  refuseUsage(
+    "--crashes needs at least three nodes, and at least as many --cycles",
+    "See test/chaos/README.md.",
+  );
+}
 const scratch = mkdtempSync(join(tmpdir(), "moldau-chaos-"));
 const nodes = await Nodes.prepare(scratch, {
   nodes: Number(values.nodes),
   kafka: Number(values.kafka),
 });
-const chaos = new Chaos(scratch, nodes, { ...values, seed: Number(values.seed) });
+const chaos = new Chaos(scratch, nodes, { ...values, seed: Number(values.seed), crashShare });
 let problem: unknown;
 try {
   await chaos.run(Number(values.cycles), Number(values.minutes) * 60_000);
