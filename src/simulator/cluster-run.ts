@@ -51,7 +51,8 @@ export class ClusterRun {
       scene.world.clock,
     );
     await this.#becomeWhole();
-    await this.#clients.begin();
+    const features = this.#plan.hasEligibleReplicas ? [] : ["eligible.leader.replicas.version"];
+    await this.#clients.begin({ withoutFeatures: features });
     const { actors } = this.#clients;
     const nemesis = new ClusterNemesis(
       scene,

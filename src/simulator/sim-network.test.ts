@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Connection, Receiver } from "../platform/network.ts";
+import type { Connection, NetworkError, Receiver } from "../platform/network.ts";
 import { ANY_HOST, type NetworkConditions } from "./sim-network.ts";
 import { SimWorld } from "./sim-platform.ts";
 import { SimTrace } from "./sim-trace.ts";
@@ -241,4 +241,57 @@ test("a connection with TLS is refused, as by a plaintext listener", async () =>
   const tls = { rejectUnauthorized: false, verifyHost: false };
   const connecting = network.connect({ host: "broker", port: 9092, timeoutMs: 1000, tls });
   await assert.rejects(world.clock.wait(connecting), { code: "ECONNRESET" });
+});
+
+/** The code with which a connection from one host to a name fails, or the host that accepts it. */
+async function reached(world: SimWorld, from: string, host: string): Promise<string> {
+  const connecting = world.network.processOn(from).connect({ host, port: 9092, timeoutMs: 1000 });
+  return await world.clock.wait(
+    connecting.then(
+      ({ remoteAddress }) => remoteAddress,
+      (thrown: NetworkError) => thrown.code,
+    ),
+  );
+}
+
+test("a refusal concerns one direction and its ports, and ends", async () => {
+  const { world } = await connected(1);
+  world.network.refuse("broker", "client", [9092]);
+  world.network.refuse("client", "broker", [9093]);
+  assert.equal(await reached(world, "client", "broker"), "broker");
+  const end = world.network.refuse("client", "broker", [9092]);
+  assert.equal(await reached(world, "client", "broker"), "ECONNREFUSED");
+  assert.equal(await reached(world, "other", "broker"), "broker");
+  end();
+  assert.equal(await reached(world, "client", "broker"), "broker");
+});
+
+test("the name of a machine leads to it from others only if it is public", async () => {
+  const { world } = await connected(1);
+  const { machineNames } = world.network;
+  machineNames.set("broker", { name: "machine", isPublic: true });
+  assert.equal(await world.network.processOn("broker").hostName(), "machine");
+  assert.equal(await reached(world, "client", "machine"), "broker");
+  machineNames.set("broker", { name: "machine", isPublic: false });
+  assert.equal(await reached(world, "client", "machine"), "ENOTFOUND");
+  assert.equal(await reached(world, "broker", "machine"), "broker");
+  machineNames.set("client", { name: "machine", isPublic: false });
+  assert.equal(await reached(world, "client", "machine"), "ECONNREFUSED");
+});
+
+test("held bytes arrive when they are released, also after their sender has seen a reset", async () => {
+  const { world, near, far } = await connected(1);
+  const [sender, receiver] = world.network.connections();
+  const [ear, back] = [new Ear(), new Ear()];
+  far.start(ear);
+  near.start(back);
+  const release = receiver!.hold();
+  near.write([payload(100)]);
+  await world.clock.run();
+  sender!.resetAlone();
+  await world.clock.run();
+  assert.deepEqual([back.error?.message, ear.pieces, ear.closes], ["connection reset", 0, 0]);
+  release();
+  await world.clock.run();
+  assert.deepEqual([ear.received_, ear.closes], [payload(100), 1]);
 });

@@ -25,3 +25,18 @@ test("the nodes of a cluster agree on their voters, and each listens on its own 
     assert.ok(listener.includes(`${nodes[index]!.host}:`), listener);
   }
 });
+
+test("controllers apart from brokers are the only voters, and have no listener for clients", () => {
+  const nodes = nodeAddresses(2, 1);
+  const found = nodes.map((node) => {
+    const set = clusterSettings(node, nodes, { listensAnywhere: true });
+    const { config } = loadNodeConfig({ dataDirectory: "/data", flags: { set } });
+    const voters = quorumVotersOf(config).map(({ id }) => id);
+    return [...config.get("process.roles"), ...config.get("listeners"), ...voters].join(" ");
+  });
+  assert.deepEqual(found, [
+    "broker PLAINTEXT://:9092 3",
+    "broker PLAINTEXT://:9092 3",
+    "controller CONTROLLER://:9093 3",
+  ]);
+});

@@ -88,7 +88,10 @@ export class LinkNemesis {
     network.reset(connection);
   }
 
-  /** The firewall of a node rejects connections for a moment: those that come in, go out, or both. */
+  /**
+   * A node's connections are refused for a moment: those that come in, go out, or both. A firewall resets the open ones,
+   * and a proxy that restarts closes them in order, as the end of a process does.
+   */
   async #refuse(): Promise<void> {
     const random = this.#random;
     const { network, trace } = this.#scene.world;
@@ -98,12 +101,20 @@ export class LinkNemesis {
     const directions = between([host], others, { there, back: !there || random.chance(0.4) });
     const ports = random.pick([[CLIENT_PORT], [CONTROLLER_PORT], [CLIENT_PORT, CONTROLLER_PORT]]);
     const links = directions.map(([from, to]) => `${from}→${to}`).join(" ");
-    trace.milestone("fault", "refused connections", links, ports.join(" "));
+    const isProxy = random.chance(0.3);
+    trace.milestone(
+      "fault",
+      "refused connections",
+      links,
+      `${ports.join(" ")} by a ${isProxy ? "proxy" : "firewall"}`,
+    );
     trace.reached("times of refused connections");
     const ends = directions.map(([from, to]) => network.refuse(from, to, ports));
     for (const connection of network.connections()) {
       const { localAddress, remoteAddress, remotePort } = connection;
-      if (network.isRefused(localAddress, remoteAddress, remotePort)) network.reset(connection);
+      if (!network.isRefused(localAddress, remoteAddress, remotePort)) continue;
+      if (!isProxy) network.reset(connection);
+      else for (const end of [connection, connection.peer]) end.closeWith(undefined);
     }
     await this.#scene.sleep(random.fraction() * REFUSED_MS_MAX);
     for (const end of ends) end();

@@ -54,6 +54,8 @@ export interface ClusterPlan extends SeedPlan {
   readonly linkFaults: readonly LinkFaultKind[];
   /** After a crash of all nodes, each may stay away for longer than the others wait for it. */
   readonly hasLongGaps: boolean;
+  /** `eligible.leader.replicas.version` is 1 (KIP-966), as in a cluster that Kafka 4.1 or later has formatted. */
+  readonly hasEligibleReplicas: boolean;
   /** Faults at the same time, at most. */
   readonly faultsAtOnce: number;
   readonly powerLosses: PowerLosses;
@@ -112,6 +114,7 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
     faults: new Map(),
     clusterFaults,
     linkFaults,
+    hasEligibleReplicas: !new SimRandom(seed, "eligible replicas").chance(0.15),
     hasLongGaps: new SimRandom(seed, "long gaps").chance(0.4),
     // Longer than with one node: leaders change within seconds.
     thinkMsMax: random.pick([200, 500, 1000]),

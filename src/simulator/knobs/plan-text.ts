@@ -38,6 +38,9 @@ export function linesOfPlan(
       `${plan.nodeCount}, logs in ${log}, metadata in ${directories.metadataLogDir ?? log}`,
     ],
     ["controllers apart from brokers", String(plan.controllerCount)],
+    ...(plan.hasEligibleReplicas === false
+      ? [["eligible.leader.replicas.version", "0"] as const]
+      : []),
     ["names of machines", plan.machineNames],
     ...(plan.cast === "clients" ? [] : [["actors", requests.join(", ")] as const]),
     ...(plan.cast === "requests" ? [] : [["client programs", programs.join(", ")] as const]),

@@ -39,22 +39,27 @@ export function reductionsOf(plan: Plan): string[] {
   ];
   const layout = [
     ...(plan.controllerCount > 0 ? ["controllers apart"] : []),
+    ...(plan.hasEligibleReplicas === false ? ["no eligible leader replicas"] : []),
     ...(plan.machineNames === "as voters" ? [] : ["machine names"]),
   ];
   return [...faults, ...layout, ...programs, ...settings];
 }
 
-/** Whether a plan has all these parts. Besides those that it can do without, it has `requests`, `programs`, or both, and perhaps `early failover`. */
+/**
+ * Whether a plan has all these parts, and one of those in `a or b`. Besides the parts that it can do without, it has its
+ * settings; `requests`, `programs` or both; and perhaps `early failover` and `only transaction version 2`.
+ */
 export function hasParts(plan: Plan, names: readonly string[]): boolean {
   const settings = plan.brokerSettings.map(nameOf);
   const parts = [
     ...reductionsOf(plan),
     ...settings,
     ...(FAILOVER_TIMEOUTS.some((name) => settings.includes(name)) ? [] : ["early failover"]),
+    ...(plan.clients.transactionVersions.includes(1) ? [] : ["only transaction version 2"]),
     ...(plan.cast === "clients" ? [] : ["requests"]),
     ...(plan.cast === "requests" ? [] : ["programs"]),
   ];
-  return names.every((name) => parts.includes(name));
+  return names.every((name) => name.split(" or ").some((one) => parts.includes(one)));
 }
 
 /** The plan without these parts. */
@@ -70,6 +75,8 @@ export function reduced<P extends Plan>(plan: P, names: readonly string[]): P {
       : {
           clusterFaults: new Map([...clusterFaults].filter(([kind]) => has(kind))),
           linkFaults: linkFaults.filter(has),
+          hasEligibleReplicas:
+            plan.hasEligibleReplicas === true || !has("no eligible leader replicas"),
           hasLongGaps: hasLongGaps && has("long gaps"),
         }),
     controllerCount: has("controllers apart") ? plan.controllerCount : 0,

@@ -66,9 +66,12 @@ export class ClientPrograms {
   }
 
   /** Creates the topics, before the first fault, and the programs. */
-  async begin(): Promise<void> {
+  async begin({
+    withoutFeatures = [],
+  }: { readonly withoutFeatures?: readonly string[] } = {}): Promise<void> {
     const { clients } = this.#scene.plan;
     const kafka = await this.#connect(SETUP_HOST);
+    for (const feature of withoutFeatures) await turnOff(kafka, feature);
     for (const topic of clients.topics) await makeClientTopic(this.#scene, kafka, topic);
     if (clients.copiers > 0) await this.#copied.createTopic(kafka);
     if (clients.tableWriters > 0) await this.#compacted.create(kafka);
@@ -235,6 +238,11 @@ export class ClientPrograms {
       }
     }
   }
+}
+
+async function turnOff({ admin }: Kafka, feature: string): Promise<void> {
+  const [outcome] = await admin.updateFeatures([{ feature, level: 0, change: "safeDowngrade" }]);
+  if (outcome?.error !== undefined) throw outcome.error;
 }
 
 function missingOf(group: ClientGroup, members: readonly ClientConsumer[]): string | undefined {
