@@ -5,6 +5,9 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { planClusterOf } from "../../src/simulator/knobs/cluster-plan.ts";
+import { hasParts } from "../../src/simulator/knobs/reductions.ts";
+import { planOf } from "../../src/simulator/knobs/seed-plan.ts";
 
 const folder = dirname(fileURLToPath(import.meta.url));
 const root = dirname(dirname(folder));
@@ -12,6 +15,8 @@ const PATCH_SUFFIX = ".patch";
 /** Begins the names of bugs that only several nodes show. */
 const CLUSTER_PREFIX = "cluster-";
 const CLUSTER_NODES = 3;
+/** At least one of so many seeds has the parts that a bug needs. */
+const RARITY_MAX = 1000;
 
 /** A bug as a patch of the source. */
 export interface Scenario {
@@ -20,6 +25,8 @@ export interface Scenario {
   readonly path: string;
   /** Description of the bug: the text before the patch. */
   readonly what: string;
+  /** The parts that the plan of a seed needs to show the bug, as `--with` of the simulator takes them. */
+  readonly needs: readonly string[];
   /** The files that the patch changes. */
   readonly files: readonly string[];
   /** Nodes of the cluster that the simulator runs. */
@@ -40,7 +47,17 @@ function readScenario(path: string): Scenario {
   const [head = ""] = text.split(/^--- /m);
   const name = basename(path, PATCH_SUFFIX);
   const nodes = name.startsWith(CLUSTER_PREFIX) ? CLUSTER_NODES : 1;
-  return { name, path, what: head.trim(), files, nodes };
+  const [what = "", needs] = head.split(/^Needs: /m).map((part) => part.trim());
+  return { name, path, what, needs: needs?.split(", ") ?? [], files, nodes };
+}
+
+/** The first seeds whose plans have what the bug needs. Fewer than `count` if hardly any has. */
+export function seedsFor({ nodes, needs }: Scenario, count: number): number[] {
+  const seeds: number[] = [];
+  for (let seed = 1; seeds.length < count && seed <= count * RARITY_MAX; seed++) {
+    if (hasParts(nodes > 1 ? planClusterOf(seed, nodes) : planOf(seed), needs)) seeds.push(seed);
+  }
+  return seeds;
 }
 
 /** A copy of the source, in a folder of its own, that is removed with {@link Copy.remove}. */

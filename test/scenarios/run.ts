@@ -8,12 +8,19 @@ import process from "node:process";
 import { rolldown } from "rolldown";
 import { readArguments, refuseUsage, wholeNumberOf } from "../../scripts/lib.ts";
 import { readHints, saveHint } from "./hints.ts";
-import { applyScenario, copySource, scenarios, type Copy, type Scenario } from "./patches.ts";
+import {
+  applyScenario,
+  copySource,
+  scenarios,
+  seedsFor,
+  type Copy,
+  type Scenario,
+} from "./patches.ts";
 import { search, type Found } from "./search.ts";
 
 /** Default limit of seeds per bug. */
 const SEEDS_MAX = 1000;
-/** Bugs that are searched in parallel. */
+/** Default number of bugs that are searched in parallel. */
 const AT_ONCE = 2;
 /** Time limit of a process, many times what it needs. */
 const PROCESS_MS_MAX = 50 * 60_000;
@@ -29,14 +36,17 @@ Usage
 
 Options
       --seeds-max N  give up after so many seeds (default: ${SEEDS_MAX})
+      --at-once N    search for so many bugs in parallel (default: ${AT_ONCE})
       --save-hints   write the seeds that found the bugs to test/scenarios/hints.json
   -h, --help         print this text`;
 
 const { values, positionals } = readArguments(USAGE, {
   "seeds-max": { type: "string", default: String(SEEDS_MAX) },
+  "at-once": { type: "string", default: String(AT_ONCE) },
   "save-hints": { type: "boolean", default: false },
 });
 const seedsMax = wholeNumberOf("--seeds-max", values["seeds-max"], USAGE);
+const atOnce = wholeNumberOf("--at-once", values["at-once"], USAGE);
 const hints = readHints();
 /** Bugs that their first hint did not find. */
 let staleHints = 0;
@@ -59,12 +69,13 @@ async function bundle({ path }: Copy): Promise<void> {
 /** Runs `count` seeds. Returns the first that fails. */
 function runSeeds(
   copy: Copy,
-  nodes: number,
+  { nodes, needs }: Scenario,
   first: number,
   count: number,
 ): Promise<Found | undefined> {
   const seeds = ["--seed", `${first}`, "--seeds", `${count}`];
-  const args = [BUNDLE, "--first", "--nodes", `${nodes}`, ...seeds];
+  const parts = count > 1 ? ["--with", needs.join(",")] : [];
+  const args = [BUNDLE, "--first", "--nodes", `${nodes}`, ...seeds, ...parts];
   return new Promise((resolve, reject) => {
     const options = { cwd: copy.path, timeout: PROCESS_MS_MAX, maxBuffer: OUTPUT_BYTES_MAX };
     execFile(process.execPath, args, options, (error, stdout, stderr) => {
@@ -81,16 +92,15 @@ function runSeeds(
 
 /** A seed that fails with the bug and passes without it. */
 async function find(scenario: Scenario, sound: Copy): Promise<Found | undefined> {
-  const { name, nodes } = scenario;
   const copy = copySource(sound.path);
   try {
     applyScenario(scenario, copy);
     await bundle(copy);
     return await search({
-      hints: hints[name] ?? [],
-      seedsMax,
-      withBug: (first, count) => runSeeds(copy, nodes, first, count),
-      passesWithoutBug: async (seed) => (await runSeeds(sound, nodes, seed, 1)) === undefined,
+      hints: hints[scenario.name] ?? [],
+      seeds: () => seedsFor(scenario, seedsMax),
+      withBug: (first, count) => runSeeds(copy, scenario, first, count),
+      passesWithoutBug: async (seed) => (await runSeeds(sound, scenario, seed, 1)) === undefined,
     });
   } finally {
     copy.remove();
@@ -131,7 +141,7 @@ const next = async (): Promise<void> => {
 };
 try {
   await bundle(sound);
-  await Promise.all(Array.from({ length: AT_ONCE }, next));
+  await Promise.all(Array.from({ length: atOnce }, next));
 } finally {
   sound.remove();
 }

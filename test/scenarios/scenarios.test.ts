@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { readHints } from "./hints.ts";
-import { applyScenario, copySource, scenarios } from "./patches.ts";
+import { applyScenario, copySource, scenarios, seedsFor } from "./patches.ts";
 
 const SCENARIOS_MIN = 10;
 
@@ -23,6 +23,7 @@ test("every hint is for a known bug", () => {
 for (const scenario of scenarios()) {
   test(`${scenario.name} has a description, changes one file of the source, and fits it`, () => {
     assert.notEqual(scenario.what, "");
+    assert.equal(seedsFor(scenario, 1).length, 1, "no seed has what it needs");
     assert.equal(scenario.files.length, 1);
     assert.match(scenario.files[0] ?? "", /^src\//);
     applyScenario(scenario, copy, { check: true });

@@ -52,7 +52,7 @@ for (const { about, hints, failing, found, runs } of rows) {
     const ran: string[] = [];
     const result = await search({
       hints,
-      seedsMax: 300,
+      seeds: () => Array.from({ length: 300 }, (_, index) => index + 1),
       withBug(first, count) {
         ran.push(`${first}+${count}`);
         const seed = failing.find((one) => one >= first && one < first + count);
@@ -63,3 +63,17 @@ for (const { about, hints, failing, found, runs } of rows) {
     assert.deepEqual([result?.seed, ran.join(" ")], [found, runs]);
   });
 }
+
+test("seeds that lack what the bug needs are passed over", async () => {
+  const ran: string[] = [];
+  const result = await search({
+    hints: [],
+    seeds: () => [13, 40, 900],
+    withBug(first, count) {
+      ran.push(`${first}+${count}`);
+      return Promise.resolve({ seed: first, checker: "log" });
+    },
+    passesWithoutBug: (seed) => Promise.resolve(seed !== 13),
+  });
+  assert.deepEqual([result?.seed, ran.join(" ")], [40, "13+3 40+2"]);
+});

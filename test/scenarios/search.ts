@@ -9,24 +9,26 @@ export interface Found {
 export interface Search {
   /** Seeds to try first. */
   readonly hints: readonly number[];
-  readonly seedsMax: number;
-  /** Runs `count` seeds with the bug, and returns the first that fails. */
+  /** The seeds to search, in rising order. */
+  readonly seeds: () => readonly number[];
+  /** Runs `count` of the seeds with the bug, from `first` on, and returns the first that fails. */
   readonly withBug: (first: number, count: number) => Promise<Found | undefined>;
   readonly passesWithoutBug: (seed: number) => Promise<boolean>;
 }
 
-/** Looks for a seed that fails with the bug and passes without it: among the hints, then from 1 on. */
+/** Looks for a seed that fails with the bug and passes without it: among the hints, then among the others. */
 export async function search(options: Search): Promise<Found | undefined> {
-  const { hints, seedsMax, withBug, passesWithoutBug } = options;
+  const { hints, withBug, passesWithoutBug } = options;
   for (const seed of hints) {
     const found = await withBug(seed, 1);
     if (found !== undefined && (await passesWithoutBug(seed))) return found;
   }
-  for (let first = 1; first <= seedsMax;) {
-    const count = Math.min(SEEDS_AT_ONCE, seedsMax - first + 1);
-    const found = await withBug(first, count);
+  const seeds = options.seeds();
+  for (let at = 0; at < seeds.length;) {
+    const count = Math.min(SEEDS_AT_ONCE, seeds.length - at);
+    const found = await withBug(seeds[at]!, count);
     if (found !== undefined && (await passesWithoutBug(found.seed))) return found;
-    first = found === undefined ? first + count : found.seed + 1;
+    at = found === undefined ? at + count : seeds.indexOf(found.seed) + 1;
   }
   return undefined;
 }
