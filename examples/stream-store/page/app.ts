@@ -154,11 +154,13 @@ byId("slow-gateway").onclick = () => {
       : "The gateway is fast again.",
   );
 };
-byId("replay").onclick = () =>
+byId("replay").onclick = () => {
+  byId("replays").replaceChildren();
   act(
     { kind: "replay" },
     "A new group reads all orders from the beginning, up to the offsets of the live figures, and compares the totals.",
   );
+};
 byId("kill-brokers").onclick = () =>
   act(
     { kind: "kill-brokers" },
@@ -350,10 +352,20 @@ function showSales(sales: Sales, replays: View["replays"]): void {
       element("li", "", element("span", "", item), element("span", "", whole.format(quantity))),
     ),
   );
-  byId("replays").replaceChildren(
-    ...replays.slice(-2).map(({ name, sales: again }) => {
+  showReplays(replays);
+}
+
+/** The result of the last replay, below the button that began it. */
+function showReplays(replays: View["replays"]): void {
+  const box = byId("replays");
+  const newest = replays.at(-1)?.name ?? "";
+  // A screen reader reads the result each time it is replaced.
+  if (box.dataset["replay"] === newest) return;
+  box.dataset["replay"] = newest;
+  box.replaceChildren(
+    ...replays.slice(-1).map(({ name, sales: again }) => {
       const isSame = again.isSameAsLive === true;
-      const box = element(
+      const result = element(
         "p",
         isSame ? "replay" : "replay differs",
         `${name} read ${plural(again.orders, "order")} from the beginning: ${money.format(again.revenue / 100)}. `,
@@ -361,9 +373,9 @@ function showSales(sales: Sales, replays: View["replays"]): void {
           ? "✓ The live figures had the same totals at the same offsets."
           : "The live figures had other totals at the same offsets.",
       );
-      box.dataset["orders"] = String(again.orders);
-      box.dataset["revenue"] = String(again.revenue);
-      return box;
+      result.dataset["orders"] = String(again.orders);
+      result.dataset["revenue"] = String(again.revenue);
+      return result;
     }),
   );
 }

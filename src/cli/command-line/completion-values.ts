@@ -11,6 +11,7 @@ import { withCluster } from "../connection/with-cluster.ts";
 import { Problem } from "../terminal/problem.ts";
 import { ProfileStore } from "../connection/profile-store.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import { isInternalTopic } from "../../console/shared/internal-topics.ts";
 
 /** A word that the shell can offer. */
 export interface Candidate {
@@ -52,10 +53,12 @@ export async function valuesOf(
 const questions: Readonly<Partial<Record<Named, (cluster: Cluster) => Promise<Candidate[]>>>> = {
   async topics(cluster) {
     const topics = await listTopics(cluster, { includeInternal: false });
-    return topics.map(({ name, partitions }) => ({
-      word: name,
-      about: `${partitions.length} partitions`,
-    }));
+    return topics
+      .filter((topic) => !isInternalTopic(topic))
+      .map(({ name, partitions }) => ({
+        word: name,
+        about: `${partitions.length} partitions`,
+      }));
   },
   async groups(cluster) {
     const groups = await listGroups(cluster);

@@ -143,6 +143,7 @@ const template: Page = {
         ["%{key:hex}", "key or value as hex, base64, json (a JSON string) or text"],
         ["%{time}", "timestamp as 2026-01-31T12:00:00.000Z"],
         ["%{header:name}", "the last header with this name"],
+        ["%{valueSchema}", "format and version of its schema; also keySchema"],
         ["%{epoch}", "leader epoch of the batch"],
       ],
     },

@@ -13,6 +13,8 @@ export interface Change {
   readonly name: string;
   readonly action: ChangeAction;
   readonly differences: readonly Difference[];
+  /** Says what the change destroys beyond its own name. Such a change always needs a confirmation. */
+  readonly loss?: string | undefined;
   /** A result that is known in advance: nothing to change, or an error. */
   readonly settled?: { readonly result: "unchanged" | "failed"; readonly error?: unknown };
 }
@@ -61,6 +63,10 @@ export async function carryOut<C extends Change>(
 ): Promise<ExitCode> {
   const open = plan.changes.filter(({ settled }) => settled === undefined);
   const forPeople = readByPeople(terminal, options);
+  const losses = new Set(open.flatMap(({ loss }) => loss ?? []));
+  const { yellow } = paintFor(terminal, terminal.stderr);
+  for (const loss of losses) await write(terminal.stderr, `${yellow("warning:")} ${loss}\n`);
+  const question = plan.question ?? (losses.size > 0 ? "Change it all the same?" : undefined);
   if (options["dry-run"]) {
     const items = plan.changes.map((change) => itemOf(change, "planned", {}));
     await showItems(terminal, options, { items, empty: plan.empty }, (wide) =>
@@ -74,15 +80,15 @@ export async function carryOut<C extends Change>(
     }
     return conclude(terminal, options, plan.changes, []);
   }
-  if (open.length > 0 && plan.question !== undefined && !options.yes) {
+  if (open.length > 0 && question !== undefined && !options.yes) {
     if (!canAsk(terminal)) {
       throw usageProblem(
-        `confirmation needed: ${plan.question}`,
+        `confirmation needed: ${question}`,
         "pass --yes to confirm, or --dry-run to see the changes",
       );
     }
     await write(terminal.stderr, planText(terminal, plan));
-    if (!(await confirm(terminal, plan.question))) return ExitCode.failed;
+    if (!(await confirm(terminal, question))) return ExitCode.failed;
   }
   const outcomes = open.length === 0 ? [] : await plan.apply(open);
   const items = plan.changes.map((change) => {

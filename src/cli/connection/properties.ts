@@ -48,9 +48,17 @@ export const connectionProperties: Readonly<Record<string, PropertySpec>> = {
   "https.ca.location": { about: "PEM file with the authority of the token endpoint" },
   "schema.registry.url": { about: "URL of a schema registry, for keys and values with schemas" },
   "schema.registry.basic.auth.user.info": { about: "user:password for it", secret: true },
+  "schema.registry.basic.auth.credentials.source": {
+    about: "SASL_INHERIT: it gets the user and password of the cluster",
+    values: ["URL", "USER_INFO", "SASL_INHERIT"],
+  },
   "schema.registry.bearer.auth.token": { about: "a token for it", secret: true },
   "schema.registry.ssl.truststore.location": {
     about: "PEM file with the authorities of its certificate",
+  },
+  "schema.registry.ssl.truststore.type": {
+    about: "type of that file",
+    values: ["PEM", "PKCS12", "JKS"],
   },
   "schema.registry.ssl.certificate.location": {
     about: "PEM file with this client's certificate for it",
@@ -101,6 +109,7 @@ export function flagFor(name: string): string | undefined {
 /** Names in librdkafka and in older Java clients, with the current name in Java. */
 const otherNames: Readonly<Record<string, string>> = {
   "basic.auth.user.info": "schema.registry.basic.auth.user.info",
+  "basic.auth.credentials.source": "schema.registry.basic.auth.credentials.source",
   "bearer.auth.token": "schema.registry.bearer.auth.token",
   "metadata.broker.list": "bootstrap.servers",
   "sasl.mechanisms": "sasl.mechanism",

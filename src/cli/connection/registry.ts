@@ -2,10 +2,18 @@ import { RegistryClient, type RegistryOptions } from "../../schemas/registry-cli
 import type { ConnectionOptions } from "../specs/common.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import { tlsOf } from "./security.ts";
+import { completeLogin } from "./secure.ts";
+import { loginOf, protocolOf, tlsOf } from "./security.ts";
 import { connectionSettings } from "./settings.ts";
+import { parseAddress } from "../../client/cluster/cluster.ts";
+import { LOCAL_HOSTS } from "../../config/listeners.ts";
+import type { HttpCaller } from "../../platform/http.ts";
+import type { ClusterAccess } from "../../host/console/console-options.ts";
+import { bootstrapOf } from "./with-cluster.ts";
+import type { Credentials } from "../../console/sessions/sessions.ts";
 
 const PREFIX = "schema.registry.";
+const THIS_MACHINE = "localhost";
 
 /** The client of the schema registry that options, environment or profile name; `undefined` without one. */
 export async function registryOf(
@@ -13,8 +21,77 @@ export async function registryOf(
   options: ConnectionOptions,
 ): Promise<RegistryClient | undefined> {
   const { properties } = connectionSettings(terminal, options);
-  const registry = await registryOptionsOf(properties, options.timeout);
-  return registry === undefined ? undefined : new RegistryClient(registry, terminal.platform.http);
+  return (await registryAccessOf(terminal, options, properties)).registry;
+}
+
+/** The registry of a connection. If it takes the login of the cluster, the users of a console log in there with their own. */
+export async function registryAccessOf(
+  terminal: Terminal,
+  options: ConnectionOptions,
+  properties: ReadonlyMap<string, string>,
+): Promise<Pick<ClusterAccess, "registry" | "registryAs">> {
+  const { http } = terminal.platform;
+  const registry = await registryOptionsOf(properties, options.timeout, () =>
+    terminal.platform.rootCertificates(),
+  );
+  if (registry === undefined) return {};
+  const login = takesClusterLogin(properties, registry) ? loginOf(properties) : undefined;
+  if (login === undefined || !("username" in login))
+    return { registry: new RegistryClient(registry, http) };
+  const completed = await completeLogin(terminal, options, login);
+  const password = completed !== undefined && "password" in completed ? completed.password : "";
+  const registryAs = (credentials: Credentials): RegistryClient =>
+    new RegistryClient(registry, withLoginOnDemand(http, credentials));
+  return { registry: registryAs({ user: login.username, password: password ?? "" }), registryAs };
+}
+
+/**
+ * Whether a registry without a login of its own gets that of the cluster: if the properties say so, or if it is on the machine
+ * of a broker and nobody else can read the password on its way.
+ */
+function takesClusterLogin(
+  properties: ReadonlyMap<string, string>,
+  registry: RegistryOptions,
+): boolean {
+  const urls = urlsOf(registry.url);
+  const hasOwn =
+    (registry.user ?? registry.token) !== undefined || urls.some(({ username }) => username !== "");
+  if (hasOwn) return false;
+  const source = properties.get(`${PREFIX}basic.auth.credentials.source`);
+  if (source !== undefined) return source.toUpperCase() === "SASL_INHERIT";
+  const isSafe = ({ protocol, hostname }: URL): boolean =>
+    protocol === "https:" || machineOf(hostname) === THIS_MACHINE;
+  return urls.every(isSafe) && isBesideBrokers(properties, urls);
+}
+
+function urlsOf(text: string): readonly URL[] {
+  return text.split(",").flatMap((url) => URL.parse(url.trim()) ?? []);
+}
+
+function isBesideBrokers(properties: ReadonlyMap<string, string>, urls: readonly URL[]): boolean {
+  const brokers = bootstrapOf(properties).map((address) => machineOf(parseAddress(address).host));
+  return urls.every(({ hostname }) => brokers.includes(machineOf(hostname)));
+}
+
+function machineOf(host: string): string {
+  const name = host.toLowerCase().replace(/^\[(.*)\]$/, "$1");
+  return LOCAL_HOSTS.has(name) ? THIS_MACHINE : name;
+}
+
+/** Sends user and password only after the registry has asked for a login. */
+function withLoginOnDemand(http: HttpCaller, { user, password }: Credentials): HttpCaller {
+  const authorization = `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
+  let isAsked = false;
+  return {
+    async call(request) {
+      if (!isAsked) {
+        const answer = await http.call(request);
+        if (answer.status !== 401) return answer;
+        isAsked = true;
+      }
+      return http.call({ ...request, headers: { ...request.headers, authorization } });
+    },
+  };
 }
 
 /** As {@link registryOf}, for commands that need a registry. */
@@ -31,9 +108,10 @@ export async function neededRegistry(
 }
 
 /** The registry in the properties of a connection. */
-export async function registryOptionsOf(
+async function registryOptionsOf(
   properties: ReadonlyMap<string, string>,
-  timeoutMs?: number,
+  timeoutMs: number | undefined,
+  rootCertificates: () => Promise<readonly string[]>,
 ): Promise<RegistryOptions | undefined> {
   const url = properties.get("schema.registry.url") ?? "";
   if (url === "") return undefined;
@@ -46,9 +124,14 @@ export async function registryOptionsOf(
   for (const [name, value] of properties) {
     if (name.startsWith(`${PREFIX}ssl.`)) tls.set(name.slice(PREFIX.length), value);
   }
+  // The registry of `moldau start` has the certificate of its broker.
+  const isOfCluster =
+    tls.size === 1 && protocolOf(properties).tls && isBesideBrokers(properties, urlsOf(url));
+  const ca = isOfCluster ? (await tlsOf(properties))?.ca : undefined;
   return {
     url,
     timeoutMs,
+    ...(ca === undefined ? {} : { tls: { ca: [...(await rootCertificates()), ...[ca].flat()] } }),
     token: properties.get("schema.registry.bearer.auth.token"),
     ...(login === undefined
       ? {}

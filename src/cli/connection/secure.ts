@@ -45,6 +45,9 @@ async function tokenFrom(source: TokenSource, terminal: Terminal): Promise<OAuth
   }
 }
 
+/** A command that logs in at the cluster and at a registry asks for the password, or reads it from stdin, only once. */
+const passwords = new WeakMap<ConnectionOptions, Promise<string | undefined>>();
+
 /** Adds the password of `--password-file`, or asks for it. */
 export async function completeLogin(
   terminal: Terminal,
@@ -53,9 +56,14 @@ export async function completeLogin(
 ): Promise<Login | undefined> {
   if (login === undefined || login.mechanism === "OAUTHBEARER") return login;
   const file = options["password-file"];
-  if (file !== undefined) return { ...login, password: await passwordIn(terminal, file) };
-  if (login.password !== undefined) return login;
-  const asked = await askSecret(terminal, `Password of ${login.username}: `);
+  if (file === undefined && login.password !== undefined) return login;
+  const asking =
+    passwords.get(options) ??
+    (file === undefined
+      ? askSecret(terminal, `Password of ${login.username}: `)
+      : passwordIn(terminal, file));
+  passwords.set(options, asking);
+  const asked = await asking;
   if (asked === undefined) {
     throw usageProblem(
       `the password of ${login.username} is missing`,

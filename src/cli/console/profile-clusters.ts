@@ -1,7 +1,6 @@
 import { Kafka } from "../../client/kafka.ts";
-import { RegistryClient } from "../../schemas/registry-client.ts";
 import { ProfileStore } from "../connection/profile-store.ts";
-import { registryOptionsOf } from "../connection/registry.ts";
+import { registryAccessOf } from "../connection/registry.ts";
 import { connectionSettings } from "../connection/settings.ts";
 import { clusterOptions } from "../connection/with-cluster.ts";
 import type { Options } from "../specs/command-spec.ts";
@@ -79,7 +78,7 @@ export async function clustersOfProfiles(
     const connection = { ...options, profile: name };
     const settings = connectionSettings({ ...terminal, env }, connection);
     const client = await clusterOptions(terminal, connection, settings);
-    const registry = await registryOptionsOf(settings.properties, options.timeout);
+    const registry = await registryAccessOf(terminal, connection, settings.properties);
     const connect = (): Promise<Kafka> =>
       Kafka.connect(client, { timeoutMs: CONNECT_MAX_MS, patienceMs: PATIENCE_MS });
     clusters.push({
@@ -87,8 +86,7 @@ export async function clustersOfProfiles(
       ...clientAccess(client, host, connect, `the cluster of profile ${name}`),
       bootstrap: client.bootstrap.join(","),
       insight: undefined,
-      registry:
-        registry === undefined ? undefined : new RegistryClient(registry, terminal.platform.http),
+      ...registry,
       connectCluster: connectClusters.get(name),
     });
   }

@@ -2,7 +2,8 @@ import { nodeListeners } from "../../config/listeners.ts";
 import type { BrokerInsight } from "../../console/sampling/broker-insight.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { HttpCaller } from "../../platform/http.ts";
-import type { RegistryClient } from "../../schemas/registry-client.ts";
+import type { ClusterAccess } from "../../host/console/console-options.ts";
+import type { RegistryHost } from "../../host/registry-host.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Options } from "../specs/command-spec.ts";
@@ -73,8 +74,8 @@ export interface NodeConsole {
   readonly source: AccessSource;
   /** The directory for the console's audit log. */
   readonly folder: string;
-  /** The URL of the schema registry that this process serves. */
-  readonly registry?: string | undefined;
+  /** The schema registry that this process serves. */
+  readonly registry?: Pick<RegistryHost, "url" | "needsLogin"> | undefined;
 }
 
 /**
@@ -122,8 +123,7 @@ export async function startConsole({
       bootstrap,
       insight,
       connectCluster: connectClusterOf(source.platform, options["console-connect"]),
-      registry:
-        registry === undefined ? undefined : await registryClientOf(registry, source.platform.http),
+      ...(await registryAccessOf(registry, source.platform.http)),
     });
   } catch (error) {
     logger.warn(`starting without a console: cannot listen on ${address.host}:${address.port}`, {
@@ -144,8 +144,14 @@ function accessWith(source: AccessSource, file: string | undefined, host: string
   }
 }
 
-/** Loaded only with a registry: it would slow down the start of the broker. */
-async function registryClientOf(url: string, http: HttpCaller): Promise<RegistryClient> {
-  const { RegistryClient: Client } = await import("../../schemas/registry-client.ts");
-  return new Client({ url: url.replace("//0.0.0.0:", "//127.0.0.1:") }, http);
+async function registryAccessOf(
+  registry: NodeConsole["registry"],
+  http: HttpCaller,
+): Promise<Pick<ClusterAccess, "registry" | "ownRegistry">> {
+  if (registry === undefined) return {};
+  const url = registry.url.replace("//0.0.0.0:", "//127.0.0.1:");
+  if (registry.needsLogin) return { ownRegistry: url };
+  // Loaded only with a registry: it would slow down the start of the broker.
+  const { RegistryClient } = await import("../../schemas/registry-client.ts");
+  return { registry: new RegistryClient({ url }, http) };
 }

@@ -1,11 +1,15 @@
 import type { Options } from "../specs/command-spec.ts";
 import type { consume } from "../specs/record.ts";
 import type { Decoder } from "./types.ts";
-import { usageProblem } from "../terminal/problem.ts";
+import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Matches } from "./reader.ts";
 import { headerText, type PrintableRecord } from "./printable.ts";
 
 type FilterOptions = Partial<Pick<Options<typeof consume>, "grep" | "key-is">>;
+
+export function isFiltered(options: FilterOptions): boolean {
+  return options.grep !== undefined || options["key-is"] !== undefined;
+}
 
 /** The pattern of `--grep`. */
 export function grepOf(options: FilterOptions): RegExp | undefined {
@@ -19,7 +23,7 @@ export function grepOf(options: FilterOptions): RegExp | undefined {
 }
 
 /**
- * The filter of `--grep` and `--key-is`; undefined without these options. With a schema registry, `--grep` looks at the
+ * The filter of `--grep` and `--key-is`; undefined without these options. With a schema registry, both look at the
  * JSON that `decoder` returns.
  */
 export function filterOf(options: FilterOptions, decoder?: Decoder): Matches | undefined {
@@ -28,9 +32,15 @@ export function filterOf(options: FilterOptions, decoder?: Decoder): Matches | u
   const keyBytes = key === undefined ? undefined : Buffer.from(key);
   if (grep === undefined && keyBytes === undefined) return undefined;
   return (record) => {
-    if (keyBytes !== undefined && record.key?.equals(keyBytes) !== true) return false;
+    if (keyBytes !== undefined && !hasKey(record.key, keyBytes, decoder)) return false;
     return grep === undefined || isFound(grep, record, decoder);
   };
+}
+
+function hasKey(bytes: Buffer | null, wanted: Buffer, decoder: Decoder | undefined): boolean {
+  if (bytes === null) return false;
+  if (bytes.equals(wanted)) return true;
+  return decoder !== undefined && decodedText(bytes, decoder) === wanted.toString("utf8");
 }
 
 function isFound(
@@ -57,7 +67,8 @@ function isInBytes(pattern: RegExp, bytes: Buffer | null, decoder: Decoder | und
 function decodedText(bytes: Buffer, decoder: Decoder): string | undefined {
   try {
     return decoder(bytes).text;
-  } catch {
+  } catch (thrown) {
+    if (thrown instanceof Problem) throw thrown;
     return undefined;
   }
 }

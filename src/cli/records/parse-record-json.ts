@@ -5,6 +5,8 @@ import { reasonOf } from "../files/json-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../parsing/nearest-word.ts";
 import type { Encoder } from "./types.ts";
+import { jsonChecksum } from "../../console/shared/schema-label.ts";
+import { schemaHeaderOf } from "../../schemas/wire-format.ts";
 
 /** A record parsed from a line of ndjson. */
 export interface ParsedRecord {
@@ -35,8 +37,12 @@ type Complain = (what: string, remedy?: string) => Error;
 class Fields {
   key: unknown;
   keyBase64: unknown;
+  keySchema: unknown;
+  keyChecksum: unknown;
   value: unknown;
   valueBase64: unknown;
+  valueSchema: unknown;
+  valueChecksum: unknown;
   headers: unknown;
   timestamp: unknown;
   partition: unknown;
@@ -60,18 +66,66 @@ export function parseRecordJson(
   const fields = fieldsOf(parsedObject(text, wrong), wrong);
   const offset = wholeNumber(fields.offset, "offset", wrong);
   const timestamp = wholeNumber(fields.timestamp, "timestamp", wrong);
-  const value = bytesOf(fields.value, fields.valueBase64, "value", options.encodeValue, wrong);
+  const outdated: string[] = [];
+  const partOf = (
+    name: "key" | "value",
+    encode: Encoder | undefined,
+  ): Buffer | null | undefined => {
+    const base64 = fields[`${name}Base64`];
+    const isDecoded = (fields[`${name}Schema`] ?? fields[`${name}Checksum`]) !== undefined;
+    if (isDecoded && fields[name] !== undefined) {
+      const original = originalOf(fields, name, encode, wrong);
+      if (original !== undefined) return original;
+    } else if (base64 !== undefined || encode?.keeps === undefined) {
+      return bytesOf(fields[name], base64, name, encode, wrong);
+    }
+    // The new bytes name their schema themselves.
+    outdated.push(schemaHeaderOf(name));
+    const isText = isDecoded && encode?.keeps !== undefined && typeof fields[name] === "string";
+    return bytesOf(
+      isText ? JSON.stringify(fields[name]) : fields[name],
+      undefined,
+      name,
+      encode,
+      wrong,
+    );
+  };
+  const value = partOf("value", options.encodeValue);
   if (value === undefined) {
     throw wrong("the record has no value", 'to delete its key, write "value":null');
   }
   return {
     partition: wholeNumber(fields.partition, "partition", wrong),
     timestamp: timestamp === undefined || timestamp < 0 ? undefined : timestamp,
-    key: bytesOf(fields.key, fields.keyBase64, "key", options.encodeKey, wrong) ?? null,
+    key: partOf("key", options.encodeKey) ?? null,
     value,
-    headers: headersOf(fields.headers, wrong),
+    headers: headersOf(fields.headers, wrong).filter(({ key }) => !outdated.includes(key)),
     wasRead: offset !== undefined,
   };
+}
+
+/**
+ * The bytes of a key or value that `consume` has decoded; `undefined` if its JSON has to be encoded again, because it was
+ * changed or the topic has another schema. It is never written as plain JSON unasked: consumers could not read it.
+ */
+function originalOf(
+  fields: Fields,
+  name: "key" | "value",
+  encode: Encoder | undefined,
+  wrong: Complain,
+): Buffer | undefined {
+  const base64 = fields[`${name}Base64`];
+  const json = JSON.stringify(fields[name]);
+  if (base64 !== undefined && fields[`${name}Checksum`] === jsonChecksum(json)) {
+    const bytes = fromBase64(base64, `${name}Base64`, wrong);
+    if (encode === undefined || encode.keeps?.(bytes, json) === true) return bytes;
+  }
+  if (encode !== undefined || fields[name] === null) return undefined;
+  const why = base64 === undefined ? "the line does not have its bytes" : "it was changed";
+  throw wrong(
+    `the ${name} was decoded with a schema, but ${why}, and no schema is known for the topic`,
+    `encode it with --registry and --${name}-schema ID, or write plain JSON with --encode ${name}=json`,
+  );
 }
 
 /** Refuses text that is not UTF-8, because decoding would replace such bytes. */
@@ -116,8 +170,12 @@ function fieldsOf(parsed: object, wrong: Complain): Fields {
       case "valueBase64":
         fields.valueBase64 = given[name];
         break;
+      case "keySchema":
+      case "keyChecksum":
+      case "valueSchema":
+      case "valueChecksum":
       case "headers":
-        fields.headers = given[name];
+        fields[name] = given[name];
         break;
       case "timestamp":
         fields.timestamp = given[name];

@@ -1,6 +1,8 @@
 import { messageOf } from "../../core/errors.ts";
 import type { PrintableRecord } from "./printable.ts";
 import type { Decoder } from "./types.ts";
+import type { SchemaLabel } from "../../console/shared/schema-api.ts";
+import { jsonChecksum } from "../../console/shared/schema-label.ts";
 
 /** A record as `consume -o ndjson` prints it and `produce -f ndjson` reads it: see shapes/record.ts. */
 export interface RecordJson {
@@ -11,9 +13,13 @@ export interface RecordJson {
   readonly key?: unknown;
   readonly keyBase64?: string;
   readonly keyError?: string;
+  readonly keySchema?: SchemaLabel;
+  readonly keyChecksum?: string;
   readonly value?: unknown;
   readonly valueBase64?: string;
   readonly valueError?: string;
+  readonly valueSchema?: SchemaLabel;
+  readonly valueChecksum?: string;
   readonly headers?: readonly HeaderJson[];
 }
 
@@ -73,8 +79,15 @@ function bytesToJson<Name extends "key" | "value">(
   try {
     const text = bytes === null ? null : decoder === undefined ? utf8Text(bytes) : undefined;
     if (text !== undefined) entry[name] = text;
-    else if (bytes !== null && decoder !== undefined) entry[name] = decoder(bytes).json;
-    else entry[`${name}Base64`] = bytes?.toString("base64");
+    else if (bytes !== null && decoder !== undefined) {
+      const { json, schema } = decoder(bytes);
+      entry[name] = json;
+      if (schema !== undefined) {
+        entry[`${name}Schema`] = schema;
+        entry[`${name}Base64`] = bytes.toString("base64");
+        entry[`${name}Checksum`] = jsonChecksum(JSON.stringify(json));
+      }
+    } else entry[`${name}Base64`] = bytes?.toString("base64");
   } catch (thrown) {
     entry[`${name}Base64`] = bytes?.toString("base64");
     entry[`${name}Error`] = messageOf(thrown);

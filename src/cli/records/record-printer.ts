@@ -7,7 +7,9 @@ import { headerText, type PrintableRecord } from "./printable.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { NO_DECODERS, recordToJson, utf8Text, type Decoders } from "./record-json.ts";
 import { compileTemplate } from "./record-template.ts";
-import type { Decoder } from "./types.ts";
+import { schemaOf, type Decoder } from "./types.ts";
+import { longLabel, shortLabel } from "../../console/shared/schema-label.ts";
+import { Problem } from "../terminal/problem.ts";
 
 export type RecordFormat = (typeof RECORD_FORMATS)[number];
 
@@ -81,6 +83,7 @@ function decodedText(bytes: Buffer, decoder: Decoder): string {
   try {
     return decoder(bytes).text;
   } catch (thrown) {
+    if (thrown instanceof Problem) throw thrown;
     // Without its schema a record still has bytes.
     if (thrown instanceof SchemaProblem) return `${hexOf(bytes)} (${thrown.message})`;
     return `(${messageOf(thrown)})`;
@@ -96,9 +99,11 @@ function makeLine(
   const isWide = format === "wide";
   const content = (bytes: Buffer, decoder: Decoder | undefined): string => {
     const text = shown(bytes, decoder);
-    return highlight === undefined
-      ? text
-      : text.replaceAll(highlight, (found) => bold(yellow(found)));
+    const marked =
+      highlight === undefined ? text : text.replaceAll(highlight, (found) => bold(yellow(found)));
+    const schema = schemaOf(bytes, decoder);
+    if (schema === undefined) return marked;
+    return `${marked} ${dim(`(${printable(isWide ? longLabel(schema) : shortLabel(schema))})`)}`;
   };
   let placeWidth = PLACE_WIDTH_MIN;
   return (record) => {
@@ -133,12 +138,13 @@ function timeText(timestamp: number, wide: boolean, nowMs: number): string {
 /** Text without control characters; other bytes as hex, cut after {@link SHOWN_BYTES_MAX}. */
 function shown(bytes: Buffer, decoder: Decoder | undefined): string {
   const text = decoder === undefined ? utf8Text(bytes) : decodedText(bytes, decoder);
-  if (text !== undefined) {
-    // Escape sequences of a record must not reach the terminal.
-    // oxlint-disable-next-line no-control-regex
-    return text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, "\ufffd");
-  }
-  return hexOf(bytes);
+  return text === undefined ? hexOf(bytes) : printable(text);
+}
+
+/** Escape sequences of a record must not reach the terminal. */
+function printable(text: string): string {
+  // oxlint-disable-next-line no-control-regex
+  return text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, "\ufffd");
 }
 
 function hexOf(bytes: Buffer): string {

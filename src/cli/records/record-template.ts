@@ -1,8 +1,10 @@
 import { messageOf } from "../../core/errors.ts";
-import { usageProblem } from "../terminal/problem.ts";
+import { Problem, usageProblem } from "../terminal/problem.ts";
 import { parseTemplate, type TemplatePart } from "../output/template.ts";
 import { headerText, type PrintableRecord } from "./printable.ts";
 import { NO_DECODERS, utf8Text, type Decoders } from "./record-json.ts";
+import { shortLabel } from "../../console/shared/schema-label.ts";
+import { schemaOf } from "./types.ts";
 
 type Take = (record: PrintableRecord) => Buffer;
 
@@ -39,11 +41,18 @@ function takeOf(part: TemplatePart, decoders: Decoders): Take {
   const { name, as } = part;
   if (name === "key") return bytesAs((record) => record.key, as, decoders.key);
   if (name === "value") return bytesAs((record) => record.value, as, decoders.value);
+  if (name === "keySchema" || name === "valueSchema") {
+    const of = name === "keySchema" ? "key" : "value";
+    return text((record) => {
+      const schema = schemaOf(record[of], decoders[of]);
+      return schema === undefined ? "" : shortLabel(schema);
+    });
+  }
   if (name === "header") return headerNamed(as ?? "");
   const take = Object.hasOwn(fields, name) ? fields[name] : undefined;
   if (take !== undefined && as === undefined) return take;
   if (take !== undefined) throw usageProblem(`--template has no form "${as}" of %{${name}}`);
-  const known = ["key", "value", "header:name", ...Object.keys(fields)];
+  const known = ["key", "value", "keySchema", "valueSchema", "header:name", ...Object.keys(fields)];
   throw usageProblem(`--template has no field %{${name}}`, `use one of ${known.join(", ")}`);
 }
 
@@ -103,6 +112,7 @@ function bytesAs(
     try {
       return Buffer.from(decoder(bytes).text);
     } catch (thrown) {
+      if (thrown instanceof Problem) throw thrown;
       return Buffer.from(`(${messageOf(thrown)})`);
     }
   };

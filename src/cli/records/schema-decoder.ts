@@ -1,31 +1,52 @@
+import { SchemaLabels } from "../../console/schemas/schema-labels.ts";
+import { isRegistryProblem } from "../../console/schemas/topic-schema.ts";
 import { messageOf } from "../../core/errors.ts";
 import { jsonForm } from "../../schemas/json-form.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { SchemaSerde } from "../../schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
+import { Problem, problemOf } from "../terminal/problem.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 import type { PrintableRecord } from "./printable.ts";
 import { utf8Text } from "./record-json.ts";
 import type { Decoded, Decoder } from "./types.ts";
 
 /**
  * Decodes keys and values with a schema registry. Printers decode without waiting, so `prepare` decodes records
- * beforehand, and `decoder` finds the result by the bytes.
+ * beforehand, and the decoders find the result by the bytes.
  */
 export class SchemaDecoder {
+  readonly #terminal: Terminal;
   readonly #serde: SchemaSerde;
+  readonly #labels: SchemaLabels;
   readonly #results = new WeakMap<Buffer, Decoded | Error>();
+  #hasWarned = false;
 
-  constructor(client: RegistryClient) {
+  constructor(terminal: Terminal, client: RegistryClient) {
+    this.#terminal = terminal;
     this.#serde = new SchemaSerde(client);
+    this.#labels = new SchemaLabels(client, terminal.platform.clock);
   }
 
-  readonly decoder: Decoder = (bytes) => {
-    const result = this.#results.get(bytes);
-    if (result === undefined) throw new Error("it was not decoded");
-    if (result instanceof Error) throw result;
-    return result;
-  };
+  /** For output that has the bytes and the reason if decoding fails. It warns once if the registry is the reason. */
+  readonly decoder: Decoder = (bytes) =>
+    this.#result(bytes, ({ message }) => {
+      if (this.#hasWarned) return;
+      this.#hasWarned = true;
+      this.#terminal.stderr.write(`warning: records are shown as bytes, because ${message}\n`);
+    });
+
+  /** For filters, and for output that has only the text. Without the registry they would be wrong, so the command ends. */
+  readonly strictDecoder: Decoder = (bytes) =>
+    this.#result(bytes, (problem) => {
+      const { code, message, exitCode } = problemOf(problem);
+      throw new Problem(code, `a record cannot be decoded, because ${message}`, {
+        remedy: "try again, or read the bytes without the registry: --registry ''",
+        exitCode,
+        cause: problem,
+      });
+    });
 
   readonly prepare = async (
     records: readonly PrintableRecord[],
@@ -36,22 +57,44 @@ export class SchemaDecoder {
       const { topic, partition, offset, timestamp, timestampType, leaderEpoch } = record;
       // Records create their bytes with each access, so the copy keeps them.
       const { key, value, headers } = record;
-      const place = { topic, partition, offset, timestamp, timestampType, leaderEpoch };
-      prepared.push({ ...place, key, value, headers });
-      decoding.push(this.#decode(key, headerOf(record, "key")));
-      decoding.push(this.#decode(value, headerOf(record, "value")));
+      const copy = {
+        topic,
+        partition,
+        offset,
+        timestamp,
+        timestampType,
+        leaderEpoch,
+        key,
+        value,
+        headers,
+      };
+      prepared.push(copy);
+      decoding.push(this.#decode(copy, "key"), this.#decode(copy, "value"));
     }
     await Promise.all(decoding);
     return prepared;
   };
 
-  async #decode(bytes: Buffer | null, header: Uint8Array | null | undefined): Promise<void> {
+  #result(bytes: Buffer, withoutRegistry: (problem: SchemaProblem) => void): Decoded {
+    const result = this.#results.get(bytes);
+    if (result === undefined) throw new Error("it was not decoded");
+    if (!(result instanceof Error)) return result;
+    if (isRegistryProblem(result)) withoutRegistry(result);
+    throw result;
+  }
+
+  async #decode(record: PrintableRecord, part: "key" | "value"): Promise<void> {
+    const { topic, [part]: bytes } = record;
     // A filter may have decoded it before.
     if (bytes === null || this.#results.has(bytes)) return;
+    const header = headerOf(record, part);
     try {
       const json = jsonForm(await this.#serde.decode(bytes, header));
       const text = typeof json === "string" ? json : JSON.stringify(json);
-      this.#results.set(bytes, { text, json });
+      const loaded = this.#serde.loadedSchema(bytes, header);
+      const format = typeof loaded === "object" ? loaded.schemaType : "";
+      const schema = await this.#labels.of({ topic, part, bytes, header, format });
+      this.#results.set(bytes, { text, json, schema });
     } catch (thrown) {
       const text = isUnnamed(thrown) ? utf8Text(bytes) : undefined;
       const problem = thrown instanceof Error ? thrown : new Error(messageOf(thrown));

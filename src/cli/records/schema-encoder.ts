@@ -1,6 +1,11 @@
 import { extname } from "node:path";
-import { parseExactJson } from "../../core/exact-json.ts";
-import { RegistryRefusal } from "../../schemas/registry-client.ts";
+import {
+  encodeJson,
+  isRegistryProblem,
+  newestSchemaOf,
+} from "../../console/schemas/topic-schema.ts";
+import { jsonForm } from "../../schemas/json-form.ts";
+import { readFrame, readMessageIndexes } from "../../schemas/wire-format.ts";
 import type { SchemaText, SchemaType } from "../../schemas/schema-format.ts";
 import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { subjectName } from "../../schemas/subject-names.ts";
@@ -9,9 +14,12 @@ import { readText } from "../files/read-file.ts";
 import type { Options } from "../specs/command-spec.ts";
 import { givenOf } from "../specs/option.ts";
 import type { produce } from "../specs/record.ts";
-import { usageProblem } from "../terminal/problem.ts";
+import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Encoder } from "./types.ts";
+
+/** The newest versions of a subject, whose records are copied byte for byte. Older ones are encoded again. */
+const KEPT_VERSIONS_MAX = 100;
 
 /** Encoders for keys and values. */
 export interface Encoders {
@@ -48,21 +56,61 @@ export async function withSchemas(
     const subject = subjectName("topic", { topic, part });
     const schema =
       asked === undefined
-        ? await newest(serde, subject)
+        ? await newest(serde, topic, part)
         : await askedSchema(serde, subject, asked, options["dry-run"]);
     const message = part === "value" ? options.message : undefined;
-    return schema === undefined ? undefined : (text) => encode(serde, schema, text, message);
+    if (schema === undefined) return undefined;
+    const choice = message === undefined ? {} : { message };
+    const isCopy = asked === undefined && options.format === "ndjson";
+    const kept = isCopy ? await versionsOf(serde, subject) : [schema];
+    return Object.assign((text: string) => encodeJson(schema, text, choice), {
+      keeps: (bytes: Buffer, json: string) => decodedWith(kept, bytes) === json,
+    });
   };
   return { key: await encoderOf("key"), value: await encoderOf("value") };
 }
 
-/** The newest schema of a subject; `undefined` if there is no such subject. */
-async function newest(serde: SchemaSerde, subject: string): Promise<WritingSchema | undefined> {
+/** The newest schema of a topic's keys or values; `undefined` if they have none. */
+async function newest(
+  serde: SchemaSerde,
+  topic: string,
+  part: "key" | "value",
+): Promise<WritingSchema | undefined> {
   try {
-    return await serde.writingSchema(subject);
+    const text = await newestSchemaOf(serde.client, topic, part);
+    return text && { id: text.id, schema: await serde.parse(text), text };
   } catch (thrown) {
-    if (thrown instanceof RegistryRefusal && thrown.status === 404) return undefined;
-    throw thrown;
+    if (!isRegistryProblem(thrown)) throw thrown;
+    const { code, message, exitCode } = problemOf(thrown);
+    throw new Problem(code, `nothing was written, because ${message}`, {
+      remedy: `${topic} may have a schema; if it has none, write without the registry: --registry ''`,
+      exitCode,
+      cause: thrown,
+    });
+  }
+}
+
+async function versionsOf(serde: SchemaSerde, subject: string): Promise<WritingSchema[]> {
+  const schemas: WritingSchema[] = [];
+  for (const version of (await serde.client.versions(subject)).slice(-KEPT_VERSIONS_MAX)) {
+    schemas.push(await serde.writingSchema(subject, version));
+  }
+  return schemas;
+}
+
+/** The JSON of a message that has the id of one of these schemas, and fits it. The id may be of another registry. */
+function decodedWith(schemas: readonly WritingSchema[], bytes: Buffer): string | undefined {
+  try {
+    const { schema: name, payload } = readFrame(bytes, undefined);
+    const schema = schemas.find(({ id }) => "id" in name && id === name.id)?.schema;
+    if (schema === undefined) return undefined;
+    const { indexes, rest } =
+      schema.schemaType === "PROTOBUF"
+        ? readMessageIndexes(payload)
+        : { indexes: undefined, rest: payload };
+    return JSON.stringify(jsonForm(schema.decode(rest, indexes)));
+  } catch {
+    return undefined;
   }
 }
 
@@ -96,26 +144,4 @@ function guessed(schema: string): SchemaType {
   if (!/^\s*["{[]/.test(schema)) return "PROTOBUF";
   const isAvro = /"type"\s*:\s*"(?:record|enum|fixed)"|^\s*"/.test(schema);
   return isAvro ? "AVRO" : "JSON";
-}
-
-/** Encodes JSON. Plain text is accepted too where the schema is for text, such as a key. */
-function encode(
-  serde: SchemaSerde,
-  schema: WritingSchema,
-  text: string,
-  message: string | undefined,
-): Buffer {
-  let problem: unknown;
-  try {
-    return serde.encode(schema, parseExactJson(text), message);
-  } catch (thrown) {
-    problem = thrown;
-  }
-  try {
-    return serde.encode(schema, text, message);
-  } catch {
-    throw problem instanceof SyntaxError
-      ? new Error(`this is not JSON: ${problem.message}`)
-      : problem;
-  }
 }

@@ -1,6 +1,7 @@
 import { parseExactJson } from "../../core/exact-json.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../parsing/nearest-word.ts";
+import type { SchemaLabel } from "../../console/shared/schema-api.ts";
 
 /** The result of decoding a key or a value. */
 export interface Decoded {
@@ -8,12 +9,31 @@ export interface Decoded {
   readonly text: string;
   /** For JSON: a number, text, or any JSON. */
   readonly json: unknown;
+  /** The schema, if a registry has decoded the bytes. */
+  readonly schema?: SchemaLabel;
 }
 
 /** Decodes bytes; throws an error that explains why they are invalid. */
 export type Decoder = (bytes: Buffer) => Decoded;
+
+/** The schema that a decoder finds for a key or value. */
+export function schemaOf(
+  bytes: Buffer | null,
+  decoder: Decoder | undefined,
+): SchemaLabel | undefined {
+  try {
+    return bytes === null ? undefined : decoder?.(bytes).schema;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Encodes text as bytes; throws an error that explains why it is invalid. */
-export type Encoder = (text: string) => Buffer;
+export interface Encoder {
+  (text: string): Buffer;
+  /** Only for a schema: whether bytes from elsewhere can stay as they are, because they mean this JSON here too. */
+  readonly keeps?: (bytes: Buffer, json: string) => boolean;
+}
 
 interface NumberType {
   readonly size: number;

@@ -3,6 +3,7 @@ import { usageProblem } from "../terminal/problem.ts";
 import type { AclRow } from "../shapes/security.ts";
 import { ACL_OPERATIONS } from "../parsing/choices.ts";
 import { nearest } from "../parsing/nearest-word.ts";
+import { ACL_ROLES } from "../../console/shared/acl-roles.ts";
 
 export type AclOperationWord = NewAcl["operation"];
 export type AclResourceWord = NewAcl["resourceType"];
@@ -115,17 +116,9 @@ export function principalOf(text: string): string {
   return text.includes(":") ? text : `User:${text}`;
 }
 
-/** The operations that `producer` and `consumer` stand for, by type of resource, as in kafka-acls. */
 const roles: Readonly<
   Record<string, Readonly<Partial<Record<AclResourceWord, readonly AclOperationWord[]>>>>
-> = {
-  producer: {
-    topic: ["write", "describe", "create"],
-    transactionalId: ["write", "describe"],
-    cluster: ["idempotentWrite"],
-  },
-  consumer: { topic: ["read", "describe"], group: ["read"] },
-};
+> = ACL_ROLES;
 
 /** The operations of a list such as `read,describe` or `consumer`, for one type of resource. */
 export function operationsFor(

@@ -1,7 +1,7 @@
 import type { AnyGroupDescription } from "../../client/admin/describe-groups.ts";
 import { listGroups } from "../../client/admin/groups.ts";
 import type { GroupType } from "../../client/admin/names/group-types.ts";
-import { groupLagOf, type GroupLag } from "../../client/admin/lag.ts";
+import { groupLagOf, type GroupLag, type GroupPartitionLag } from "../../client/admin/lag.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { namesMatching, notFound } from "../parsing/name-patterns.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -47,6 +47,20 @@ export async function groupsWithLag(
     groups.push({ description, lag: value });
   }
   return groups;
+}
+
+/** The sum of the lags; null if the end of a partition is unknown, or if the group has no offset in any of them. */
+export function totalLag(
+  partitions: readonly Pick<GroupPartitionLag, "committed" | "lag">[],
+): number | null {
+  const counted = partitions.filter(({ committed }) => committed !== null);
+  if (counted.length === 0) return partitions.length === 0 ? 0 : null;
+  let sum = 0;
+  for (const { lag } of counted) {
+    if (lag === null) return null;
+    sum += lag;
+  }
+  return sum;
 }
 
 /** Refuses groups of other types than a command is for. */

@@ -1,17 +1,41 @@
 import { listTopics } from "../../client/admin/describe-topics.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
-import { usageProblem, type Problem } from "../terminal/problem.ts";
-import { namesMatching, notFound, parsePartitions } from "../parsing/name-patterns.ts";
+import { isInternalTopic } from "../../console/shared/internal-topics.ts";
+import { ExitCode } from "../terminal/exit-code.ts";
+import { Problem, usageProblem } from "../terminal/problem.ts";
+import { matching, namesMatching, notFound, parsePartitions } from "../parsing/name-patterns.ts";
 
-/** The topic names of a command: the arguments, or with `--regex` all names that match them. */
+/** The topic names of a command: the arguments, or with `--regex` the names that match them. */
 export async function topicNames(
   cluster: Cluster,
   args: readonly string[],
-  options: { readonly regex: boolean },
+  options: { readonly regex: boolean; readonly internal: boolean },
 ): Promise<readonly string[]> {
   if (!options.regex) return args;
-  return namesMatching("topic", args, await allTopicNames(cluster));
+  const found = await matchingTopics(cluster, args, options);
+  if (found.length > 0) return found;
+  const [internal] = namesMatching("topic", args, await allTopicNames(cluster));
+  throw new Problem(
+    "MLD3010",
+    `only internal topics match ${args.join(" or ")}, such as ${internal}`,
+    {
+      exitCode: ExitCode.notFound,
+      remedy: "add --internal if you mean them",
+    },
+  );
+}
+
+/** The names that match patterns. An internal topic needs `internal` or its exact name, so that `.*` cannot destroy it. */
+export async function matchingTopics(
+  cluster: Cluster,
+  patterns: readonly string[],
+  { internal }: { readonly internal: boolean },
+): Promise<string[]> {
+  const topics = await listTopics(cluster, { includeInternal: true });
+  return matching(topics, patterns, ({ name }) => name)
+    .filter((topic) => internal || !isInternalTopic(topic) || patterns.includes(topic.name))
+    .map(({ name }) => name);
 }
 
 export async function allTopicNames(cluster: Cluster): Promise<string[]> {

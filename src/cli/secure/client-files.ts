@@ -21,7 +21,7 @@ export interface ClientFiles {
   readonly bootstrap: string;
 }
 
-/** Writes the properties of a user's client, for Java and `--command-config`, and an example for Node. */
+/** Writes the properties of a user's client, for Java and `--command-config`, and the files for other clients. */
 export function writeClientFiles(
   folder: SecureFolder,
   { user, password, bootstrap }: ClientFiles,
@@ -36,13 +36,91 @@ ssl.truststore.type=PEM
 ssl.truststore.location=${folder.authority}
 sasl.mechanism=${MECHANISM}
 sasl.jaas.config=${login} username="${user}" password="${password}";
+${registryLines(folder)}`,
+  );
+  writeOtherClients(folder, { user, password, bootstrap });
+}
+
+function registryLines(folder: SecureFolder): string {
+  return `# A schema registry gets the same login. Name it with --registry, or here:
+# schema.registry.url=http://localhost:8081
+basic.auth.credentials.source=SASL_INHERIT
+schema.registry.ssl.truststore.type=PEM
+schema.registry.ssl.truststore.location=${folder.authority}
+`;
+}
+
+/** Writes the files that a user's client lacks, with the login of its properties. */
+export function completeClientFiles(folder: SecureFolder, user: string): void {
+  const password = passwordOf(folder, user);
+  const bootstrap = bootstrapOf(folder);
+  if (password === undefined || bootstrap === undefined) return;
+  writeOtherClients(
+    folder,
+    { user, password, bootstrap },
+    (name) => !existsSync(join(folder.path, name)),
+  );
+}
+
+/** What the files of a user are for, as lines of a summary. */
+export function clientFileNames(user: string): readonly (readonly [file: string, about: string])[] {
+  return [
+    [
+      `${user}.properties`,
+      `client of ${user}, with its password: Java, and moldau --command-config`,
+    ],
+    [`${user}.conf`, "kcat -F, and other clients of librdkafka"],
+    [`${user}-client.py`, "Python"],
+    [`${user}.mjs`, "Node"],
+  ];
+}
+
+function writeOtherClients(
+  folder: SecureFolder,
+  { user, password, bootstrap }: ClientFiles,
+  isWanted: (name: string) => boolean = () => true,
+): void {
+  const write = (name: string, text: string): void => {
+    if (isWanted(name)) folder.write(name, text);
+  };
+  const librdkafka = Object.entries({
+    "bootstrap.servers": bootstrap,
+    "security.protocol": "SASL_SSL",
+    "ssl.ca.location": folder.authority,
+    "sasl.mechanism": MECHANISM,
+    "sasl.username": user,
+    "sasl.password": password,
+  });
+  write(
+    `${user}.conf`,
+    `# Client of ${user} for librdkafka: kcat -F ${user}.conf -L
+${librdkafka.map(([name, value]) => `${name}=${value}\n`).join("")}`,
+  );
+  write(
+    `${user}-client.py`,
+    `# Client of ${user}. Run it after pip install confluent-kafka: python ${user}-client.py
+from confluent_kafka.admin import AdminClient
+
+# Producer(config) and Consumer({**config, "group.id": "…"}) take the same settings.
+config = {
+${librdkafka.map(([name, value]) => `    "${name}": ${JSON.stringify(value)},\n`).join("")}}
+# For SchemaRegistryClient, after moldau start --schema-registry on.
+registry_config = {
+    "url": "http://localhost:8081",
+    "basic.auth.user.info": ${JSON.stringify(`${user}:${password}`)},
+}
+
+if __name__ == "__main__":
+    admin = AdminClient(config)
+    print(sorted(admin.list_topics(timeout=10).topics))
 `,
   );
-  folder.write(
+  write(
     `${user}.mjs`,
     `// Client of ${user}. Run it in a project with the package moldau: node ${user}.mjs
 import { readFileSync } from "node:fs";
 import { connect } from "moldau/client";
+import { join } from "node:path";
 
 const kafka = await connect(${JSON.stringify(bootstrap)}, {
   tls: { ca: readFileSync(new URL("./authority.pem", import.meta.url), "utf8") },

@@ -20,7 +20,7 @@ export const groupDescriptionShape = shape("GroupDescription", "one group in det
   assignor: text("strategy that assigns the partitions; empty if unknown"),
   coordinator: text("host:port of the coordinator"),
   coordinatorId: integer("broker id of the coordinator"),
-  lag: integer("uncommitted records of all partitions"),
+  lag: nullable(integer("uncommitted records of all partitions; null if unknown")),
   members: list(
     object(
       {
@@ -80,7 +80,7 @@ export const lagShape = shape("Lag", "the lag of one group, topic or partition",
   members: nullable(integer("number of members that read it")),
   committed: nullable(integer("committed offset, with --by partition")),
   end: nullable(integer("end of the log, with --by partition")),
-  lag: integer("uncommitted records"),
+  lag: nullable(integer("uncommitted records; null if unknown")),
   rate: nullable(integer("change of the lag in records per second; null the first time")),
 });
 

@@ -50,8 +50,9 @@ export const topicDescriptionShape = shape("TopicDescription", "one topic in det
       },
       "",
     ),
-    "changed settings",
+    "changed settings; empty with configsError",
   ),
+  configsError: nullable(text("why the settings are unknown")),
 });
 
 export const offsetShape = shape("TopicOffsets", "first and end offset of one partition", {

@@ -3,6 +3,7 @@ import { SCHEMA_TYPES } from "../../schemas/schema-format.ts";
 import { command, type ArgumentSpec } from "./command-spec.ts";
 import { choice, flag, texts, whole } from "./option.ts";
 import { changeOptions, connectionOptions, outputOptions, shownRegistry } from "./common.ts";
+import { OUTPUT_FORMATS } from "../parsing/choices.ts";
 
 const changeShape = async () => (await import("../shapes/change.ts")).changeShape;
 const shapes = () => import("../shapes/schema.ts");
@@ -36,8 +37,23 @@ export const schemaShow = command({
   name: "schema show",
   about: "Print the schema of a subject",
   args: [subject],
-  options: { version, ...outputOptions, ...registryOptions },
-  examples: [["moldau schema show orders-value --version 1", "the first version"]],
+  options: {
+    version,
+    ...outputOptions,
+    output: choice({
+      short: "o",
+      takes: "format",
+      of: ["raw", ...OUTPUT_FORMATS],
+      about:
+        "raw: the schema alone (default, also in a pipe); json, ndjson, yaml or csv: with version and id",
+      section: "output",
+    }),
+    ...registryOptions,
+  },
+  examples: [
+    ["moldau schema show orders-value > order.avsc", "save the newest version"],
+    ["moldau schema show orders-value --version 1 -o json", "the first version, with its id"],
+  ],
   shape: async () => (await shapes()).schemaShape,
 });
 

@@ -19,6 +19,7 @@ const topicNames: ArgumentSpec = {
   completes: "topics",
 };
 const regex = regexOption("topic");
+const internal = flag({ about: "let --regex match internal topics too" });
 const config = pairs({
   short: "c",
   takes: "name=value",
@@ -59,7 +60,7 @@ export const topicDescribe = command({
   name: "topic describe",
   about: "Show partitions, replicas, offsets, sizes and settings of topics",
   args: [topicNames],
-  options: { regex, ...outputOptions, ...connectionOptions },
+  options: { regex, internal, ...outputOptions, ...connectionOptions },
   examples: [
     ["moldau topic describe orders", "partitions and changed settings"],
     ["moldau topic describe -r 'orders.*' -o csv", "one row per partition"],
@@ -137,6 +138,7 @@ export const topicAlter = command({
   args: [topicNames],
   options: {
     regex,
+    internal,
     partitions: whole({
       short: "p",
       takes: "count",
@@ -176,6 +178,7 @@ export const topicMove = command({
   args: [topicNames],
   options: {
     regex,
+    internal,
     to: text({ takes: "id,…", about: "the brokers to use", completes: "brokers" }),
     ...waitOptions,
     ...changeOptions,
@@ -193,6 +196,7 @@ export const topicDelete = command({
   args: [topicNames],
   options: {
     regex,
+    internal,
     "if-exists": flag({ about: "ignore topics that do not exist" }),
     ...changeOptions,
     ...outputOptions,
@@ -212,6 +216,7 @@ export const topicEmpty = command({
   args: [topicNames],
   options: {
     regex,
+    internal,
     partition: text({ takes: "number,…", about: "only these partitions" }),
     "if-exists": flag({ about: "ignore topics that do not exist" }),
     ...changeOptions,

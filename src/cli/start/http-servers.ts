@@ -21,8 +21,7 @@ export async function openHttpServers(
   const page = await startConsole({
     ...cluster,
     options,
-    // The console has no login for the registry.
-    registry: registry?.needsLogin === true ? undefined : registry?.url,
+    registry,
   });
   return {
     facts: {

@@ -192,6 +192,9 @@ function knownOf(error: MoldauError): Known {
   const { cause } = error;
   const isWrapped = error.code === "BOOTSTRAP_FAILED" && cause instanceof MoldauError;
   if (isWrapped && /^(?:SASL|TLS)_/.test(cause.code)) return knownOf(cause);
+  const status = error.code === "REGISTRY_REFUSED" && "status" in error ? error.status : undefined;
+  if (status === 401 || status === 403)
+    return { code: error.code, exitCode: ExitCode.notAuthorised };
   const isFromBroker = "errorCode" in error && error.errorCode !== undefined;
   const found = isFromBroker && error.code === "INVALID_CONFIG" ? undefined : known[error.code];
   return found ?? { code: error.code };

@@ -22,12 +22,17 @@ import type {
   FetchQuestion,
 } from "../sampling/broker-insight.ts";
 import { groupType } from "../sampling/group-sampler.ts";
-import { rowOf } from "../messages/message-row.ts";
-import { SILENT_MS, verdictOf, type FetchFacts } from "./verdict.ts";
+import { decodedRow } from "../messages/decoded-rows.ts";
+import { lagIn, sumOfLags } from "../state/group-lag.ts";
+import { ifAllowed } from "../sessions/if-allowed.ts";
+import { groupOffsets, type GroupPosition } from "./group-positions.ts";
+import { shareVerdictOf, SILENT_MS, verdictOf, type FetchFacts } from "./verdict.ts";
 
 const CALL_MAX_MS = 10_000;
 /** Partitions for which the record or the producer that blocks a group is fetched. */
 const BLOCKED_MAX = 3;
+/** Limit for the key and the value of that record. The page asks for it every two seconds. */
+const BLOCKING_BYTES_MAX = 16 * 1024;
 
 const keyOf = ({ topic, partition }: TopicPartition): string =>
   topicPartitionName(topic, partition);
@@ -36,11 +41,9 @@ const keyOf = ({ topic, partition }: TopicPartition): string =>
 export async function groupDetail(state: ConsoleState, name: string): Promise<GroupDetail> {
   const { admin } = state.kafka;
   const bounds = { timeoutMs: CALL_MAX_MS };
-  const [description, offsets] = await Promise.all([
-    admin.describeGroup(name, { ...bounds, includeTopology: true }),
-    admin.groupOffsets(name, bounds),
-  ]);
-  const committed = new Map(offsets.map((offset) => [keyOf(offset), offset.offset]));
+  const description = await admin.describeGroup(name, { ...bounds, includeTopology: true });
+  const offsets = await groupOffsets(state.kafka, description, bounds);
+  const positions = new Map(offsets.map((offset) => [keyOf(offset), offset]));
   const readers = new Map<string, MemberRow>();
   const known = await state.insight?.group(name, description.members);
   const memberRows = description.members.map((member, index) =>
@@ -49,14 +52,10 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   for (const member of memberRows) {
     for (const one of member.assignment) readers.set(keyOf(one), member);
   }
-  const partitions = new Map<string, TopicPartition>();
-  for (const { topic, partition } of offsets)
-    partitions.set(keyOf({ topic, partition }), { topic, partition });
-  for (const { assignment } of memberRows)
-    for (const one of assignment) partitions.set(keyOf(one), one);
-  const sorted = [...partitions.values()].sort((a, b) =>
-    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
-  );
+  const sorted = inOrderOfNames([
+    ...offsets,
+    ...memberRows.flatMap(({ assignment }) => assignment),
+  ]);
   const ends = await endsOf(state, sorted);
   const waitingFor = waitedFor(description, known?.waitedFor);
   const commits = sorted.map(({ topic, partition }) => known?.commitOf(topic, partition));
@@ -70,26 +69,36 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   );
   const memberMovedMs = movesOf(state, name, memberRows);
   const times = state.view.nextRecordTimes(name);
-  const partitionRows = sorted.map((partition, index) =>
-    partitionOf(state, name, description.state, {
-      of: partition,
+  const partitionRows = sorted.map((partition, index): GroupPartition => {
+    const key = keyOf(partition);
+    const position = positions.get(key);
+    const facts = { of: partition, nextRecordMs: times.get(key), ends: ends.get(key) };
+    if (facts.ends === undefined) return withoutEnds(partition, position);
+    const shown = { ...facts, ends: facts.ends };
+    if (description.type === "Share")
+      return sharedPartitionOf(state, name, memberRows, position, shown);
+    return partitionOf(state, name, description.state, {
+      ...shown,
       memberMovedMs,
       waitingFor,
-      committed: committed.get(keyOf(partition)),
-      nextRecordMs: times.get(keyOf(partition)),
-      reader: readers.get(keyOf(partition)),
+      committed: position?.offset,
+      reader: readers.get(key),
       commit: commits[index],
-      fetched: fetches?.get(keyOf(partition)),
-      ends: ends.get(keyOf(partition)) ?? { start: 0, end: 0, stable: 0 },
-    }),
+      fetched: fetches?.get(key),
+    });
+  });
+  // A share group has no lag where it has not begun.
+  const counted = partitionRows.filter(
+    (row) => row.lag !== undefined || row.endOffset === undefined,
   );
+  const lag = sumOfLags(counted.map((row) => row.lag));
   return {
     name,
     type: groupType(description.type),
     state: description.state,
     members: memberRows.length,
     topics: [...new Set(sorted.map(({ topic }) => topic))],
-    lag: partitionRows.reduce((sum, { lag }) => sum + lag, 0),
+    ...(lag === undefined ? {} : { lag }),
     ...progressOf(state.view.groupRow(name)),
     protocol: description.protocolType,
     assignor: description.assignor ?? "",
@@ -97,6 +106,58 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     memberRows,
     partitionRows: await withProducers(state, await withRecords(state, partitionRows)),
     ...(description.type === "Streams" ? { subtopologies: subtopologiesOf(description) } : {}),
+  };
+}
+
+/** Each partition once, by topic and number. */
+function inOrderOfNames(partitions: readonly TopicPartition[]): TopicPartition[] {
+  const distinct = new Map(partitions.map((one) => [keyOf(one), one]));
+  return [...distinct.values()]
+    .map(({ topic, partition }) => ({ topic, partition }))
+    .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}
+
+function withoutEnds(of: TopicPartition, position: GroupPosition | undefined): GroupPartition {
+  const text =
+    "The end of this partition is unknown: it has no leader, or you may not describe its topic.";
+  return {
+    ...of,
+    ...(position === undefined ? {} : { committed: position.offset }),
+    verdict: { kind: "unknown", text },
+  };
+}
+
+/** Several members of a share group read the same partition. */
+function sharedPartitionOf(
+  state: ConsoleState,
+  group: string,
+  members: readonly MemberRow[],
+  position: GroupPosition | undefined,
+  { of, ends, nextRecordMs }: { of: TopicPartition; ends: Ends; nextRecordMs: number | undefined },
+): GroupPartition {
+  const readers = members.filter(({ assignment }) =>
+    assignment.some(({ topic, partition }) => partition === of.partition && topic === of.topic),
+  );
+  const [reader] = readers;
+  const log = { startOffset: ends.start, endOffset: ends.end };
+  const lag = position && lagIn(log, position.offset, position.shareLag);
+  const verdict = shareVerdictOf({
+    ...log,
+    nowMs: state.kafka.cluster.platform.clock.nowMs(),
+    hasMember: reader !== undefined,
+    committed: position?.offset,
+    lag,
+    lastStableOffset: ends.stable,
+    movedMs: state.movedMs(group, of.topic, of.partition) ?? state.sinceMs,
+  });
+  return {
+    ...of,
+    ...log,
+    ...(position === undefined || lag === undefined ? {} : { committed: position.offset, lag }),
+    readers: readers.length,
+    ...(reader === undefined ? {} : { memberId: reader.memberId, clientId: reader.clientId }),
+    ...(nextRecordMs === undefined ? {} : { nextRecordMs }),
+    verdict,
   };
 }
 
@@ -176,9 +237,10 @@ async function endsOf(
     listLogBounds(kafka.cluster, partitions, { ...bounds, readCommitted: true }),
   ]);
   return new Map(
-    all.map((one, index) => {
-      const { first: start = 0, end = 0 } = one.value ?? {};
-      return [one.name, { start, end, stable: committed[index]?.value?.end ?? end }];
+    all.flatMap(({ name, value }, index) => {
+      if (value === undefined) return [];
+      const { first: start, end } = value;
+      return [[name, { start, end, stable: committed[index]?.value?.end ?? end }] as const];
     }),
   );
 }
@@ -234,7 +296,7 @@ function partitionOf(
     ...(committed === undefined ? {} : { committed }),
     startOffset: ends.start,
     endOffset: ends.end,
-    lag: Math.max(0, ends.end - Math.max(committed ?? ends.start, ends.start)),
+    lag: lagIn({ startOffset: ends.start, endOffset: ends.end }, committed),
     ...(reader === undefined ? {} : { memberId: reader.memberId, clientId: reader.clientId }),
     ...(reader === undefined || fetch === undefined || fetch === null
       ? {}
@@ -364,23 +426,22 @@ async function withProducers(
   });
 }
 
-/** Adds the record that a member fetches again and again to the verdict. */
+/** Adds the record at which the group stands to the verdict, if the user may read it. */
 async function withRecords(
-  { reader, masks }: ConsoleState,
+  state: ConsoleState,
   rows: readonly GroupPartition[],
 ): Promise<readonly GroupPartition[]> {
-  const wanted = rows.filter(({ verdict }) => verdict.kind === "same-offset").slice(0, BLOCKED_MAX);
+  const wanted = rows.filter(({ verdict }) => verdict.offset !== undefined).slice(0, BLOCKED_MAX);
   if (wanted.length === 0) return rows;
   const records = await Promise.all(
-    wanted.map(({ topic, partition, verdict: { offset = 0 } }) =>
-      reader.record(topic, partition, offset),
-    ),
+    wanted.map(async ({ topic, partition, verdict: { offset = 0 } }) => {
+      const record = await ifAllowed(state.reader.record(topic, partition, offset), undefined);
+      return record && decodedRow(state, record, BLOCKING_BYTES_MAX);
+    }),
   );
   const found = new Map(wanted.map((row, index) => [row, records[index]]));
   return rows.map((row) => {
     const record = found.get(row);
-    return record === undefined
-      ? row
-      : { ...row, verdict: { ...row.verdict, record: rowOf(record, masks) } };
+    return record === undefined ? row : { ...row, verdict: { ...row.verdict, record } };
   });
 }

@@ -87,13 +87,42 @@ export function verdictOf(facts: ReadingFacts): Verdict {
   }
   if (fetch === undefined) {
     const text =
-      "The committed offset has not changed for a while. This broker does not report whether the member fetches.";
+      "The committed offset has not changed for a while. This console cannot see whether the member fetches.";
     return { kind: "unknown", text };
   }
   return {
     kind: "unknown",
     text: "The committed offset has not changed for a while, and the broker sees no reason for it.",
   };
+}
+
+/** Facts about a partition that a share group reads. */
+export type SharingFacts = Pick<
+  ReadingFacts,
+  "nowMs" | "hasMember" | "committed" | "startOffset" | "endOffset" | "lastStableOffset" | "movedMs"
+> & { readonly lag: number | undefined };
+
+/** Why a share group makes progress in a partition, or why not. Its members commit nothing, and their fetches name no offset. */
+export function shareVerdictOf(facts: SharingFacts): Verdict {
+  const { committed, lag, lastStableOffset, endOffset } = facts;
+  if (committed === undefined || lag === undefined) {
+    return { kind: "unknown", text: "The group has not begun to read this partition." };
+  }
+  if (lag === 0) return { kind: "well", text: "All records are acknowledged." };
+  if (!facts.hasMember) {
+    const text = "No member of the group reads this partition: start a share consumer.";
+    return { kind: "no-member", text };
+  }
+  if (facts.nowMs - facts.movedMs < COMMITLESS_MS) {
+    return { kind: "catching-up", text: "The group is working, but has not reached the end yet." };
+  }
+  const offset = Math.max(committed, facts.startOffset);
+  if (lastStableOffset < endOffset && offset >= lastStableOffset) {
+    const text = `An open transaction blocks all records from offset ${lastStableOffset} on.`;
+    return { kind: "open-transaction", text };
+  }
+  const text = `The members have not finished the record at offset ${offset}: they are still working on it, release it, or hang.`;
+  return { kind: "never-acknowledges", offset, text };
 }
 
 /** The verdict from the fetches of the member, or `undefined` if they show no problem. */

@@ -97,9 +97,9 @@ export class EventStream extends TextStream {
     this.#onEnd = onEnd;
   }
 
-  /** Sends an event; see {@link TextStream.write}. */
-  async send(kind: string, data: unknown): Promise<void> {
-    await this.write(eventText(kind, data));
+  /** Sends an event; see {@link TextStream.write}. A browser that reconnects sends the last `id` that it got. */
+  async send(kind: string, data: unknown, id?: string): Promise<void> {
+    await this.write(`${id === undefined ? "" : `id: ${id}\n`}${eventText(kind, data)}`);
   }
 
   /** The response with the events that `run` sends. If `run` fails, a `problem` event is the last one. */

@@ -1,5 +1,6 @@
 import { MoldauError, messageOf } from "../../core/errors.ts";
 import type { Problem } from "../shared/api.ts";
+import { RegistryRefusal } from "../../schemas/registry-client.ts";
 
 type Status = 400 | 401 | 403 | 404 | 409 | 413 | 429 | 500 | 503;
 
@@ -16,6 +17,7 @@ const statuses: Readonly<Record<string, Status>> = {
   GROUP_ID_NOT_FOUND: 404,
   CONNECTOR_NOT_FOUND: 404,
   SCHEMA_NOT_FOUND: 404,
+  REGISTRY_UNAVAILABLE: 503,
   TOPIC_ALREADY_EXISTS: 409,
   NOTE_CHANGED: 409,
   NON_EMPTY_GROUP: 409,
@@ -36,5 +38,9 @@ export function problemOf(error: unknown): {
   // The body has the code as a field of its own.
   const message = error.message.replace(` (${code})`, "");
   const body = { code, message, ...(remedy === undefined ? {} : { remedy }) };
+  // Not 401, which would end the session at the console.
+  if (error instanceof RegistryRefusal && [401, 403].includes(error.status)) {
+    return { status: 403, body };
+  }
   return { status: statuses[code] ?? (retriable ? 503 : 400), body };
 }

@@ -148,12 +148,13 @@ export class MessageReader {
       .filter((one) => one.leader !== null && isRead(one.partition))
       .map((one) => ({ topic, partition: one.partition }));
     const found = await listLogBounds(this.#kafka.cluster, partitions, { timeoutMs: CALL_MAX_MS });
-    return new Map(
-      found.map((one) => [
-        one.partition,
-        { start: one.value?.first ?? 0, end: one.value?.end ?? 0 },
-      ]),
+    // A partition whose offsets are unknown is left out like one without a leader: it is not empty.
+    const known = found.flatMap(({ partition: index, value }) =>
+      value === undefined ? [] : [[index, { start: value.first, end: value.end }] as const],
     );
+    const error = found[0]?.error;
+    if (known.length === 0 && error !== undefined) throw error;
+    return new Map(known);
   }
 
   /** The record at an offset, or `undefined` if the offset has none or it was deleted. */

@@ -24,7 +24,14 @@ export function payloadOf(bytes: Buffer | null, bytesMax: number): Payload {
   if (text === undefined) {
     return { kind: "binary", text: head.toString("base64"), ...facts };
   }
-  return { kind: looksLikeJson(text, isCut) ? "json" : "text", text, ...facts };
+  // The decoder has left it out.
+  const mark = head[0] === 0xef && head[1] === 0xbb && head[2] === 0xbf;
+  return {
+    kind: looksLikeJson(text, isCut) ? "json" : "text",
+    text,
+    ...facts,
+    ...(mark ? { hasByteOrderMark: true as const } : {}),
+  };
 }
 
 /** Moves the end back to the start of a UTF-8 character, so that the cut does not split one. */

@@ -1,44 +1,64 @@
+import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { RecordMetadata } from "../../client/producer/records/producer-record.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import { newUuid } from "../../platform/uuid-v4.ts";
 import type { Produced, ProduceProgress, ProduceRequest } from "../shared/api.ts";
 import { BadRequest, list, numberIn, object, text, wholeIn } from "../http/request.ts";
+import { schemaHeaderOf } from "../../schemas/wire-format.ts";
+import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
+import { encodeJson, isRegistryProblem } from "../schemas/topic-schema.ts";
+import type { SchemaChoice } from "../shared/schema-api.ts";
 
 const REPEAT_MAX = 1_000_000;
 const RATE_MAX = 100_000;
 const PROGRESS_EVERY_MS = 250;
-const PARTITION_MAX = 2 ** 31 - 1;
+const INT32_MAX = 2 ** 31 - 1;
+const PLACEHOLDERS = /\{\{(i|uuid|now)\}\}/g;
 
-/** Returns the bytes of the message with this index. */
-type Maker = (index: number) => Buffer | null;
+/** Makes the keys or the values. */
+interface Maker {
+  /** The bytes for the message with this index. */
+  readonly make: (index: number) => Buffer | null;
+  /** The header that would name another schema than the one in these bytes. */
+  readonly outdatedHeader?: string;
+}
+
+/** Where messages go. */
+interface Target {
+  readonly kafka: Kafka;
+  readonly schemas: ConsoleSchemas | undefined;
+}
 
 /**
  * Writes one message, or many from a template. If the signal is aborted, it stops and resolves with the messages written
  * so far. `onProgress` is called a few times per second.
  */
 export async function produce(
-  kafka: Kafka,
+  target: Target,
   topic: string,
   request: ProduceRequest,
   signal: AbortSignal,
   onProgress?: (progress: ProduceProgress) => Promise<void>,
 ): Promise<Produced> {
+  const { kafka } = target;
   const { clock } = kafka.cluster.platform;
-  const makeKey = makerOf(kafka, request.key, "The key");
-  const makeValue = makerOf(kafka, request.value, "The value");
-  const headers = headersOf(request.headers);
+  const keys = await makerOf(target, topic, "key", request);
+  const values = await makerOf(target, topic, "value", request);
+  const headers = headersOf(request.headers).filter(
+    ([name]) => name !== keys.outdatedHeader && name !== values.outdatedHeader,
+  );
   const partition =
     request.partition === undefined
       ? {}
-      : { partition: wholeIn(request.partition, 0, PARTITION_MAX, "The partition") };
+      : { partition: wholeIn(request.partition, 0, INT32_MAX, "The partition") };
   const { count, perSecond } = repetitionOf(request);
   const writer = new TopicWriter({ producer: kafka.producer(), topic, clock, perSecond, signal });
   let last: RecordMetadata | undefined;
   try {
     let progressMs = clock.monotonicMs();
     for (let index = 0; index < count && writer.error === undefined; index++) {
-      const record = { key: makeKey(index), value: makeValue(index), headers, ...partition };
+      const record = { key: keys.make(index), value: values.make(index), headers, ...partition };
       if (!(await writer.write(record))) break;
       const nowMs = clock.monotonicMs();
       if (onProgress === undefined || nowMs - progressMs < PROGRESS_EVERY_MS) continue;
@@ -61,17 +81,73 @@ function repetitionOf({ repeat }: ProduceRequest): { count: number; perSecond: n
   };
 }
 
-function makerOf(kafka: Kafka, content: unknown, what: string): Maker {
-  const bytes = bytesOf(content, what);
-  if (typeof content !== "string" || !/\{\{(?:i|uuid|now)\}\}/.test(content)) return () => bytes;
+async function makerOf(
+  { kafka, schemas }: Target,
+  topic: string,
+  part: "key" | "value",
+  request: ProduceRequest,
+): Promise<Maker> {
+  const content = request[part];
+  const bytes = bytesOf(content, `The ${part}`);
+  if (typeof content !== "string") return { make: () => bytes };
+  const encode = await encoderOf(schemas, topic, part, choiceOf(request[`${part}Schema`]));
   const { clock, random } = kafka.cluster.platform;
-  return (index) =>
-    Buffer.from(
-      content.replaceAll(/\{\{(i|uuid|now)\}\}/g, (_all, name: string) => {
-        if (name === "i") return String(index);
-        return name === "uuid" ? newUuid(random) : new Date(clock.nowMs()).toISOString();
-      }),
-    );
+  const filled = (index: number): string =>
+    content.replaceAll(PLACEHOLDERS, (_all, name: string) => {
+      if (name === "i") return String(index);
+      return name === "uuid" ? newUuid(random) : new Date(clock.nowMs()).toISOString();
+    });
+  const write = encode ?? ((written: string) => Buffer.from(written));
+  const isFixed = request.placeholders === false || content.search(PLACEHOLDERS) < 0;
+  const fixed = isFixed ? write(content) : undefined;
+  return {
+    make: (index) => fixed ?? write(filled(index)),
+    ...(encode === undefined ? {} : { outdatedHeader: schemaHeaderOf(part) }),
+  };
+}
+
+/** Encodes JSON with the chosen schema, by default the topic's; `undefined` if the text is written as it is. */
+async function encoderOf(
+  schemas: ConsoleSchemas | undefined,
+  topic: string,
+  part: "key" | "value",
+  choice: SchemaChoice | null | undefined,
+): Promise<((json: string) => Buffer) | undefined> {
+  if (choice === null) return undefined;
+  if (schemas === undefined) {
+    if (choice === undefined) return undefined;
+    throw new BadRequest("The console has no schema registry.");
+  }
+  const schema = await schemas.forWriting(topic, part, choice?.id).catch((thrown: unknown) => {
+    if (!isRegistryProblem(thrown)) throw thrown;
+    throw new MoldauError(`Nothing was written, because ${thrown.message}.`, {
+      code: "REGISTRY_UNAVAILABLE",
+      remedy: `The ${part}s of ${topic} may have a schema. If they have none, choose Text ("${part}Schema": null).`,
+      cause: thrown,
+    });
+  });
+  if (schema === undefined) return undefined;
+  return (json) => {
+    try {
+      return encodeJson(schema, json, choice);
+    } catch (thrown) {
+      const message = `The ${part} does not fit its schema: ${messageOf(thrown)}`;
+      throw new MoldauError(message, { code: "SCHEMA_MISMATCH", cause: thrown });
+    }
+  };
+}
+
+function choiceOf(given: unknown): SchemaChoice | null | undefined {
+  if (given === null || given === undefined) return given;
+  const { id, message, messageIndexes } = object(given, "The schema");
+  const indexOf = (index: unknown): number => wholeIn(index, 0, INT32_MAX, "A message index");
+  return {
+    id: wholeIn(id, 0, INT32_MAX, "The id of the schema"),
+    ...(message === undefined ? {} : { message: text(message, "The message type") }),
+    ...(messageIndexes === undefined
+      ? {}
+      : { messageIndexes: list(messageIndexes, '"messageIndexes"').map(indexOf) }),
+  };
 }
 
 /** Bytes of a string, of {"base64": …} or null. */

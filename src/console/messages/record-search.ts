@@ -6,6 +6,7 @@ import type { Masks, RecordContent } from "./masks.ts";
 import type { RawRecord } from "./message-row.ts";
 import { TextPattern } from "./text-pattern.ts";
 import { Turns } from "./turns.ts";
+import { isRegistryProblem } from "../schemas/topic-schema.ts";
 
 /**
  * Schemas that a search looks up in vain. After that it asks the registry for no others: bytes of another format may
@@ -16,8 +17,15 @@ const MISSING_MAX = 20;
 export interface MessageSearch {
   /** Text that the key, the value or a header contains, ignoring case. Empty matches all records. */
   readonly search: string;
-  /** The exact key. */
+  /** The exact key; with a schema, the key as pages show it. */
   readonly key?: Buffer | undefined;
+}
+
+interface PartWithSchema {
+  readonly record: RawRecord;
+  readonly part: "key" | "value";
+  readonly bytes: Buffer;
+  readonly schema: MessageSchema | "not loaded";
 }
 
 /**
@@ -48,7 +56,12 @@ export class RecordSearch {
    * @throws SchemaProblem if the registry does not answer
    */
   matches(record: RawRecord): boolean | Promise<boolean> {
-    if (this.#key !== undefined && !this.#hasKey(record, this.#key)) return false;
+    const hasKey = this.#key === undefined || this.#hasKey(record, this.#key);
+    if (typeof hasKey === "boolean") return hasKey && this.#hasText(record);
+    return hasKey.then((has) => has && this.#hasText(record));
+  }
+
+  #hasText(record: RawRecord): boolean | Promise<boolean> {
     const pattern = this.#pattern;
     if (pattern === undefined || this.#isInHeaders(record, pattern)) return true;
     const inKey = this.#isInPart(record, "key", pattern);
@@ -70,9 +83,16 @@ export class RecordSearch {
     return found;
   }
 
-  #hasKey(record: RawRecord, key: Buffer): boolean {
-    // Most records do not match, and are not parsed.
-    if (record.key?.equals(key) !== true) return false;
+  #hasKey(record: RawRecord, key: Buffer): boolean | Promise<boolean> {
+    const bytes = record.key;
+    if (bytes === null) return false;
+    if (!bytes.equals(key)) {
+      const schema = this.#texts?.schemaOf(record, "key", bytes);
+      if (schema === undefined || this.#isGivenUp(schema)) return false;
+      const wanted = key.toString("utf8");
+      const isKey = (json: string): boolean => json === wanted || json === JSON.stringify(wanted);
+      return this.#testDecoded({ record, part: "key", bytes, schema }, isKey, () => false);
+    }
     const mask = this.#masks?.of(record.topic);
     return mask === undefined || mask.contentOf(record).key?.equals(key) === true;
   }
@@ -97,15 +117,27 @@ export class RecordSearch {
       return this.#isInBytes(record, part, bytes, pattern);
     }
     if (schema !== "not loaded" && !mayBeIn(schema, bytes, pattern)) return false;
+    return this.#testDecoded(
+      { record, part, bytes, schema },
+      (json) => pattern.isInJson(json),
+      () => this.#isInBytes(record, part, bytes, pattern),
+    );
+  }
+
+  /** Tests the JSON of a key or value; `otherwise` decides if its bytes do not fit a schema. */
+  #testDecoded(
+    { record, part, bytes, schema }: PartWithSchema,
+    test: (json: string) => boolean,
+    otherwise: () => boolean,
+  ): boolean | Promise<boolean> {
     const fallback = (thrown: unknown): boolean => {
-      if (!(thrown instanceof SchemaProblem) || thrown.retriable) throw thrown;
+      if (!(thrown instanceof SchemaProblem) || isRegistryProblem(thrown)) throw thrown;
       if (schema === "not loaded") this.#missing++;
-      return this.#isInBytes(record, part, bytes, pattern);
+      return otherwise();
     };
     try {
-      const text = texts.textOf(record, part, bytes);
-      if (typeof text === "string") return pattern.isInJson(text);
-      return text.then((loaded) => pattern.isInJson(loaded), fallback);
+      const text = this.#texts?.textOf(record, part, bytes) ?? "";
+      return typeof text === "string" ? test(text) : text.then(test, fallback);
     } catch (thrown) {
       return fallback(thrown);
     }

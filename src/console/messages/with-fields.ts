@@ -29,15 +29,14 @@ export function withFields(
 
 function cut(payload: Payload, bytesMax: number): Payload {
   const { kind, text, bytes, decoded } = payload;
-  if (kind === "null" || bytes <= bytesMax) return payload;
+  const isLong = decoded !== undefined && decoded.text.length > bytesMax;
+  if (kind === "null" || (bytes <= bytesMax && !isLong)) return payload;
   const whole = Buffer.from(text, kind === "binary" ? "base64" : "utf8");
   return {
     ...payload,
     ...payloadOf(whole, bytesMax),
     kind,
     bytes,
-    ...(decoded === undefined || decoded.text.length <= bytesMax
-      ? {}
-      : { decoded: { text: decoded.text.slice(0, bytesMax), isCut: true } }),
+    ...(isLong ? { decoded: { text: decoded.text.slice(0, bytesMax), isCut: true } } : {}),
   };
 }

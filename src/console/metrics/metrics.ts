@@ -9,7 +9,7 @@ import type {
 } from "../sampling/broker-insight.ts";
 import type { PartitionSample } from "../sampling/cluster-sample.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { lagIn, offsetsOf, partitionIn, topicsOf } from "../state/group-lag.ts";
+import { lagAt, offsetsOf, partitionIn, topicsOf } from "../state/group-lag.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { RECENT_MS } from "../state/record-times.ts";
 import { clientMetricLines } from "./client-metric-lines.ts";
@@ -216,7 +216,7 @@ export function* metricLines(
   yield clusterFamilies.up.line([], state.live.isAnswered ? 1 : 0);
   yield* topicLines(state);
   yield* groupLines(state);
-  yield* brokerLines(brokers);
+  yield* brokerLines(brokers.filter(({ isFenced }) => isFenced !== true));
   const { insight, observed } = state;
   if (insight === undefined || observed === undefined) return;
   const families = familiesOf(insight);
@@ -240,13 +240,19 @@ function* topicLines({ view }: ConsoleState): Generator<string, void, undefined>
   for (const [family, valueOf] of figures) {
     yield family.head;
     for (const { name, partitions } of view.sample.topics) {
-      for (const one of partitions) yield family.line([name, one.partition], valueOf(one));
+      for (const one of partitions) {
+        const isKnown = one.isUnknown !== true || family === inSync;
+        if (isKnown) yield family.line([name, one.partition], valueOf(one));
+      }
     }
   }
   yield size.head;
-  for (const row of view.topicRows) yield size.line([row.name], row.sizeBytes);
+  for (const { name, sizeBytes } of view.topicRows) {
+    if (sizeBytes !== undefined) yield size.line([name], sizeBytes);
+  }
   yield topicLag.head;
-  for (const row of view.topicRows) yield topicLag.line([row.name], row.lag);
+  for (const { name, lag } of view.topicRows)
+    if (lag !== undefined) yield topicLag.line([name], lag);
 }
 
 function* groupLines({ view }: ConsoleState): Generator<string, void, undefined> {
@@ -266,8 +272,8 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
     for (const topic of topicsOf(group)) {
       for (const [partition, offset] of offsetsOf(group, topic)) {
         const one = partitionIn(byName.get(topic), partition);
-        if (one === undefined) continue;
-        yield groupLag.line([group.name, topic, partition], lagIn(one, offset));
+        const lag = one && lagAt(group, topic, one, offset);
+        if (lag !== undefined) yield groupLag.line([group.name, topic, partition], lag);
       }
     }
   }
@@ -277,9 +283,9 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
     for (const topic of topicsOf(group)) {
       for (const [partition, offset] of offsetsOf(group, topic)) {
         const one = partitionIn(byName.get(topic), partition);
-        if (one === undefined) continue;
-        const hasLag = lagIn(one, offset) > 0;
-        const ms = hasLag ? times.get(topicPartitionName(topic, partition)) : view.sample.atMs;
+        const lag = one && lagAt(group, topic, one, offset);
+        if (lag === undefined) continue;
+        const ms = lag > 0 ? times.get(topicPartitionName(topic, partition)) : view.sample.atMs;
         // Unknown for the first seconds.
         if (ms === undefined) continue;
         const ageMs = view.sample.atMs - ms;
@@ -288,12 +294,15 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
       }
     }
   }
+  const known = view.groupRows.filter(({ lag }) => lag !== undefined);
   yield late.head;
-  for (const row of view.groupRows) yield late.line([row.name], row.isLate ? 1 : 0);
+  for (const row of known) yield late.line([row.name], row.isLate ? 1 : 0);
   yield members.head;
-  for (const group of groups) yield members.line([group.name], group.members);
+  for (const row of view.groupRows) {
+    if (row.members !== undefined) yield members.line([row.name], row.members);
+  }
   yield stuck.head;
-  for (const row of view.groupRows) yield stuck.line([row.name], row.isStuck ? 1 : 0);
+  for (const row of known) yield stuck.line([row.name], row.isStuck ? 1 : 0);
 }
 
 function* brokerLines(brokers: readonly BrokerInfo[]): Generator<string, void, undefined> {

@@ -64,10 +64,11 @@ export class Nodes {
 
   async #ask(): Promise<NodesInfo> {
     const { cluster } = this.#kafka;
-    const [{ nodes, quorum, awayFromPreferred }, moves] = await Promise.all([
+    const [{ nodes, quorum, awayFromPreferred }, moves, described] = await Promise.all([
       describeNodes(cluster, bounds),
       // Only the page's progress needs it, and the user may lack permission.
       movesUnderWay(cluster, null, bounds).catch(() => []),
+      this.#kafka.admin.describeCluster({ ...bounds, includeAuthorizedOperations: true }),
     ]);
     // A broker that hangs would hold up the answer.
     const answering = nodes.filter(({ logDirs }) => logDirs !== null).map(({ id }) => id);
@@ -75,6 +76,7 @@ export class Nodes {
     return {
       atMs: cluster.platform.clock.nowMs(),
       nodes: nodes.map(nodeRow),
+      ...(isLimited(described) ? { isLimited: true as const } : {}),
       ...(quorum === null
         ? {}
         : {
@@ -187,6 +189,13 @@ export class Nodes {
     this.#throttled.clear();
     this.#known = undefined;
   }
+}
+
+/** Whether the user may not describe the cluster. */
+export function isLimited(cluster: {
+  readonly authorizedOperations: readonly string[] | null;
+}): boolean {
+  return cluster.authorizedOperations?.includes("describe") === false;
 }
 
 function nodeRow(node: NodeDescription): NodeRow {

@@ -3,7 +3,7 @@ import { ConfigResourceType } from "../../client/admin/config-values.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { TailEvents } from "../shared/api.ts";
-import { tailOf, type Tail } from "./message-routes.ts";
+import { Tail } from "../messages/tail.ts";
 import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { eventText, type EventStream } from "../http/event-stream.ts";
@@ -28,6 +28,7 @@ export function clusterRoutes(app: Hono, state: ConsoleState): void {
   };
   app.get("/api/live", (context) => {
     const { tail, flow, ...query } = context.req.query();
+    const lastEventId = context.req.header("last-event-id");
     return follow(
       state,
       (listener) => {
@@ -38,7 +39,10 @@ export function clusterRoutes(app: Hono, state: ConsoleState): void {
           unlistenFlow?.();
         };
       },
-      tail === undefined ? undefined : (out, signal) => keepTail(state, tail, query, out, signal),
+      tail === undefined
+        ? undefined
+        : (out, signal) =>
+            keepTail(state, () => new Tail(state, tail, query, lastEventId), out, signal),
     );
   });
   app.get("/api/flow", () => follow(state, listenToFlow));
@@ -64,19 +68,20 @@ export function clusterRoutes(app: Hono, state: ConsoleState): void {
   });
 }
 
-/** Sends the new messages of a topic. After a failure it sends a `problem` event and tries again. */
+/** Sends the new messages of a topic. After a failure it sends a `problem` event and continues where it was. */
 async function keepTail(
   state: ConsoleState,
-  topic: string,
-  query: Readonly<Record<string, string>>,
+  create: () => Tail,
   out: EventStream,
   signal: AbortSignal,
 ): Promise<void> {
   const { clock } = state.kafka.cluster.platform;
+  let tail: Tail | undefined;
   while (!signal.aborted) {
     try {
-      const tail = await tailOf(state, topic, query);
-      await tail(out, signal);
+      tail ??= create();
+      const send = await tail.open();
+      await send(out, signal);
     } catch (thrown) {
       if (signal.aborted) return;
       await out.send("problem", { message: messageOf(thrown) } satisfies TailEvents["problem"]);
@@ -100,7 +105,7 @@ function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
 function follow(
   state: ConsoleState,
   listen: (listener: LiveListener) => () => void,
-  also?: Tail,
+  also?: (out: EventStream, signal: AbortSignal) => Promise<void>,
 ): Response {
   const out = state.streams.open();
   const unwatch = state.watch();

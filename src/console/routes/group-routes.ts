@@ -8,6 +8,7 @@ import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { groupDetail } from "../groups/group-detail.ts";
 import { BadRequest, list, object, readBody, text, wholeIn } from "../http/request.ts";
+import { groupOffsets } from "../groups/group-positions.ts";
 
 const CALL_MAX_MS = 15_000;
 const OFFSET_MAX = Number.MAX_SAFE_INTEGER;
@@ -40,14 +41,17 @@ export function groupRoutes(app: Hono, state: ConsoleState): void {
   });
 }
 
-/** Resets the committed offsets of a group. With `dryRun` it only returns the plan. */
+/** Resets the committed offsets of a group, or the start offsets of a share group. With `dryRun` it only returns the plan. */
 async function resetOffsets(
   { kafka }: ConsoleState,
   group: string,
   reset: OffsetsReset,
 ): Promise<OffsetsPlan> {
   const bounds = { timeoutMs: CALL_MAX_MS };
-  const committed = await kafka.admin.groupOffsets(group, bounds);
+  // A group that does not exist yet can be given offsets too.
+  const [described] = await kafka.admin.describeGroups([group], bounds);
+  const type = described?.value?.type ?? "Classic";
+  const committed = await groupOffsets(kafka, { group, type }, bounds);
   const partitions = await partitionsToReset(kafka, committed, reset);
   if (partitions.length === 0) {
     throw new BadRequest(
@@ -67,9 +71,11 @@ async function resetOffsets(
   }));
   if (reset.dryRun) return { applied: false, rows };
   const offsets = moves.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
-  for (const { error } of await kafka.admin.alterGroupOffsets(group, offsets, bounds)) {
-    if (error !== undefined) throw error;
-  }
+  const starts = offsets.map(({ offset, ...place }) => ({ ...place, startOffset: offset }));
+  const outcomes = await (type === "Share"
+    ? kafka.admin.alterShareGroupOffsets(group, starts, bounds)
+    : kafka.admin.alterGroupOffsets(group, offsets, bounds));
+  for (const { error } of outcomes) if (error !== undefined) throw error;
   return { applied: true, rows };
 }
 

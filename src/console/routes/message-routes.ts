@@ -7,14 +7,14 @@ import type {
   ProduceRequest,
   ReplayProgress,
   ReplayRequest,
-  TailEvents,
 } from "../shared/api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { TextStream, type EventStream } from "../http/event-stream.ts";
+import { TextStream } from "../http/event-stream.ts";
 import { readBeginning, readCursor, type Cursor } from "../shared/message-cursor.ts";
 import { messageLine } from "../shared/message-line.ts";
 import { endsOf, type PageRequest } from "../messages/message-reader.ts";
-import { rowOf, type RawRecord } from "../messages/message-row.ts";
+import { decoded, decodedRow } from "../messages/decoded-rows.ts";
+import { Tail } from "../messages/tail.ts";
 import { withFields } from "../messages/with-fields.ts";
 import { csvField } from "../../core/csv.ts";
 import { parseExactJson } from "../../core/exact-json.ts";
@@ -23,7 +23,6 @@ import { readColumns } from "../shared/message-fields.ts";
 import { timelineOf } from "../messages/timeline.ts";
 import { LINE_BYTES_MAX, WHOLE_BYTES_MAX } from "../messages/payload.ts";
 import { problemOf } from "../http/problem.ts";
-import { Turns } from "../messages/turns.ts";
 import { produce } from "../messages/produce.ts";
 import { replay } from "../messages/replay.ts";
 import { BadRequest, numberIn, readBody, text, wholeNumber } from "../http/request.ts";
@@ -33,25 +32,17 @@ const LIMIT_MAX = 500;
 /** The same for `order=any`, with which filters in the browser read large parts of a topic. */
 const ANY_ORDER_LIMIT_MAX = 2000;
 const BUCKETS_MAX = 200;
-/** Messages per second that a tail sends. It only counts the rest. */
-const TAIL_ROWS_MAX = 200;
-const TAIL_EVERY_MS = 250;
-const TAIL_BYTES_MAX = 8 * 1024 * 1024;
-/** Limit for each key and value in a tail. */
-const TAIL_ROW_BYTES_MAX = 64 * 1024;
 /** Messages in a download of the newest ones without a search. */
 const DOWNLOAD_NEWEST = 500;
 const DOWNLOAD_PAGE = 5000;
 /** Messages that are formatted without a pause for the broker's event loop. */
 const DOWNLOAD_SLICE = 250;
-/** Bytes of messages with a schema that are decoded without such a pause. */
-const DECODED_SLICE_BYTES = 32 * 1024;
 /** Downloads have whole keys and values. */
 const DOWNLOAD_BYTES_MAX = 2 ** 31;
 
 export function messageRoutes(app: Hono, state: ConsoleState): void {
   app.get("/api/topics/:name/messages", async (context) => {
-    const request = pageRequestOf(context, context.req.param("name"));
+    const request = await withKeySchema(state, pageRequestOf(context, context.req.param("name")));
     const columns = readColumns(context.req.query("columns") ?? "");
     // The fields may be anywhere in a message.
     const readMax = columns.length === 0 ? request.bytesMax : WHOLE_BYTES_MAX;
@@ -86,7 +77,13 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
   });
 
   app.get("/api/topics/:name/tail", async (context) => {
-    const tail = await tailOf(state, context.req.param("name"), context.req.query());
+    const { req } = context;
+    const tail = await new Tail(
+      state,
+      req.param("name"),
+      req.query(),
+      req.header("last-event-id"),
+    ).open();
     const out = state.streams.open();
     return out.events(() => tail(out, out.signal));
   });
@@ -97,7 +94,7 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
 /** All messages of a request as a file: a JSON object per line for programs, or CSV for spreadsheets. */
 function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv"): void {
   app.get(`/api/topics/:name/messages.${format}`, async (context) => {
-    const asked = pageRequestOf(context, context.req.param("name"));
+    const asked = await withKeySchema(state, pageRequestOf(context, context.req.param("name")));
     const isNewest =
       asked.beginning.kind === "newest" && asked.search === "" && asked.key === undefined;
     // Fetching the offsets first fails for a missing topic while the response can still have an error status.
@@ -121,7 +118,7 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
       format === "csv" ? "text/csv; charset=utf-8" : "application/x-ndjson; charset=utf-8",
       async () => {
         if (format === "csv") await out.write(csvHead(columns));
-        await download(state, request, { lineOf, isDecoded: format === "csv" }, out);
+        await download(state, request, lineOf, out);
       },
       (error) =>
         format === "csv" ? `error,${csvField(error)}\r\n` : `${JSON.stringify({ error })}\n`,
@@ -133,10 +130,9 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
 function writingRoutes(app: Hono, state: ConsoleState): void {
   app.post("/api/topics/:name/messages", async (context) => {
     const request = await readBody<ProduceRequest>(context, "key", "value");
-    const { kafka } = state;
     const name = context.req.param("name");
     if (context.req.header("accept") !== "text/event-stream") {
-      const done: Produced = await produce(kafka, name, request, context.req.raw.signal);
+      const done: Produced = await produce(state, name, request, context.req.raw.signal);
       return context.json(done);
     }
     const out = state.streams.open();
@@ -144,7 +140,7 @@ function writingRoutes(app: Hono, state: ConsoleState): void {
       try {
         const onProgress = (progress: ProduceProgress): Promise<void> =>
           out.send("progress", progress);
-        await out.send("done", await produce(kafka, name, request, out.signal, onProgress));
+        await out.send("done", await produce(state, name, request, out.signal, onProgress));
       } catch (thrown) {
         await out.send("problem", problemOf(thrown).body);
       }
@@ -224,6 +220,15 @@ function pageRequestOf(context: Context, topic: string): PageRequest {
   };
 }
 
+/** The partition of a key with a schema depends on the version that it was written with, so all are read. */
+async function withKeySchema(
+  { schemas }: ConsoleState,
+  request: PageRequest,
+): Promise<PageRequest> {
+  if (request.key === undefined || request.isEverywhere === true) return request;
+  return { ...request, isEverywhere: (await schemas?.mayHaveKeySchema(request.topic)) === true };
+}
+
 function keyOf(query: string | undefined): Buffer | undefined {
   return query === undefined || query === "" ? undefined : Buffer.from(query);
 }
@@ -233,29 +238,6 @@ function cursorOf(query: string | undefined): Cursor | undefined {
   const cursor = readCursor(query);
   if (cursor === undefined) throw new BadRequest("The cursor is invalid.");
   return cursor;
-}
-
-/** The rows with the decoded form of keys and values, if there is a schema registry. */
-async function decoded(
-  { schemas, kafka }: ConsoleState,
-  rows: readonly MessageRow[],
-  charactersMax: number,
-): Promise<readonly MessageRow[]> {
-  if (schemas === undefined) return rows;
-  const turns = new Turns(kafka.cluster.platform.clock);
-  const done: MessageRow[] = [];
-  let from = 0;
-  let bytes = 0;
-  for (const [index, { key, value }] of rows.entries()) {
-    bytes += key.bytes + value.bytes;
-    const isLast = index === rows.length - 1;
-    if (!isLast && bytes < DECODED_SLICE_BYTES && index - from < DOWNLOAD_SLICE) continue;
-    done.push(...(await schemas.decode(rows.slice(from, index + 1), charactersMax)));
-    if (!isLast && turns.isOverAfter(bytes)) await turns.next();
-    from = index + 1;
-    bytes = 0;
-  }
-  return done;
 }
 
 async function detailOf(
@@ -272,40 +254,28 @@ async function detailOf(
       "The topic's retention may have deleted it.",
     );
   }
-  const whole = async (one: RawRecord): Promise<MessageRow> => {
-    const row = rowOf(one, state.masks, WHOLE_BYTES_MAX);
-    return (await decoded(state, [row], WHOLE_BYTES_MAX))[0] ?? row;
-  };
-  const message = await whole(record);
+  const message = await decodedRow(state, record);
   if (record.key === null) return { message, scanned: 0 };
   const before = await reader.previousOf(topic, partition, offset, record.key);
   return {
     message,
-    ...(before.record === undefined ? {} : { previous: await whole(before.record) }),
+    ...(before.record === undefined ? {} : { previous: await decodedRow(state, before.record) }),
     scanned: before.scanned,
   };
-}
-
-interface LineFormat {
-  readonly lineOf: (message: MessageRow) => string;
-  /** Whether lines have the decoded form of messages with a schema. */
-  readonly isDecoded: boolean;
 }
 
 /** Writes all messages of a request, one per line, up to `request.until` or until the client closes the connection. */
 async function download(
   state: ConsoleState,
   request: PageRequest,
-  { lineOf, isDecoded }: LineFormat,
+  lineOf: (message: MessageRow) => string,
   out: TextStream,
 ): Promise<void> {
   const { clock } = state.kafka.cluster.platform;
   let next: PageRequest = request;
   for (;;) {
     const page = await state.reader.page(next);
-    const messages = isDecoded
-      ? await decoded(state, page.messages, DOWNLOAD_BYTES_MAX)
-      : page.messages;
+    const messages = await decoded(state, page.messages, DOWNLOAD_BYTES_MAX);
     for (let from = 0; from < messages.length; from += DOWNLOAD_SLICE) {
       await out.write(
         messages
@@ -320,67 +290,4 @@ async function download(
     if (out.signal.aborted || request.beginning.kind === "newest" || cursor === undefined) return;
     next = { ...request, after: cursor };
   }
-}
-
-/** Sends the new messages of a topic to `out` until `signal` is aborted. */
-export type Tail = (out: EventStream, signal: AbortSignal) => Promise<void>;
-
-/** New messages of a topic as they arrive, up to a limit per second. The query is that of `TailEvents`. */
-export async function tailOf(
-  state: ConsoleState,
-  topic: string,
-  {
-    partition,
-    search = "",
-    key,
-    bytes,
-    columns: chosenColumns = "",
-  }: Readonly<Record<string, string | undefined>>,
-): Promise<Tail> {
-  const bytesMax =
-    bytes === undefined
-      ? LINE_BYTES_MAX
-      : Math.min(TAIL_ROW_BYTES_MAX, wholeNumber(bytes, "number of bytes"));
-  const columns = readColumns(chosenColumns);
-  const readMax = columns.length === 0 ? bytesMax : TAIL_ROW_BYTES_MAX;
-  const finder = state.reader.search({ search, key: keyOf(key) });
-  const chosen =
-    partition === undefined || partition === "" ? undefined : wholeNumber(partition, "partition");
-  const bounds = await state.reader.bounds(topic, chosen);
-  return async (out, signal) => {
-    const consumer = state.kafka.consume(topic, {
-      ...(chosen === undefined ? {} : { partitions: [chosen] }),
-      // Start at the current end, so that nothing is missed after the first event.
-      from: {
-        offsets: [...bounds].map(([number, { end }]) => ({
-          topic,
-          partition: number,
-          offset: end,
-        })),
-      },
-      isolation: "read_uncommitted",
-      onOutOfRange: "latest",
-      prefetchMaxBytes: TAIL_BYTES_MAX,
-      signal,
-    });
-    const perBatch = (TAIL_ROWS_MAX * TAIL_EVERY_MS) / 1000;
-    try {
-      const sendRate = (rate: TailEvents["rate"]): Promise<void> => out.send("rate", rate);
-      await sendRate({ records: 0, shown: 0, left: 0 });
-      for await (const batch of consumer.batches({ max: 10_000, withinMs: TAIL_EVERY_MS })) {
-        const found = await finder.filter(batch, state.kafka.cluster.platform.clock);
-        const raw = found.slice(-perBatch).map((record) => rowOf(record, state.masks, readMax));
-        const rows = withFields(await decoded(state, raw, readMax), columns, bytesMax);
-        if (rows.length > 0) await out.send("message", rows);
-        const shown = rows.length;
-        await sendRate({
-          records: batch.length,
-          shown,
-          left: found.length - shown,
-        });
-      }
-    } finally {
-      await consumer.close();
-    }
-  };
 }

@@ -20,6 +20,9 @@ export function schemaRoutes(app: Hono, { schemas }: ConsoleState): void {
   app.get("/api/schemas", async (context) =>
     context.json((await schemas?.list()) ?? ({ subjects: [] } satisfies SubjectList)),
   );
+  app.get("/api/topics/:name/schemas", async (context) =>
+    context.json((await schemas?.ofTopic(context.req.param("name"))) ?? {}),
+  );
   app.get("/api/schemas/:subject", async (context) =>
     context.json(await needed().subject(context.req.param("subject"))),
   );

@@ -9,14 +9,18 @@ import type {
   TopicDetail,
 } from "../shared/api.ts";
 import { deleteRecords } from "../messages/delete-records.ts";
-import { lagIn, offsetsOf, topicsOf } from "../state/group-lag.ts";
-import { ifAllowed } from "../sessions/if-allowed.ts";
+import { lagAt, offsetsOf, sumOfLags, topicsOf } from "../state/group-lag.ts";
+import { AuthorizationError } from "../../client/errors.ts";
+import type { TopicPartition } from "../../core/topic-partition.ts";
+import type { GroupSample } from "../sampling/cluster-sample.ts";
 import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { topicRowOf } from "../state/topic-row.ts";
 import { object, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
 
 const CALL_MAX_MS = 15_000;
+/** A broker that hangs must not hold up the page of a topic. */
+const SIZES_MAX_MS = 3000;
 const PARTITIONS_MAX = 10_000;
 const REPLICAS_MAX = 100;
 
@@ -131,11 +135,12 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     state.reader.bounds(name, undefined),
   ]);
   const partitions = described.partitions.map(({ partition }) => ({ topic: name, partition }));
-  const sizes = new Map<number, number>();
-  // Sizes need a right to the cluster. The page is useful without them.
-  const replicas = await ifAllowed(admin.replicaSizes({ ...bounds, partitions }), []);
-  for (const { topic, partition, sizeBytes } of replicas)
-    if (topic === name) sizes.set(partition, (sizes.get(partition) ?? 0) + sizeBytes);
+  const brokers = new Set(
+    described.partitions.flatMap(({ replicas, offlineReplicas }) =>
+      replicas.filter((id) => !offlineReplicas.includes(id)),
+    ),
+  );
+  const sizes = await sizesOf(state, [...brokers], partitions);
   const queries = described.partitions
     .filter(({ leader }) => leader !== null)
     .map(({ partition }) => ({ topic: name, partition, at: "maxTimestamp" as const }));
@@ -143,16 +148,16 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
   const newestMs = new Map(newest.map(({ partition, value }) => [partition, value?.timestamp]));
   const partitionRows = described.partitions.map((one): PartitionRow => {
     const lastRecordMs = newestMs.get(one.partition) ?? undefined;
-    const { start = 0, end = 0 } = offsets.get(one.partition) ?? {};
+    const log = offsets.get(one.partition);
+    const sizeBytes = sizes === "not allowed" ? undefined : sizes.get(one.partition);
     return {
       partition: one.partition,
       leader: one.leader ?? -1,
       leaderEpoch: one.leaderEpoch ?? -1,
       replicas: one.replicas,
       isr: one.isr,
-      startOffset: start,
-      endOffset: end,
-      sizeBytes: sizes.get(one.partition) ?? 0,
+      ...(log === undefined ? {} : { startOffset: log.start, endOffset: log.end }),
+      ...(sizeBytes === undefined ? {} : { sizeBytes }),
       inRecords: Math.round(state.view.partitionRate(name, one.partition) * 10) / 10,
       ...(lastRecordMs === undefined || lastRecordMs < 0 ? {} : { lastRecordMs }),
     };
@@ -160,36 +165,64 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
   const live = state.view.topicRow(name);
   const groupRows = state.view.sample.groups
     .filter((group) => topicsOf(group).has(name))
-    .map((group) => ({
-      name: group.name,
-      state: group.state,
-      lag: lagOf(offsetsOf(group, name), offsets),
-    }))
-    .sort((a, b) => b.lag - a.lag || (a.name < b.name ? -1 : 1));
+    .map((group): TopicDetail["groupRows"][number] => {
+      const lag = lagOf(group, name, offsets);
+      return { name: group.name, state: group.state, ...(lag === undefined ? {} : { lag }) };
+    })
+    .sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1) || (a.name < b.name ? -1 : 1));
   const row = topicRowOf({
     name,
     topicId: described.topicId ?? "",
     isInternal: described.isInternal,
-    partitions: partitionRows,
-    sizeBytes: partitionRows.reduce((sum, one) => sum + one.sizeBytes, 0),
+    partitions: partitionRows.map(({ replicas, isr, startOffset = 0, endOffset }) =>
+      endOffset === undefined
+        ? { replicas, isr, startOffset, endOffset: 0, isUnknown: true }
+        : { replicas, isr, startOffset, endOffset },
+    ),
+    sizeBytes: sizes === "not allowed" ? sizes : totalOf(sizes),
     inRecords: live?.inRecords ?? 0,
-    inBytes: live?.inBytes ?? 0,
+    inBytes: live === undefined ? 0 : live.inBytes,
     retention: state.view.retentionOf(name),
     note: state.view.noteOf(name),
     groups: groupRows.length,
-    lag: groupRows.reduce((sum, { lag }) => sum + lag, 0),
+    lag: sumOfLags(groupRows.map(({ lag }) => lag)),
   });
   return { ...row, partitionRows, groupRows };
 }
 
-function lagOf(
-  offsets: ReadonlyMap<number, number | undefined>,
-  bounds: ReadonlyMap<number, { readonly start: number; readonly end: number }>,
-): number {
-  let lag = 0;
-  for (const [partition, committed] of offsets) {
-    const { start, end } = bounds.get(partition) ?? { start: 0, end: 0 };
-    lag += lagIn({ startOffset: start, endOffset: end }, committed);
+/** Bytes of the replicas on these brokers, by partition. Brokers that do not answer are left out. */
+async function sizesOf(
+  { kafka }: ConsoleState,
+  brokers: readonly number[],
+  partitions: readonly TopicPartition[],
+): Promise<ReadonlyMap<number, number> | "not allowed"> {
+  const sizes = new Map<number, number>();
+  if (brokers.length === 0) return sizes;
+  const options = { timeoutMs: SIZES_MAX_MS, partitions };
+  for (const { value, error } of await kafka.admin.describeLogDirs(brokers, options)) {
+    if (error instanceof AuthorizationError) return "not allowed";
+    for (const { topic, partition, sizeBytes } of value?.logDirs.flatMap((dir) => dir.replicas) ??
+      []) {
+      if (topic === partitions[0]?.topic)
+        sizes.set(partition, (sizes.get(partition) ?? 0) + sizeBytes);
+    }
   }
-  return lag;
+  return sizes;
+}
+
+function totalOf(sizes: ReadonlyMap<number, number>): number | undefined {
+  return sizes.size === 0 ? undefined : [...sizes.values()].reduce((sum, one) => sum + one, 0);
+}
+
+function lagOf(
+  group: GroupSample,
+  topic: string,
+  bounds: ReadonlyMap<number, { readonly start: number; readonly end: number }>,
+): number | undefined {
+  const lags = [...offsetsOf(group, topic)].map(([partition, committed]) => {
+    const log = bounds.get(partition);
+    const one = log && { partition, startOffset: log.start, endOffset: log.end };
+    return one && lagAt(group, topic, one, committed);
+  });
+  return sumOfLags(lags);
 }

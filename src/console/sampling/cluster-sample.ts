@@ -9,6 +9,8 @@ export interface PartitionSample {
   readonly isr: readonly number[];
   readonly startOffset: number;
   readonly endOffset: number;
+  /** No leader has told the offsets yet, and both are 0. */
+  readonly isUnknown?: true;
 }
 
 export interface TopicSample {
@@ -29,8 +31,12 @@ export interface GroupSample {
   readonly reads: ReadonlyMap<string, readonly number[]>;
   /** Hash of the assignment: changes if a partition moves to another member. Empty until the group was described. */
   readonly assignmentHash: string;
-  /** Committed offsets: topic → partition → offset. */
+  /** Committed offsets: topic → partition → offset. For a share group its start offsets. */
   readonly committed: ReadonlyMap<string, ReadonlyMap<number, number>>;
+  /** For a share group: the records that are not acknowledged, as the broker counts them (KIP-1226). */
+  readonly shareLags?: ReadonlyMap<string, ReadonlyMap<number, number>>;
+  /** Why the offsets are missing: the coordinator has not told them yet, or not for this user. */
+  readonly missing?: "unknown" | "not allowed";
 }
 
 /** State of the whole cluster at one time. */
@@ -46,3 +52,6 @@ export interface TopicRetention {
   readonly bytes: number;
   readonly cleanupPolicy: string;
 }
+
+/** The retention of each topic whose settings were fetched. */
+export type Retentions = ReadonlyMap<string, TopicRetention | "not allowed">;

@@ -1,7 +1,8 @@
 import { crc32c } from "../../core/crc32c.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { AnyGroupDescription } from "../../client/admin/describe-groups.ts";
-import type { GroupOffset } from "../../client/admin/group-offsets.ts";
+import { AuthorizationError } from "../../client/errors.ts";
+import { groupOffsetsOf, type GroupPosition } from "../groups/group-positions.ts";
 import type { GroupListing } from "../../client/admin/groups.ts";
 import type { GroupSample } from "./cluster-sample.ts";
 import type { RecentChanges } from "./recent-changes.ts";
@@ -24,6 +25,8 @@ interface Known {
   listing: GroupListing;
   membership: Membership;
   committed: GroupSample["committed"];
+  shareLags: GroupSample["committed"];
+  missing: GroupSample["missing"];
   starts: number;
   /** The epoch of an empty group. It grows with members that come and go between two samples. */
   emptyEpoch: number | undefined;
@@ -68,6 +71,8 @@ export class GroupSampler {
           listing,
           membership: NO_MEMBERS,
           committed: NO_OFFSETS,
+          shareLags: NO_OFFSETS,
+          missing: "unknown",
           starts: 0,
           emptyEpoch: undefined,
           sample: undefined,
@@ -86,37 +91,36 @@ export class GroupSampler {
   }
 
   #offsetsToAsk(
-    { groups, periodMs }: RecentChanges,
+    { groups, topics, periodMs }: RecentChanges,
     changed: ReadonlySet<string>,
-  ): readonly string[] {
+  ): readonly GroupListing[] {
     const nowMs = this.#nowMs();
     if (this.#round.length === 0 && nowMs - this.#roundBeganMs >= ROUND_MS) {
       this.#round = [...this.#groups.keys()];
       this.#roundBeganMs = nowMs;
     }
     const share = Math.ceil((this.#groups.size * periodMs) / ROUND_MS);
-    const wanted =
-      groups === undefined
-        ? this.#groups.keys()
-        : new Set([...groups, ...changed, ...this.#round.splice(0, share)]);
-    return [...wanted].filter((name) => {
-      const known = this.#groups.get(name);
-      return known !== undefined && known.listing.type !== "Share";
-    });
+    const due = new Set([...(groups ?? []), ...changed, ...this.#round.splice(0, share)]);
+    const isWanted = ([name, known]: readonly [string, Known]): boolean => {
+      if (groups === undefined || due.has(name) || known.missing === "unknown") return true;
+      if (known.listing.type !== "Share") return false;
+      // Brokers do not count acknowledgements, and the lag of a share group also changes with each write.
+      return (
+        isBusy(known) || [...known.committed.keys()].some((topic) => topics?.has(topic) ?? true)
+      );
+    };
+    return [...this.#groups].filter(isWanted).map(([, { listing }]) => listing);
   }
 
-  async #learnOffsets(names: readonly string[]): Promise<void> {
-    for (let from = 0; from < names.length; from += OFFSETS_CHUNK) {
-      const found = await this.#kafka.admin.groupOffsetsOf(
-        names.slice(from, from + OFFSETS_CHUNK),
-        { timeoutMs: CALL_MAX_MS },
-      );
-      for (const { name, value } of found) {
+  async #learnOffsets(groups: readonly GroupListing[]): Promise<void> {
+    for (let from = 0; from < groups.length; from += OFFSETS_CHUNK) {
+      const some = groups.slice(from, from + OFFSETS_CHUNK);
+      const found = await groupOffsetsOf(this.#kafka, some, { timeoutMs: CALL_MAX_MS });
+      for (const { name, value, error } of found) {
         const known = this.#groups.get(name);
-        if (known === undefined || value === undefined) continue;
-        if (isSame(known.committed, value)) continue;
-        known.committed = byTopic(value);
-        known.sample = undefined;
+        if (known === undefined) continue;
+        if (value !== undefined) learnPositions(known, value, undefined);
+        else if (error instanceof AuthorizationError) learnPositions(known, [], "not allowed");
       }
     }
   }
@@ -197,7 +201,23 @@ function membersOf({ members }: AnyGroupDescription): Membership {
   return { members: members.length, reads, assignmentHash: crc32c(text).toString(16) };
 }
 
-function isSame(known: GroupSample["committed"], found: readonly GroupOffset[]): boolean {
+function learnPositions(
+  known: Known,
+  positions: readonly GroupPosition[],
+  missing: GroupSample["missing"],
+): void {
+  const lags = positions.flatMap(({ topic, partition, shareLag }) =>
+    shareLag === undefined ? [] : [{ topic, partition, offset: shareLag }],
+  );
+  const isKnown = isSame(known.committed, positions) && isSame(known.shareLags, lags);
+  if (isKnown && known.missing === missing) return;
+  known.committed = byTopic(positions);
+  known.shareLags = byTopic(lags);
+  known.missing = missing;
+  known.sample = undefined;
+}
+
+function isSame(known: GroupSample["committed"], found: readonly GroupPosition[]): boolean {
   let count = 0;
   for (const offsets of known.values()) count += offsets.size;
   return (
@@ -206,7 +226,7 @@ function isSame(known: GroupSample["committed"], found: readonly GroupOffset[]):
   );
 }
 
-function byTopic(offsets: readonly GroupOffset[]): GroupSample["committed"] {
+function byTopic(offsets: readonly GroupPosition[]): GroupSample["committed"] {
   const topics = new Map<string, Map<number, number>>();
   for (const { topic, partition, offset } of offsets) {
     let of = topics.get(topic);
@@ -219,9 +239,18 @@ function byTopic(offsets: readonly GroupOffset[]): GroupSample["committed"] {
   return topics;
 }
 
-function sampleOf(name: string, { listing, membership, committed, starts }: Known): GroupSample {
-  const { type, state } = listing;
-  return { name, type: groupType(type), state, ...membership, committed, starts };
+function sampleOf(name: string, known: Known): GroupSample {
+  const { listing, membership, committed, shareLags, missing, starts } = known;
+  return {
+    name,
+    type: groupType(listing.type),
+    state: listing.state,
+    ...membership,
+    committed,
+    starts,
+    ...(shareLags.size === 0 ? {} : { shareLags }),
+    ...(missing === undefined ? {} : { missing }),
+  };
 }
 
 /** The type of a group in the console's API. */

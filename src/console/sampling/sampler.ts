@@ -3,10 +3,11 @@ import type { Logger } from "../../logging/logger.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";
-import type { ClusterSample, TopicRetention } from "./cluster-sample.ts";
+import type { ClusterSample, Retentions, TopicRetention } from "./cluster-sample.ts";
 import { GroupSampler } from "./group-sampler.ts";
 import { TopicSampler } from "./topic-sampler.ts";
 import type { RecentChanges } from "./recent-changes.ts";
+import { AuthorizationError } from "../../client/errors.ts";
 
 /** Two samples a second while a page is open, otherwise one in five seconds for the history of groups. */
 const WATCHED_EVERY_MS = 500;
@@ -32,7 +33,7 @@ export interface SamplerOptions {
     isWatched: boolean,
   ) => Promise<RecentChanges>;
   readonly onSample: (sample: ClusterSample) => void;
-  readonly onRetention: (retention: ReadonlyMap<string, TopicRetention>) => void;
+  readonly onRetention: (retention: Retentions) => void;
   /** The cluster did not answer. The sampler tries again. */
   readonly onTrouble: (reason: string) => void;
 }
@@ -47,7 +48,7 @@ export class Sampler {
   #isClosed = false;
   #watchers = 0;
   #sampledMs = 0;
-  #retention = new Map<string, TopicRetention>();
+  #retention = new Map<string, TopicRetention | "not allowed">();
   #configsMs = -Infinity;
 
   constructor(options: SamplerOptions) {
@@ -146,9 +147,12 @@ export class Sampler {
         includeSynonyms: false,
         timeoutMs: CALL_MAX_MS,
       });
-      for (const [index, { value = [] }] of described.entries()) {
+      for (const [index, { value, error }] of described.entries()) {
+        const name = resources[index]?.name ?? "";
+        if (error instanceof AuthorizationError) this.#retention.set(name, "not allowed");
+        if (value === undefined) continue;
         const of = new Map(value.map((entry) => [entry.name, entry.value ?? ""]));
-        this.#retention.set(resources[index]?.name ?? "", {
+        this.#retention.set(name, {
           ms: Number(of.get("retention.ms") ?? -1),
           bytes: Number(of.get("retention.bytes") ?? -1),
           cleanupPolicy: of.get("cleanup.policy") ?? "delete",

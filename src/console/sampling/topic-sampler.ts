@@ -16,9 +16,9 @@ const CALL_MAX_MS = 5000;
 
 interface Known {
   readonly described: TopicDescription;
-  /** Offsets in the order of `described.partitions`. */
-  readonly starts: number[];
-  readonly ends: number[];
+  /** Offsets in the order of `described.partitions`; `undefined` until a leader has told them. */
+  readonly starts: (number | undefined)[];
+  readonly ends: (number | undefined)[];
   sample: TopicSample | undefined;
 }
 
@@ -77,12 +77,14 @@ export class TopicSampler {
       const isSame = before?.described.topicId === described.topicId;
       topics.set(described.name, {
         described,
-        starts: described.partitions.map((_one, at) => (isSame ? (before.starts[at] ?? 0) : 0)),
-        ends: described.partitions.map((_one, at) => (isSame ? (before.ends[at] ?? 0) : 0)),
+        starts: described.partitions.map((_one, at) => (isSame ? before.starts[at] : undefined)),
+        ends: described.partitions.map((_one, at) => (isSame ? before.ends[at] : undefined)),
         sample: undefined,
       });
       // The offsets of new partitions are unknown.
-      if (!isSame || before.ends.length !== described.partitions.length) {
+      const isNew = ({ leader }: { leader: number | null }, at: number): boolean =>
+        leader !== null && before?.ends[at] === undefined;
+      if (!isSame || described.partitions.some(isNew)) {
         this.#unknown.push(described.name);
         this.#startOffsetsMs = -Infinity;
       }
@@ -157,6 +159,7 @@ function sampleOf({ described, starts, ends }: Known): TopicSample {
       isr: one.isr,
       startOffset: starts[index] ?? 0,
       endOffset: ends[index] ?? 0,
+      ...(ends[index] === undefined ? { isUnknown: true } : {}),
     })),
   };
 }

@@ -1,13 +1,16 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
-import { SchemaSerde } from "../../schemas/schema-serde.ts";
+import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
 import { HIDDEN, type Masks } from "../messages/masks.ts";
 import { recordOf, type RawRecord } from "../messages/message-row.ts";
 import type { MessageRow, Payload } from "../shared/api.ts";
-import type { SubjectInfo, SubjectList } from "../shared/schema-api.ts";
+import type { SubjectInfo, SubjectList, TopicSchemas } from "../shared/schema-api.ts";
 import { DecodedTexts } from "./decoded-texts.ts";
+import { SchemaLabels } from "./schema-labels.ts";
+import { isRegistryProblem, newestSchemaOf } from "./topic-schema.ts";
+import type { Clock } from "../../platform/clock.ts";
 
 /** Subjects that are fetched with their versions; a page with more has names alone. */
 const DETAILED_MAX = 200;
@@ -18,12 +21,15 @@ export class ConsoleSchemas {
   readonly #client: RegistryClient;
   /** Texts of single keys and values, for searches. */
   readonly texts: DecodedTexts;
+  readonly #serde: SchemaSerde;
+  readonly #labels: SchemaLabels;
   readonly #masks: Masks | undefined;
   readonly #mayChange: boolean;
 
   /** `mayChange`: the registry knows the login of the console, not its users. */
   constructor(
     client: RegistryClient,
+    clock: Clock,
     {
       masks,
       mayChange = true,
@@ -32,7 +38,9 @@ export class ConsoleSchemas {
     this.#masks = masks;
     this.#mayChange = mayChange;
     this.#client = client;
-    this.texts = new DecodedTexts(new SchemaSerde(client), masks);
+    this.#serde = new SchemaSerde(client);
+    this.#labels = new SchemaLabels(client, clock);
+    this.texts = new DecodedTexts(this.#serde, masks);
   }
 
   /** Adds the decoded form to keys and values that begin with a schema id, or the reason why there is none. */
@@ -67,13 +75,57 @@ export class ConsoleSchemas {
       const text = await this.texts.textOf(record, part, bytes);
       const isCut = text.length > charactersMax;
       const decoded = { text: isCut ? text.slice(0, charactersMax) : text, isCut };
-      return { ...payload, decoded };
+      const schema = this.#serde.loadedSchema(bytes, header);
+      if (typeof schema !== "object") return { ...payload, decoded };
+      const { topic } = record;
+      const label = await this.#labels.of({
+        topic,
+        part,
+        bytes,
+        header,
+        format: schema.schemaType,
+      });
+      return { ...payload, decoded, schema: label };
     } catch (thrown) {
+      if (isRegistryProblem(thrown)) {
+        return { ...payload, undecodable: thrown.message, needsRegistry: true };
+      }
       // Other binary formats have no schema id.
       const isUnnamed = thrown instanceof SchemaProblem && thrown.code === "NO_SCHEMA_ID";
       // The reason may quote the message.
       return isUnnamed || isHidden ? payload : { ...payload, undecodable: messageOf(thrown) };
     }
+  }
+
+  /** The newest schemas of a topic. Rejects if the registry does not tell whether there are any. */
+  async ofTopic(topic: string): Promise<TopicSchemas> {
+    const of = async (part: "key" | "value"): Promise<TopicSchemas> => {
+      const found = await newestSchemaOf(this.#client, topic, part);
+      if (found === undefined) return {};
+      const { subject, version, id, schemaType: type, schema, references } = found;
+      return { [part]: { subject, version, id, type, schema, references } };
+    };
+    const [key, value] = await Promise.all([of("key"), of("value")]);
+    return { ...key, ...value };
+  }
+
+  /** The schema with an id, or else the newest one of the topic's keys or values if they have one. */
+  async forWriting(
+    topic: string,
+    part: "key" | "value",
+    id: number | undefined,
+  ): Promise<WritingSchema | undefined> {
+    if (id !== undefined) return this.#serde.writingSchemaOf(id);
+    const text = await newestSchemaOf(this.#client, topic, part);
+    return text && { id: text.id, schema: await this.#serde.parse(text), text };
+  }
+
+  /** Whether the keys of a topic have a schema. Without an answer they may have one. */
+  mayHaveKeySchema(topic: string): Promise<boolean> {
+    return newestSchemaOf(this.#client, topic, "key").then(
+      (found) => found !== undefined,
+      () => true,
+    );
   }
 
   /** The registry, for a user who may change its schemas. */

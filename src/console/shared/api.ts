@@ -1,12 +1,13 @@
 /**
  * The API between the console's page and its server: JSON over HTTP below `/api`, and live figures as server-sent
  * events. This file has only types, which both sides import. Times are milliseconds since 1970, rates are per
- * second, offsets are numbers, bytes of records are {@link Payload}.
+ * second, offsets are numbers, bytes of records are {@link Payload}. A figure that is unknown is missing, never 0.
  *
  * Mutating routes take POST, PUT, PATCH or DELETE with `content-type: application/json`; a request whose
  * `Origin` is not the console's own is refused (403). Errors have {@link Problem} as their body.
  */
 
+import type { SchemaChoice, SchemaLabel } from "./schema-api.ts";
 import type { NoteRevision } from "./topic-note.ts";
 
 /** Body of every error response. */
@@ -50,12 +51,15 @@ export interface ClusterNames {
 /** `GET /api/cluster`: what does not change from second to second. */
 export interface ClusterInfo {
   readonly clusterId: string;
+  /** The active controller; -1 if it is unknown. */
   readonly controllerId: number;
   readonly brokers: readonly BrokerInfo[];
   /** Version of the console's server. */
   readonly moldauVersion: string;
   /** `other` is any other Kafka. Some figures exist only for Moldau. */
   readonly product: "moldau" | "other";
+  /** This user may not describe the cluster, and sees only some of its topics and figures. */
+  readonly isLimited?: true;
   /** Finalized feature level of `metadata.version`. */
   readonly metadataVersion?: string;
   /** The console shows the connectors of a Connect cluster. */
@@ -83,6 +87,8 @@ export interface BrokerInfo {
   readonly port: number;
   readonly rack?: string;
   readonly isController: boolean;
+  /** Registered, but not in service: the controller gets no heartbeats from it. */
+  readonly isFenced?: true;
   readonly partitions: number;
   readonly leaders: number;
   readonly logDirs: readonly {
@@ -98,6 +104,8 @@ export interface BrokerInfo {
 export interface NodesInfo {
   readonly atMs: number;
   readonly nodes: readonly NodeRow[];
+  /** As in {@link ClusterInfo}: directories and quorum are missing, and only this user's topics are counted. */
+  readonly isLimited?: true;
   /** The quorum of controllers, if the cluster describes it. */
   readonly quorum?: QuorumInfo;
   /** Partitions that another broker than their preferred leader leads. */
@@ -124,7 +132,7 @@ export interface NodeRow {
   readonly behindBytes?: number;
   /** Records behind in the metadata log. */
   readonly metadataLag?: number;
-  /** Missing if the broker does not answer. */
+  /** Missing if the broker does not answer, or not for this user. */
   readonly logDirs?: readonly LogDirRow[];
 }
 
@@ -255,15 +263,19 @@ export interface OverviewSample {
   readonly topics: number;
   readonly partitions: number;
   readonly groups: number;
-  readonly clients: number;
+  readonly clients?: number;
   readonly inRecords: number;
-  readonly inBytes: number;
+  readonly inBytes?: number;
   /** Known only for Moldau. */
   readonly outBytes?: number;
-  readonly diskBytes: number;
+  readonly diskBytes?: number;
+  /** Without the groups whose lag is unknown; `unknownLags` counts those. */
   readonly totalLag: number;
+  readonly unknownLags: number;
   readonly underReplicated: number;
   readonly offline: number;
+  /** Brokers that are registered, but not in service. */
+  readonly fenced: number;
   readonly warnings: readonly Warning[];
   /** The broker's process, if the console runs in it. */
   readonly process?: {
@@ -293,7 +305,7 @@ export interface FlowSample {
     readonly from: string;
     readonly to: string;
     readonly records: number;
-    readonly bytes: number;
+    readonly bytes?: number;
     readonly lag?: number;
   }[];
 }
@@ -310,7 +322,7 @@ export interface FlowTopic {
   readonly id: string;
   readonly name: string;
   readonly inRecords: number;
-  /** Rate of the busiest partition divided by the mean rate; 1 if all are equal. */
+  /** Rate of the busiest partition divided by the mean rate; 1 if all are equal, or records are too few to tell. */
   readonly skew: number;
 }
 export interface FlowGroup {
@@ -318,8 +330,8 @@ export interface FlowGroup {
   readonly id: string;
   readonly name: string;
   readonly state: string;
-  readonly members: number;
-  readonly lag: number;
+  readonly members?: number;
+  readonly lag?: number;
 }
 
 export interface TopicRow extends NoteRevision {
@@ -328,15 +340,18 @@ export interface TopicRow extends NoteRevision {
   readonly isInternal: boolean;
   readonly partitions: number;
   readonly replicationFactor: number;
-  readonly records: number;
-  readonly sizeBytes: number;
+  readonly records?: number;
+  readonly sizeBytes?: number;
   readonly inRecords: number;
-  readonly inBytes: number;
-  readonly retentionMs: number;
-  readonly retentionBytes: number;
-  readonly cleanupPolicy: string;
+  readonly inBytes?: number;
+  /** -1 for no limit. */
+  readonly retentionMs?: number;
+  readonly retentionBytes?: number;
+  readonly cleanupPolicy?: string;
+  /** Figures that are missing because this user may not see them. */
+  readonly notAllowed: readonly ("size" | "settings")[];
   readonly groups: number;
-  readonly lag: number;
+  readonly lag?: number;
   readonly underReplicated: number;
   readonly labels: readonly string[];
 }
@@ -350,9 +365,12 @@ export interface GroupRow {
   readonly name: string;
   readonly type: "classic" | "consumer" | "share" | "streams" | "unknown";
   readonly state: string;
-  readonly members: number;
+  readonly members?: number;
   readonly topics: readonly string[];
-  readonly lag: number;
+  /** Records after the committed offsets; for a share group those that are not acknowledged. */
+  readonly lag?: number;
+  /** This user may list the group, but not describe it. */
+  readonly isNotAllowed?: true;
   /** Change of the lag per second over the last ten seconds. */
   readonly lagTrend: number;
   readonly isStuck: boolean;
@@ -378,7 +396,7 @@ export interface TopicDetail extends TopicRow {
   readonly groupRows: readonly {
     readonly name: string;
     readonly state: string;
-    readonly lag: number;
+    readonly lag?: number;
   }[];
 }
 export interface PartitionRow {
@@ -387,9 +405,9 @@ export interface PartitionRow {
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
-  readonly startOffset: number;
-  readonly endOffset: number;
-  readonly sizeBytes: number;
+  readonly startOffset?: number;
+  readonly endOffset?: number;
+  readonly sizeBytes?: number;
   readonly inRecords: number;
   /** Time of the newest record. */
   readonly lastRecordMs?: number;
@@ -468,8 +486,14 @@ export interface Payload {
   readonly truncated?: true;
   /** The JSON form of a payload with a schema; `isCut` if this is only its beginning. */
   readonly decoded?: { readonly text: string; readonly isCut: boolean };
+  /** The schema of `decoded`. */
+  readonly schema?: SchemaLabel;
   /** Why a payload with a schema cannot be decoded. */
   readonly undecodable?: string;
+  /** The reason is not in the payload: the registry does not answer, or not for this user. */
+  readonly needsRegistry?: true;
+  /** The bytes begin with a byte-order mark, which `text` does not have. */
+  readonly hasByteOrderMark?: true;
 }
 
 /** A connector of Kafka Connect, or one of its tasks. */
@@ -549,6 +573,8 @@ export interface MessagePage {
 /**
  * `GET /api/topics/:name/tail`: server-sent events with new messages, at most 200 a second. `rate` counts those that were
  * left out. Query parameters: `partition`, `search`, `key`, `columns` and `bytes` as for a page, but `bytes` is at most 64 KiB.
+ *
+ * With the id of an event in `after`, or in the header `Last-Event-ID`, the stream continues after that event.
  */
 export interface TailEvents {
   readonly message: readonly MessageRow[];
@@ -558,6 +584,10 @@ export interface TailEvents {
     readonly shown: number;
     /** Records that match the search but exceeded the limit. */
     readonly left: number;
+    /** Records that were written while the stream was closed, and are deleted or too many to read. */
+    readonly skipped?: number;
+    /** The position in `after` is not known any more, so the stream begins at the end of the topic. */
+    readonly isIncomplete?: true;
   };
   /** The stream ends after this event. That of `/api/live` continues, and tries again. */
   readonly problem: { readonly message: string };
@@ -587,6 +617,14 @@ export interface ProduceRequest {
   /** Key and value may have the placeholders `{{i}}`, `{{uuid}}` and `{{now}}`. */
   readonly key: Content;
   readonly value: Content;
+  /** `false` writes placeholders as they are. */
+  readonly placeholders?: boolean;
+  /**
+   * The schema for a key or value that is text; `null` writes the text as it is. Default: the newest version of the subject
+   * `TOPIC-key` or `TOPIC-value`, if the console has a registry and the registry has that subject.
+   */
+  readonly keySchema?: SchemaChoice | null;
+  readonly valueSchema?: SchemaChoice | null;
   readonly headers?: readonly { readonly key: string; readonly value: Content }[];
   readonly partition?: number;
   readonly repeat?: { readonly count: number; readonly perSecond: number };
@@ -657,10 +695,13 @@ export interface MemberRow {
 export interface GroupPartition {
   readonly topic: string;
   readonly partition: number;
+  /** For a share group its start offset: the first record that is not acknowledged. */
   readonly committed?: number;
-  readonly startOffset: number;
-  readonly endOffset: number;
-  readonly lag: number;
+  readonly startOffset?: number;
+  readonly endOffset?: number;
+  readonly lag?: number;
+  /** For a share group: how many members read the partition. `memberId` and `clientId` are those of one. */
+  readonly readers?: number;
   readonly memberId?: string;
   readonly clientId?: string;
   /** Offset of the member's last fetch. Known only for Moldau. */
@@ -679,6 +720,7 @@ export interface Verdict {
     | "no-member"
     | "never-fetches"
     | "never-commits"
+    | "never-acknowledges"
     | "same-offset"
     | "rebalancing"
     | "open-transaction"
@@ -686,7 +728,7 @@ export interface Verdict {
     | "unknown";
   /** One sentence, shown on the page. */
   readonly text: string;
-  /** For `same-offset`: the offset that the member fetches again and again, and the record there. */
+  /** For `same-offset`: the offset that the member fetches again and again, and the record there. Likewise for `never-acknowledges`. */
   readonly offset?: number;
   readonly record?: MessageRow;
   /** For `rebalancing`: the members that have not rejoined yet. Known only for Moldau. */

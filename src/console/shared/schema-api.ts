@@ -1,5 +1,36 @@
 /** Types of the console's API for schemas. */
 
+/** The schema that a key or a value was written with. */
+export interface SchemaLabel {
+  /** `AVRO`, `PROTOBUF` or `JSON`. */
+  readonly format: string;
+  /** Missing if the message names a GUID, and the registry does not tell its id. */
+  readonly id?: number;
+  readonly guid?: string;
+  /** A version with this schema, if possible of the topic's own subject. Missing if it was deleted. */
+  readonly subject?: string;
+  readonly version?: number;
+  /** For Protobuf: the path to the message type in its file, unless that is the first one. */
+  readonly messageIndexes?: readonly number[];
+}
+
+/** `GET /api/topics/:name/schemas`: the newest versions of the subjects `NAME-key` and `NAME-value`. */
+export interface TopicSchemas {
+  readonly key?: TopicSchema;
+  readonly value?: TopicSchema;
+}
+export interface TopicSchema extends SubjectVersionInfo {
+  readonly subject: string;
+}
+
+/** The schema with which the console encodes JSON. */
+export interface SchemaChoice {
+  readonly id: number;
+  /** For Protobuf: the message type, by its name or by its path. Default: the first one. */
+  readonly message?: string;
+  readonly messageIndexes?: readonly number[];
+}
+
 /** `GET /api/schemas`: the subjects of the schema registry. */
 export interface SubjectList {
   /** Its host; missing without a registry. */

@@ -4,7 +4,7 @@ import type { GroupRow, TopicRow } from "../shared/api.ts";
 import type {
   ClusterSample,
   GroupSample,
-  TopicRetention,
+  Retentions,
   TopicSample,
 } from "../sampling/cluster-sample.ts";
 import { CounterRate } from "./counter-rate.ts";
@@ -16,8 +16,8 @@ import { LagTable, topicsOf, type Lags, type TopicReading } from "./group-lag.ts
 /** Facts that are fetched less often, because they cost more and change less. */
 interface SlowFacts {
   /** Bytes of each topic over all its replicas. */
-  readonly sizes: ReadonlyMap<string, number>;
-  readonly retention: ReadonlyMap<string, TopicRetention>;
+  readonly sizes: ReadonlyMap<string, number> | "not allowed";
+  readonly retention: Retentions;
   readonly notes: ListedNotes;
 }
 
@@ -131,8 +131,14 @@ export class ClusterView {
     return Math.max(0, this.#topics.get(topic)?.partitions.get(partition)?.perSecond ?? 0);
   }
 
-  retentionOf(topic: string): TopicRetention | undefined {
+  retentionOf(topic: string): TopicFacts["retention"] {
     return this.#facts.retention.get(topic);
+  }
+
+  /** Whether the brokers have told the sizes of their replicas. */
+  get hasSizes(): boolean {
+    const { sizes } = this.#facts;
+    return sizes !== NO_FACTS.sizes && sizes !== "not allowed";
   }
 
   learnSizes(sizes: SlowFacts["sizes"]): void {
@@ -211,7 +217,11 @@ export class ClusterView {
       }
       movement.add(atMs, partition.endOffset, beforeMs);
     }
-    const sizeBytes = this.#facts.sizes.get(topic.name) ?? 0;
+    const { sizes } = this.#facts;
+    // Sizes are some seconds old, so they may lack a new topic.
+    const isEmpty = ends === 0 && !topic.partitions.some(({ isUnknown }) => isUnknown);
+    const sizeBytes =
+      sizes === "not allowed" ? sizes : (sizes.get(topic.name) ?? (isEmpty ? 0 : undefined));
     const produced = producedBytes?.get(topic.name);
     written.add(atMs, ends, beforeMs);
     bytes.add(atMs, produced ?? 0, beforeMs);
@@ -236,7 +246,7 @@ export class ClusterView {
     const states = new Map<string, GroupState>();
     for (const group of sample.groups) {
       const before = this.#groups.get(group.name);
-      const lag = lags.byGroup.get(group.name) ?? 0;
+      const lag = lags.byGroup.get(group.name);
       const oldestMs = oldestOf(lags.next.get(group.name) ?? [], atMs);
       const isLate = this.#limits.isLate(group, oldestMs, atMs);
       const isSame =
@@ -284,8 +294,12 @@ function isUnchanged(
   );
 }
 
-function isStuckAt({ movedMs }: { readonly movedMs: number }, lag: number, atMs: number): boolean {
-  return lag > 0 && atMs - movedMs >= STUCK_AFTER_MS;
+function isStuckAt(
+  { movedMs }: { readonly movedMs: number },
+  lag: number | undefined,
+  atMs: number,
+): boolean {
+  return lag !== undefined && lag > 0 && atMs - movedMs >= STUCK_AFTER_MS;
 }
 
 function nextGroup(
@@ -298,17 +312,21 @@ function nextGroup(
     atMs,
     beforeMs,
   }: {
-    readonly lag: number;
+    readonly lag: number | undefined;
     readonly oldestMs: number | undefined;
     readonly isLate: boolean;
     readonly atMs: number;
     readonly beforeMs: number;
   },
 ): GroupState {
-  const movement = before?.lag ?? new CounterRate(TREND_WINDOW_MS);
-  movement.add(atMs, lag, beforeMs);
+  const wasKnown = before?.row.lag !== undefined && lag !== undefined;
+  const movement = wasKnown ? before.lag : new CounterRate(TREND_WINDOW_MS);
+  movement.add(atMs, lag ?? 0, beforeMs);
   const committedSum = before?.sample === group ? before.committedSum : sumOf(group.committed);
-  const hasMoved = before === undefined || before.committedSum !== committedSum || lag === 0;
+  // A share group also works on the records after one that holds back its start offset.
+  const hasAcknowledged = group.type === "share" && (lag ?? 0) < (before?.row.lag ?? 0);
+  const hasMoved =
+    !wasKnown || before.committedSum !== committedSum || lag === 0 || hasAcknowledged;
   const movedMs = hasMoved ? atMs : before.movedMs;
   const newStarts = group.starts - (before?.sample.starts ?? group.starts);
   const failedStarts = hasMoved ? 0 : before.failedStarts + newStarts;
@@ -318,9 +336,9 @@ function nextGroup(
     name: group.name,
     type: group.type,
     state: group.state,
-    members: group.members,
+    ...(group.missing === "not allowed" ? { isNotAllowed: true } : { members: group.members }),
     topics: [...topicsOf(group)].sort(),
-    lag,
+    ...(lag === undefined ? {} : { lag }),
     lagTrend: roundedRate(movement.perSecond),
     isStuck,
     isRestarting:
@@ -329,9 +347,7 @@ function nextGroup(
     isLate,
   };
   const offsets =
-    before?.sample === group
-      ? before.offsets
-      : withChangedOffsets(before?.offsets, group.committed, atMs);
+    before?.sample === group ? before.offsets : withChangedOffsets(before, group, atMs);
   return {
     lag: movement,
     offsets,
@@ -344,13 +360,13 @@ function nextGroup(
   };
 }
 
-/** Committed offsets with the time of their last change. */
+/** Committed offsets with the time of their last change. For a share group a smaller lag is a change too, and so is the first lag. */
 function withChangedOffsets(
-  before: GroupState["offsets"] | undefined,
-  committed: GroupSample["committed"],
+  before: GroupState | undefined,
+  { committed, shareLags }: GroupSample,
   atMs: number,
 ): GroupState["offsets"] {
-  const topics: GroupState["offsets"] = before ?? new Map();
+  const topics: GroupState["offsets"] = before?.offsets ?? new Map();
   for (const topic of topics.keys()) if (!committed.has(topic)) topics.delete(topic);
   for (const [topic, offsets] of committed) {
     let partitions = topics.get(topic);
@@ -359,7 +375,10 @@ function withChangedOffsets(
       topics.set(topic, partitions);
     }
     for (const [partition, offset] of offsets) {
-      if (partitions.get(partition)?.offset === offset) continue;
+      const was = before?.sample.shareLags?.get(topic)?.get(partition);
+      const lag = shareLags?.get(topic)?.get(partition) ?? 0;
+      const hasMoved = was !== undefined && (was === 0 || lag < was);
+      if (partitions.get(partition)?.offset === offset && !hasMoved) continue;
       partitions.set(partition, { offset, movedMs: atMs });
     }
   }
@@ -379,7 +398,10 @@ function withEstimatedBytes(facts: TopicFacts): TopicFacts {
     (sum, { startOffset, endOffset }) => sum + Math.max(0, endOffset - startOffset),
     0,
   );
-  const recordBytes = records === 0 ? 0 : facts.sizeBytes / records;
+  const { sizeBytes, inRecords } = facts;
+  if (inRecords === 0) return { ...facts, inBytes: 0 };
+  if (typeof sizeBytes !== "number") return { ...facts, inBytes: undefined };
+  const recordBytes = records === 0 ? 0 : sizeBytes / records;
   return { ...facts, inBytes: facts.inRecords * recordBytes };
 }
 

@@ -18,7 +18,7 @@ import type { LagLimits } from "./lag-limits.ts";
 import { forgetOld, timeQueries } from "./record-times.ts";
 import { LagHistory } from "./lag-history.ts";
 import { Live } from "./live.ts";
-import { Nodes } from "../nodes/nodes.ts";
+import { isLimited, Nodes } from "../nodes/nodes.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 import type { ConnectClient } from "../connect/connect-client.ts";
 import { Connectors } from "../connect/connectors.ts";
@@ -29,6 +29,8 @@ import { MessageReader } from "../messages/message-reader.ts";
 import { Sampler } from "../sampling/sampler.ts";
 import { warningsOf } from "./warnings.ts";
 import { recentChanges } from "../sampling/recent-changes.ts";
+import { TailPositions } from "../messages/tail-position.ts";
+import { AuthorizationError } from "../../client/errors.ts";
 
 const BROKERS_EVERY_MS = 10_000;
 const CALL_MAX_MS = 10_000;
@@ -48,6 +50,8 @@ export interface ConsoleStateOptions {
   readonly lagLimits?: LagLimits | undefined;
   /** The schema registry, if there is one. */
   readonly registry?: RegistryClient | undefined;
+  /** Closes a registry that belongs to this state. */
+  readonly closeRegistry?: (() => Promise<void>) | undefined;
   /** Whether this user may change its schemas. Default: yes. */
   readonly mayChangeSchemas?: boolean;
   /** A Connect cluster; `forbidden` if this user may not use it. */
@@ -79,6 +83,7 @@ export class ConsoleState {
   readonly audit: Audit | undefined;
   readonly schemas: ConsoleSchemas | undefined;
   readonly streams = new OpenStreams();
+  readonly tailPositions = new TailPositions();
   readonly insight: BrokerInsight | undefined;
   readonly observed: Observations | undefined;
   /** When the console was first opened. */
@@ -92,6 +97,7 @@ export class ConsoleState {
   #next = Promise.withResolvers<void>();
   #brokers: { readonly atMs: number; readonly value: Promise<readonly BrokerInfo[]> } | undefined;
   #knownBrokers: readonly BrokerInfo[] = [];
+  #controllerId = -1;
   #counters: Counters | undefined;
   #process: OverviewSample["process"];
   #isLearning = false;
@@ -118,7 +124,7 @@ export class ConsoleState {
     this.schemas =
       options.registry === undefined
         ? undefined
-        : new ConsoleSchemas(options.registry, {
+        : new ConsoleSchemas(options.registry, clock, {
             masks,
             mayChange: options.mayChangeSchemas !== false,
           });
@@ -167,16 +173,20 @@ export class ConsoleState {
   }
 
   async cluster(): Promise<ClusterInfo> {
-    const described = await this.kafka.admin.describeCluster({ timeoutMs: CALL_MAX_MS });
+    const described = await this.kafka.admin.describeCluster({
+      timeoutMs: CALL_MAX_MS,
+      includeAuthorizedOperations: true,
+    });
     const brokers = await this.brokers();
     const version = described.features.find(({ name }) => name === "metadata.version");
     const level = version?.level;
     return {
       clusterId: described.clusterId ?? "",
-      controllerId: described.controllerId ?? -1,
+      controllerId: this.#controllerId,
       brokers,
       moldauVersion,
       product: this.insight === undefined ? "other" : "moldau",
+      ...(isLimited(described) ? { isLimited: true as const } : {}),
       ...(level === undefined || level === null ? {} : { metadataVersion: String(level) }),
       bootstrap: this.#options.bootstrap,
       ...(this.connectors === undefined ? {} : { hasConnectors: true as const }),
@@ -220,24 +230,30 @@ export class ConsoleState {
     return this.#closing.signal;
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#closing.abort();
     this.#sampler.close();
     this.nodes.close();
-    return this.kafka.close();
+    await this.#options.closeRegistry?.();
+    await this.kafka.close();
   }
 
   async #askBrokers(): Promise<readonly BrokerInfo[]> {
     const { admin } = this.kafka;
     const bounds = { timeoutMs: CALL_MAX_MS };
-    const [described, dirs, topics] = await Promise.all([
-      admin.describeCluster(bounds),
-      admin.describeLogDirs(null, bounds),
+    const [described, topics, quorum] = await Promise.all([
+      admin.describeCluster({ ...bounds, includeFencedBrokers: true }),
       admin.listTopics({ ...bounds, includeInternal: true }),
+      // The description of a cluster names a random broker as its controller. Not every user may ask the quorum.
+      admin.describeMetadataQuorum({ timeoutMs: FRESH_WAIT_MAX_MS }).catch(() => undefined),
     ]);
-    this.view.learnSizes(sizesOf(dirs));
+    const inService = described.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id);
+    const dirs = await admin.describeLogDirs(inService, bounds);
+    const isRefused = dirs.some(({ error }) => error instanceof AuthorizationError);
+    this.view.learnSizes(isRefused ? "not allowed" : sizesOf(dirs));
+    this.#controllerId = quorum?.leaderId ?? -1;
     const dirsOf = new Map(dirs.map(({ value }) => [value?.brokerId, value?.logDirs ?? []]));
-    return described.brokers.map(({ id, host, port, rack }) => {
+    return described.brokers.map(({ id, host, port, rack, isFenced }) => {
       const replicas = topics.flatMap(({ partitions }) =>
         partitions.filter((partition) => partition.replicas.includes(id)),
       );
@@ -246,7 +262,8 @@ export class ConsoleState {
         host,
         port,
         ...(rack === null ? {} : { rack }),
-        isController: id === described.controllerId,
+        isController: id === this.#controllerId,
+        ...(isFenced ? { isFenced } : {}),
         partitions: replicas.length,
         leaders: replicas.filter(({ leader }) => leader === id).length,
         logDirs: (dirsOf.get(id) ?? []).map((dir) => ({
@@ -263,7 +280,8 @@ export class ConsoleState {
   #take(sample: ClusterSample): void {
     const changes = this.view.apply(sample, this.#producedBytes());
     for (const group of sample.groups) {
-      this.history.take(sample.atMs, group, this.view.groupRow(group.name)?.lag ?? 0);
+      const lag = this.view.groupRow(group.name)?.lag;
+      if (lag !== undefined) this.history.take(sample.atMs, group, lag);
     }
     this.history.forget(changes.groups.removed);
     this.brokers().catch(() => undefined);
@@ -320,27 +338,30 @@ export class ConsoleState {
     const rows = this.view.topicRows;
     const own = rows.filter((row) => !row.isInternal);
     const groups = this.view.groupRows;
-    const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
+    const sum = (values: readonly (number | undefined)[]): number =>
+      values.reduce<number>((all, one) => all + (one ?? 0), 0);
     const offline = sample.topics.flatMap(({ partitions }) =>
       partitions.filter(({ leader }) => leader < 0),
     );
     const { outBytes, process } = this.#processSample(sample.atMs);
-    const clients = process?.connections ?? 0;
+    const sizes = rows.map(({ sizeBytes }) => sizeBytes);
+    const rates = own.map(({ inBytes }) => inBytes);
     return {
       atMs: sample.atMs,
       topics: own.length,
       partitions: sum(own.map(({ partitions }) => partitions)),
       groups: groups.length,
-      clients,
       inRecords: sum(own.map(({ inRecords }) => inRecords)),
-      inBytes: sum(own.map(({ inBytes }) => inBytes)),
+      ...(rates.includes(undefined) ? {} : { inBytes: sum(rates) }),
       ...(outBytes === undefined ? {} : { outBytes }),
-      diskBytes: sum(rows.map(({ sizeBytes }) => sizeBytes)),
+      ...(this.view.hasSizes ? { diskBytes: sum(sizes) } : {}),
       totalLag: sum(groups.map(({ lag }) => lag)),
+      unknownLags: groups.filter(({ lag }) => lag === undefined).length,
       underReplicated: sum(rows.map(({ underReplicated }) => underReplicated)),
       offline: offline.length,
+      fenced: this.#knownBrokers.filter(({ isFenced }) => isFenced).length,
       warnings: warningsOf(this.view, this.#knownBrokers),
-      ...(process === undefined ? {} : { process }),
+      ...(process === undefined ? {} : { process, clients: process.connections }),
     };
   }
 

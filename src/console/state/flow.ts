@@ -10,6 +10,8 @@ const BOXES_MAX = 40;
 const QUIET_MS = 60_000;
 /** Period over which rates are calculated. */
 const WINDOW_MS = 3000;
+/** If records go to random partitions, the count of one is within so many standard deviations of the mean. */
+const CHANCE_DEVIATIONS = 4;
 
 interface EdgeRate {
   lastMs: number;
@@ -85,8 +87,8 @@ export class Flow {
       id: `group:${name}`,
       name,
       state,
-      members,
-      lag,
+      ...(members === undefined ? {} : { members }),
+      ...(lag === undefined ? {} : { lag }),
     }));
     const producers = busiest([...clients.values()].map((box) => ({ ...box, name: box.clientId })));
     const topics = busiest(allTopics);
@@ -144,12 +146,12 @@ export class Flow {
         const key = `${topic} ${name}`;
         seen.add(key);
         const { records } = this.#rates.next(key, sample.atMs, read, 0);
-        const row = view.topicRow(topic);
+        const { records: kept = 0, sizeBytes } = view.topicRow(topic) ?? {};
         // Groups commit offsets, not bytes, so the average record size of the topic has to do.
-        const recordBytes =
-          row === undefined || row.records === 0 ? 0 : row.sizeBytes / row.records;
-        const edge = { from: `topic:${topic}`, to: `group:${name}` };
-        edges.push({ ...edge, ...rounded({ records, bytes: records * recordBytes }) });
+        const recordBytes = kept === 0 ? 0 : (sizeBytes ?? 0) / kept;
+        const rate = rounded({ records, bytes: records * recordBytes });
+        const edge = { from: `topic:${topic}`, to: `group:${name}`, records: rate.records };
+        edges.push(sizeBytes === undefined ? edge : { ...edge, ...rate });
       }
     }
     return edges;
@@ -169,11 +171,11 @@ function topicsOf(
   rates: ReadonlyMap<string, number>,
 ): Omit<FlowTopic, "skew">[] {
   return view.topicRows
-    .filter((row) => !row.isInternal && (row.records > 0 || rates.has(`topic:${row.name}`)))
+    .filter((row) => !row.isInternal && (row.records !== 0 || rates.has(`topic:${row.name}`)))
     .map(({ name, inRecords }) => ({ id: `topic:${name}`, name, inRecords }));
 }
 
-/** Rate of the busiest partition divided by the mean rate. */
+/** Rate of the busiest partition divided by the mean rate; 1 if chance explains the difference. */
 function skewOf(view: ClusterView, topic: string): number {
   const partitions = view.topicRow(topic)?.partitions ?? 0;
   let sum = 0;
@@ -183,5 +185,8 @@ function skewOf(view: ClusterView, topic: string): number {
     sum += rate;
     most = Math.max(most, rate);
   }
-  return sum === 0 ? 1 : Math.round((most * partitions * 10) / sum) / 10;
+  const seconds = WINDOW_MS / 1000;
+  const mean = (sum * seconds) / Math.max(1, partitions);
+  const isByChance = most * seconds - mean <= CHANCE_DEVIATIONS * (Math.sqrt(mean) + 1);
+  return isByChance ? 1 : Math.round((most * partitions * 10) / sum) / 10;
 }

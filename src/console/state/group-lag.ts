@@ -10,11 +10,12 @@ import { RecordTimes, type NextRecord } from "./record-times.ts";
 /** Groups that read a topic, and their lag in it. */
 export interface TopicReading {
   readonly groups: number;
-  readonly lag: number;
+  /** `undefined` if it is unknown. */
+  readonly lag: number | undefined;
 }
 
 export interface Lags {
-  readonly byGroup: ReadonlyMap<string, number>;
+  readonly byGroup: ReadonlyMap<string, number | undefined>;
   /** The next record of each group in each partition with lag. */
   readonly next: ReadonlyMap<string, readonly NextRecord[]>;
   readonly byTopic: ReadonlyMap<string, TopicReading>;
@@ -23,8 +24,8 @@ export interface Lags {
 interface GroupLag {
   readonly group: GroupSample;
   readonly topics: readonly (TopicSample | undefined)[];
-  readonly byTopic: readonly (readonly [topic: string, lag: number])[];
-  readonly total: number;
+  readonly byTopic: readonly (readonly [topic: string, lag: number | undefined])[];
+  readonly total: number | undefined;
   readonly next: readonly NextRecord[];
 }
 
@@ -36,10 +37,10 @@ export class LagTable {
   of({ topics, groups }: ClusterSample): Lags {
     const samples = new Map(topics.map((topic) => [topic.name, topic]));
     const known = new Map<string, GroupLag>();
-    const byGroup = new Map<string, number>();
+    const byGroup = new Map<string, number | undefined>();
     const next = new Map<string, readonly NextRecord[]>();
     this.#times.keepTopics(new Set(topics.map(({ topicId }) => topicId)));
-    const byTopic = new Map<string, { groups: number; lag: number }>();
+    const byTopic = new Map<string, { groups: number; lag: number | undefined }>();
     for (const group of groups) {
       const before = this.#groups.get(group.name);
       const now =
@@ -54,7 +55,7 @@ export class LagTable {
         if (reading === undefined) byTopic.set(topic, { groups: 1, lag });
         else {
           reading.groups++;
-          reading.lag += lag;
+          reading.lag = sumOfLags([reading.lag, lag]);
         }
       }
     }
@@ -80,17 +81,17 @@ function lagOf(
 ): GroupLag {
   const next: NextRecord[] = [];
   const topics: (TopicSample | undefined)[] = [];
-  const byTopic: (readonly [topic: string, lag: number])[] = [];
-  let total = 0;
+  const byTopic: (readonly [topic: string, lag: number | undefined])[] = [];
   for (const name of topicsOf(group)) {
     const topic = samples.get(name);
-    let lag = 0;
+    let lag: number | undefined = 0;
     for (const [partition, committed] of offsetsOf(group, name)) {
       const found = partitionIn(topic, partition);
-      const behind = found === undefined ? 0 : lagIn(found, committed);
-      lag += behind;
-      if (topic === undefined || found === undefined || behind === 0) continue;
-      const offset = found.endOffset - behind;
+      if (topic === undefined || found === undefined) continue;
+      const behind = lagAt(group, name, found, committed);
+      lag = lag === undefined || behind === undefined ? undefined : lag + behind;
+      const offset = Math.max(committed ?? 0, found.startOffset);
+      if (behind === undefined || behind === 0 || offset >= found.endOffset) continue;
       const known = before[next.length];
       // A record that is still the next one keeps the time that was found for it.
       if (
@@ -113,8 +114,8 @@ function lagOf(
     }
     topics.push(topic);
     byTopic.push([name, lag]);
-    total += lag;
   }
+  const total = group.missing === undefined ? sumOfLags(byTopic.map(([, lag]) => lag)) : undefined;
   return { group, topics, byTopic, total, next };
 }
 
@@ -125,7 +126,7 @@ export function topicsOf({ committed, reads }: GroupSample): ReadonlySet<string>
 
 /**
  * The partitions of a topic that a group reads, with the committed offset. It is undefined where a member reads and
- * the group has never committed. Share groups commit no offsets and have none.
+ * the group has never committed. A share group has only the partitions in which it has a start offset.
  */
 export function offsetsOf(
   { type, committed, reads }: GroupSample,
@@ -141,13 +142,39 @@ export function offsetsOf(
 
 /**
  * Records between the committed offset and the end. Without a committed offset all records count, since a new member
- * may have to read them. Deleted records don't.
+ * may have to read them. Deleted records don't. A share group has acknowledged some of the records after its start offset,
+ * so its lag is `shareLag` if the broker counts it.
  */
 export function lagIn(
   { startOffset, endOffset }: Pick<PartitionSample, "startOffset" | "endOffset">,
   committed: number | undefined,
+  shareLag?: number,
 ): number {
-  return Math.max(0, endOffset - Math.max(committed ?? startOffset, startOffset));
+  const unread = Math.max(0, endOffset - Math.max(committed ?? startOffset, startOffset));
+  if (shareLag === undefined) return unread;
+  // The start offset of an idle share group stays where it is when records are deleted.
+  return (committed ?? 0) < startOffset ? Math.min(shareLag, unread) : shareLag;
+}
+
+/** The lag of a group in a partition; `undefined` if it is unknown. */
+export function lagAt(
+  { shareLags, missing }: GroupSample,
+  topic: string,
+  one: Pick<PartitionSample, "partition" | "startOffset" | "endOffset" | "isUnknown">,
+  committed: number | undefined,
+): number | undefined {
+  if (missing !== undefined || one.isUnknown === true) return undefined;
+  return lagIn(one, committed, shareLags?.get(topic)?.get(one.partition));
+}
+
+/** `undefined` if one of the lags is unknown. */
+export function sumOfLags(lags: readonly (number | undefined)[]): number | undefined {
+  let sum = 0;
+  for (const lag of lags) {
+    if (lag === undefined) return undefined;
+    sum += lag;
+  }
+  return sum;
 }
 
 /** Partitions are numbered by their index, unless some were left out of the sample. */

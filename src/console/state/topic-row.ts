@@ -1,7 +1,7 @@
 import type { PartitionSample, TopicRetention } from "../sampling/cluster-sample.ts";
 import type { ListedNote } from "../notes/topic-notes.ts";
 import type { TopicRow } from "../shared/api.ts";
-import { NOTES_TOPIC } from "../shared/topic-note.ts";
+import { isInternalTopic } from "../shared/internal-topics.ts";
 
 /** Input for a topic's row. */
 export interface TopicFacts {
@@ -10,24 +10,23 @@ export interface TopicFacts {
   readonly isInternal: boolean;
   readonly partitions: readonly Pick<
     PartitionSample,
-    "replicas" | "isr" | "startOffset" | "endOffset"
+    "replicas" | "isr" | "startOffset" | "endOffset" | "isUnknown"
   >[];
-  /** Bytes of all replicas. */
-  readonly sizeBytes: number;
+  /** Bytes of all replicas. Here and below, `undefined` is unknown. */
+  readonly sizeBytes: number | "not allowed" | undefined;
   /** Records and bytes per second. */
   readonly inRecords: number;
-  readonly inBytes: number;
-  /** Undefined until the topic's settings were fetched. */
-  readonly retention: TopicRetention | undefined;
+  readonly inBytes: number | undefined;
+  readonly retention: TopicRetention | "not allowed" | undefined;
   /** Groups that read the topic, and the sum of their lags. */
   readonly groups: number;
-  readonly lag: number;
+  readonly lag: number | undefined;
   readonly note: ListedNote | undefined;
 }
 
 /** The row of a topic in lists, in live events and on the topic's own page. */
 export function topicRowOf(facts: TopicFacts): TopicRow {
-  const { partitions, retention } = facts;
+  const { partitions, retention, sizeBytes, inBytes, lag } = facts;
   let records = 0;
   let underReplicated = 0;
   for (const { startOffset, endOffset, replicas, isr } of partitions) {
@@ -37,18 +36,26 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
   return {
     name: facts.name,
     topicId: facts.topicId,
-    isInternal: facts.isInternal || facts.name === NOTES_TOPIC,
+    isInternal: isInternalTopic(facts),
     partitions: partitions.length,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
-    records,
-    sizeBytes: facts.sizeBytes,
+    ...(partitions.some(({ isUnknown }) => isUnknown) ? {} : { records }),
+    ...(typeof sizeBytes === "number" ? { sizeBytes } : {}),
     inRecords: roundedRate(facts.inRecords),
-    inBytes: roundedRate(facts.inBytes),
-    retentionMs: retention?.ms ?? -1,
-    retentionBytes: retention?.bytes ?? -1,
-    cleanupPolicy: retention?.cleanupPolicy ?? "delete",
+    ...(inBytes === undefined ? {} : { inBytes: roundedRate(inBytes) }),
+    ...(typeof retention === "object"
+      ? {
+          retentionMs: retention.ms,
+          retentionBytes: retention.bytes,
+          cleanupPolicy: retention.cleanupPolicy,
+        }
+      : {}),
+    notAllowed: [
+      ...(sizeBytes === "not allowed" ? (["size"] as const) : []),
+      ...(retention === "not allowed" ? (["settings"] as const) : []),
+    ],
     groups: facts.groups,
-    lag: facts.lag,
+    ...(lag === undefined ? {} : { lag }),
     underReplicated,
     labels: facts.note?.labels ?? [],
     noteOffset: facts.note?.noteOffset ?? -1,

@@ -4,6 +4,12 @@ import type { ClusterView } from "./cluster-view.ts";
 /** What is known of the cluster. */
 type Cluster = Pick<ClusterView, "sample" | "topicRows" | "groupRows">;
 
+type KnownGroup = GroupRow & { readonly lag: number; readonly members: number };
+
+function isKnown(row: GroupRow): row is KnownGroup {
+  return row.lag !== undefined && row.members !== undefined;
+}
+
 /** A disk with less free space than this share is nearly full. */
 const FREE_SHARE_MIN = 0.1;
 /** Names listed in one warning. */
@@ -12,7 +18,14 @@ const MINUTE_MS = 60_000;
 
 /** Problems of the cluster, the worst first. */
 export function warningsOf(view: Cluster, brokers: readonly BrokerInfo[]): Warning[] {
-  return [...offline(view), ...disks(brokers), ...underReplicated(view), ...groups(view)];
+  const down = brokers.filter(({ isFenced }) => isFenced === true);
+  return [
+    ...offline(view),
+    ...fenced(down),
+    ...disks(brokers),
+    ...underReplicated(view, down),
+    ...groups(view),
+  ];
 }
 
 function named(names: readonly string[]): string {
@@ -70,24 +83,52 @@ function disks(brokers: readonly BrokerInfo[]): Warning[] {
   return warnings;
 }
 
-function underReplicated(view: Cluster): Warning[] {
-  const topics = view.topicRows.filter((row) => row.underReplicated > 0).map(({ name }) => name);
-  if (topics.length === 0) return [];
+function fenced(down: readonly BrokerInfo[]): Warning[] {
+  return down.map(({ id, host, port, partitions }) => ({
+    severity: partitions === 0 ? "info" : "warning",
+    title: `Broker ${id} is down`,
+    why: `The controller gets no heartbeats from ${host}:${port}, and has fenced it. It has ${counted(partitions, "replica")}.`,
+    remedy:
+      partitions === 0
+        ? "Start it, or unregister it."
+        : "Start it, or move its replicas. If another broker fails, partitions may go offline.",
+    link: "#/nodes",
+  }));
+}
+
+/** Replicas that are not in sync, apart from those of brokers that are down. */
+function underReplicated({ sample }: Cluster, down: readonly BrokerInfo[]): Warning[] {
+  const topics = new Set<string>();
+  const slow = new Set<number>();
+  for (const { name, partitions } of sample.topics) {
+    for (const { replicas, isr } of partitions) {
+      if (isr.length >= replicas.length) continue;
+      for (const id of replicas) {
+        if (isr.includes(id) || down.some((broker) => broker.id === id)) continue;
+        topics.add(name);
+        slow.add(id);
+      }
+    }
+  }
+  if (topics.size === 0) return [];
+  const ids = named([...slow].sort((a, b) => a - b).map(String));
   return [
     {
       severity: "warning",
-      title: `${named(topics)}: not all replicas are in sync`,
-      why: "A broker is down or too slow. If another one fails, partitions may go offline.",
-      remedy: "Check which brokers are missing.",
+      title: `${named([...topics])}: not all replicas are in sync`,
+      why: `The replicas on ${slow.size === 1 ? "broker" : "brokers"} ${ids} are behind. If another broker fails, partitions may go offline.`,
+      remedy:
+        "Brokers catch up after a start or a move. Otherwise check their disks and their network.",
       link: "#/nodes",
     },
   ];
 }
 
 /** Groups that make no progress, then late ones, then those that fall behind, then those without members. */
-function groups({ groupRows, sample }: Cluster): Warning[] {
-  const byLag = (a: GroupRow, b: GroupRow): number => b.lag - a.lag;
-  const isUsed = ({ members, isRestarting }: GroupRow): boolean => members > 0 || isRestarting;
+function groups({ groupRows: all, sample }: Cluster): Warning[] {
+  const groupRows = all.filter(isKnown);
+  const byLag = (a: KnownGroup, b: KnownGroup): number => b.lag - a.lag;
+  const isUsed = ({ members, isRestarting }: KnownGroup): boolean => members > 0 || isRestarting;
   const active = groupRows.filter(isUsed);
   const stuck = active.filter(({ isStuck }) => isStuck).sort(byLag);
   const late = groupRows
@@ -110,36 +151,39 @@ function groups({ groupRows, sample }: Cluster): Warning[] {
       title: `Group ${row.name} is ${ageText(sample.atMs - (row.oldestMs ?? 0))} behind`,
       why: `Its lag is ${counted(row.lag, "record")}${growth(row)}.`,
       remedy:
-        row.members === 0
-          ? "It has no members. Start a consumer of the group."
-          : "Start more members, as many as there are partitions, or make each faster.",
+        row.members === 0 ? "It has no members. Start a consumer of the group." : moreMembers(row),
       link: linkTo(row),
     })),
     ...growing.slice(0, NAMED_MAX).map((row) => ({
       severity: "warning" as const,
       title: `Group ${row.name} falls behind`,
       why: `Its lag is ${counted(row.lag, "record")}${growth(row)}.`,
-      remedy: "Start more members, as many as there are partitions, or make each faster.",
+      remedy: moreMembers(row),
       link: linkTo(row),
     })),
     ...withoutMembers(unused),
   ];
 }
 
-function whyStuck({ members, lag, isRestarting }: GroupRow): string {
+function whyStuck({ type, members, lag, isRestarting }: KnownGroup): string {
   const records = counted(lag, "record");
   return isRestarting
     ? `Its members start again and again, and its lag is ${records}.`
-    : `It has ${counted(members, "member")} and a lag of ${records}, but commits no offsets.`;
+    : `It has ${counted(members, "member")} and a lag of ${records}, but ${type === "share" ? "acknowledges no records" : "commits no offsets"}.`;
 }
 
-function growth({ lagTrend }: GroupRow): string {
+function moreMembers({ type }: KnownGroup): string {
+  const limit = type === "share" ? "" : " as many as there are partitions,";
+  return `Start more members,${limit} or make each faster.`;
+}
+
+function growth({ lagTrend }: KnownGroup): string {
   const perSecond = Math.round(lagTrend);
   return perSecond < 1 ? "" : ` and grows by ${counted(perSecond, "record")} a second`;
 }
 
 /** How long the oldest record waits, if that is a minute or longer. */
-function waits({ oldestMs }: GroupRow, nowMs: number): string {
+function waits({ oldestMs }: KnownGroup, nowMs: number): string {
   if (oldestMs === undefined || nowMs - oldestMs < MINUTE_MS) return "";
   return ` The oldest of them is ${ageText(nowMs - oldestMs)} old.`;
 }
@@ -153,11 +197,11 @@ function ageText(ms: number): string {
 }
 
 /** Whether the lag has grown at this rate for a minute or longer. */
-function fallsBehind({ lag, lagTrend }: GroupRow): boolean {
+function fallsBehind({ lag, lagTrend }: KnownGroup): boolean {
   return lagTrend >= 1 && lag >= lagTrend * 60;
 }
 
-function withoutMembers(unused: readonly GroupRow[]): Warning[] {
+function withoutMembers(unused: readonly KnownGroup[]): Warning[] {
   const [first] = unused;
   if (first === undefined) return [];
   const isOne = unused.length === 1;
@@ -178,6 +222,6 @@ function withoutMembers(unused: readonly GroupRow[]): Warning[] {
   ];
 }
 
-function linkTo({ name }: GroupRow): string {
+function linkTo({ name }: KnownGroup): string {
   return `#/groups/${encodeURIComponent(name)}`;
 }

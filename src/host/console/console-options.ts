@@ -34,6 +34,10 @@ export interface ClusterAccess {
   readonly insight: BrokerInsight | undefined;
   /** The schema registry, to decode messages and show schemas. */
   readonly registry?: RegistryClient | undefined;
+  /** Instead of `registry`: the URL of a registry with logins in this process. Each user has their own rights there. */
+  readonly ownRegistry?: string | undefined;
+  /** Instead of `registry` for users with a password: the registry takes the same login as the cluster. */
+  readonly registryAs?: ((credentials: Credentials) => RegistryClient) | undefined;
   /** A Connect cluster, to show its connectors. */
   readonly connectCluster?: ConnectClient | undefined;
 }

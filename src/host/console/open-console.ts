@@ -3,9 +3,14 @@ import { clustersApp } from "../../console/clusters/clusters-app.ts";
 import { OnDemandConsole } from "../../console/clusters/on-demand-console.ts";
 import { consoleApp, stateRoutes } from "../../console/console-app.ts";
 import type { IdentityProvider } from "../../console/sessions/identity-provider.ts";
-import { Sessions, type LoggedIn, type UserConsole } from "../../console/sessions/sessions.ts";
+import {
+  Sessions,
+  type Credentials,
+  type LoggedIn,
+  type UserConsole,
+} from "../../console/sessions/sessions.ts";
 import type { ClusterNames } from "../../console/shared/api.ts";
-import { ConsoleState } from "../../console/state/console-state.ts";
+import { ConsoleState, type ConsoleStateOptions } from "../../console/state/console-state.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { HttpHandler } from "../../platform/http-server.ts";
 import type {
@@ -16,6 +21,8 @@ import type {
   ProviderAccess,
 } from "./console-options.ts";
 import { consolePageFolder } from "./page-folder.ts";
+import type { Kafka } from "../../client/kafka.ts";
+import type { Logger } from "../../logging/logger.ts";
 
 /** A console that answers the requests of browsers. */
 export interface OpenConsole {
@@ -82,7 +89,7 @@ async function usersOf(
   access: ClusterAccess,
   name: string | undefined,
 ): Promise<Users> {
-  const { bootstrap, connect, logIn, provider, insight, registry, connectCluster } = access;
+  const { bootstrap, connect, logIn, provider, insight, connectCluster } = access;
   const { clock, random, disk } = platform;
   const log = auditFile === undefined ? undefined : new AuditLog({ disk, clock, path: auditFile });
   if (logIn === undefined && provider === undefined) {
@@ -91,7 +98,8 @@ async function usersOf(
       if (kafka === undefined) throw new Error("the console has no way to connect");
       const masks = hidden?.masks;
       const audit = log && { log, profile: name, mayRead: true };
-      const shown = { insight, registry, connectCluster, masks, lagLimits, audit };
+      const registry = await registryOf(access, { kafka, logger, mayAlter: true });
+      const shown = { insight, ...registry, connectCluster, masks, lagLimits, audit };
       return new ConsoleState({ kafka, logger, bootstrap, ...shown });
     };
     if (name === undefined) return { state: await open() };
@@ -101,7 +109,10 @@ async function usersOf(
     };
     return { onDemand: new OnDemandConsole({ clock, open: openOne }) };
   }
-  const open = async ({ kafka, login }: LoggedIn): Promise<UserConsole> => {
+  const open = async (
+    { kafka, login }: LoggedIn,
+    credentials?: Credentials,
+  ): Promise<UserConsole> => {
     const { authorizedOperations } = await kafka.admin.describeCluster({
       includeAuthorizedOperations: true,
     });
@@ -109,14 +120,13 @@ async function usersOf(
     const mayKnowAll = authorizedOperations?.includes("describe") === true;
     const known = mayKnowAll ? insight : undefined;
     const masks = hidden?.exceptUsers.has(login.user) === true ? undefined : hidden?.masks;
-    // Connect and the registry do not know the users of the cluster.
+    // Connect does not know the users of the cluster.
     const mayAlter = authorizedOperations?.includes("alter") === true;
     const shown = {
       insight: known,
       login,
-      registry,
+      ...(await registryOf(access, { kafka, logger, mayAlter, credentials })),
       connectCluster: connectCluster && (mayAlter ? connectCluster : "forbidden"),
-      mayChangeSchemas: mayAlter,
       audit: log && { log, profile: name, user: login.user, mayRead: mayAlter },
       masks,
       lagLimits,
@@ -127,13 +137,35 @@ async function usersOf(
   const sessions = new Sessions({
     clock,
     random,
-    open: logIn && (async (credentials) => open(await logIn(credentials))),
+    open: logIn && (async (credentials) => open(await logIn(credentials), credentials)),
     provider: provider && {
       identity: await identityProviderOf(platform, provider),
       open: async (user) => open(await provider.logIn(user)),
     },
   });
   return { sessions };
+}
+
+interface RegistryUser {
+  readonly kafka: Kafka;
+  readonly logger: Logger;
+  /** Whether the user may alter the cluster. */
+  readonly mayAlter: boolean;
+  readonly credentials?: Credentials | undefined;
+}
+
+/** The schema registry for a user. One that knows the user checks the rights itself. */
+async function registryOf(
+  { registry, ownRegistry: url, registryAs }: ClusterAccess,
+  { kafka, logger, mayAlter, credentials }: RegistryUser,
+): Promise<Pick<ConsoleStateOptions, "registry" | "closeRegistry" | "mayChangeSchemas">> {
+  if (url !== undefined) {
+    const own = (await import("./own-registry.ts")).ownRegistry(url, kafka, logger);
+    return { registry: own.client, closeRegistry: () => own.close() };
+  }
+  // It may also be one that asks for no login at all.
+  const asUser = credentials && registryAs?.(credentials);
+  return { registry: asUser ?? registry, mayChangeSchemas: mayAlter };
 }
 
 /** The library for OpenID Connect is loaded only if there is a provider. */

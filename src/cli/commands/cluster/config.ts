@@ -32,6 +32,7 @@ import { matching, notFound } from "../../parsing/name-patterns.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { ConfigRow } from "../../shapes/config.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { lossBySettings } from "../../../console/shared/internal-topics.ts";
 
 /** `moldau config describe`. */
 export function runDescribe(
@@ -237,6 +238,13 @@ function change(
       name: resource.name || "default",
       action,
       differences,
+      loss:
+        type === "topic"
+          ? lossBySettings(
+              name,
+              differences.map(({ field }) => field),
+            )
+          : undefined,
     };
     const alteration = { resource, changes };
     const alter = async (validateOnly: boolean) => {

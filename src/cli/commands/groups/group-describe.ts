@@ -12,6 +12,7 @@ import {
   groupNames,
   groupsWithLag,
   refuseOtherTypes,
+  totalLag,
   type GroupWithLag,
 } from "../../resources/groups.ts";
 import { countText, printItems, type Listing } from "../../output/listing.ts";
@@ -70,7 +71,7 @@ function itemOf(
     assignor,
     coordinator,
     coordinatorId,
-    lag: partitions.reduce((sum, partition) => sum + (partition.lag ?? 0), 0),
+    lag: totalLag(partitions),
     members: members.map(memberOf),
     partitions,
     subtopologies: description.type === "Streams" ? tasksBySubtopology(description) : null,
@@ -240,7 +241,7 @@ function inWords(
   const paint = paintFor(terminal, terminal.stdout);
   const { group, type, state, assignor, coordinator, members, partitions, lag } = item;
   const color = stateColor(state);
-  const lagText = lag === 0 ? "no lag" : paint.yellow(`lag ${lag}`);
+  const lagText = lag === 0 ? "no lag" : paint.yellow(`lag ${lag ?? "unknown"}`);
   const shape = [
     color === undefined ? state : paint[color](state),
     countText(members.length, "member"),

@@ -10,6 +10,7 @@ import { outputFormat, printItems, type Listing } from "../../output/listing.ts"
 import { matching, noMatch } from "../../parsing/name-patterns.ts";
 import type { GroupRow } from "../../shapes/group.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
+import { totalLag } from "../../resources/groups.ts";
 
 /** `moldau group list`, and `moldau streams list` with `type`. */
 export function run(
@@ -34,7 +35,14 @@ export function run(
     const rows = listed.map(({ group, type, state, protocolType }): GroupRow => {
       const found = details.get(group);
       const members = found?.description?.members.length ?? null;
-      return { group, type, state, protocolType, members, lag: found?.lag ?? null };
+      return {
+        group,
+        type,
+        state,
+        protocolType,
+        members,
+        lag: found === undefined ? null : totalLag(found.partitions),
+      };
     });
     await printItems(
       terminal,

@@ -11,7 +11,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { stateColor } from "../../resources/group-filter.ts";
 import { countText, printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { matching } from "../../parsing/name-patterns.ts";
-import { missingGroup } from "../../resources/groups.ts";
+import { missingGroup, totalLag } from "../../resources/groups.ts";
 import type { LagRow } from "../../shapes/group.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
@@ -93,13 +93,15 @@ class LagWatch {
     const found = await groupLagOf(this.#cluster, selectors, { withMembers: true });
     const at = this.#cluster.platform.clock.nowMs();
     const states = new Map(groups.map((group) => [group.group, group]));
-    const rows = found.flatMap(({ name, value }) =>
-      value === undefined ? [] : rowsOf(value, states.get(name), this.#by, at),
+    const rows = found.flatMap(({ name, value, error }) =>
+      value === undefined
+        ? unknownRows(states.get(name), error?.code, at)
+        : rowsOf(value, states.get(name), this.#by, at),
     );
     const rated = rows.map((row) => this.#rated(row));
     this.#before.clear();
     for (const row of rated) this.#before.set(keyOf(row), row);
-    const wanted = this.#onlyBehind ? rated.filter(({ lag }) => lag > 0) : rated;
+    const wanted = this.#onlyBehind ? rated.filter(({ lag }) => lag !== 0) : rated;
     return wanted.sort(
       (a, b) =>
         compare(a.group, b.group) ||
@@ -111,6 +113,7 @@ class LagWatch {
   #rated(row: LagRow): LagRow {
     const before = this.#before.get(keyOf(row));
     if (before === undefined || row.at <= before.at) return row;
+    if (row.lag === null || before.lag === null) return row;
     return { ...row, rate: Math.round(((row.lag - before.lag) * 1000) / (row.at - before.at)) };
   }
 }
@@ -121,6 +124,17 @@ function compare(a: string, b: string): number {
 
 function keyOf({ group, topic, partition }: LagRow): string {
   return JSON.stringify([group, topic, partition]);
+}
+
+/** The row of a group whose coordinator does not answer, or not for this user. One that was just deleted has none. */
+function unknownRows(
+  listed: GroupListing | undefined,
+  code: string | undefined,
+  at: number,
+): LagRow[] {
+  if (listed === undefined || code === "GROUP_ID_NOT_FOUND") return [];
+  const nothing = { topic: null, partition: null, members: null, committed: null, end: null };
+  return [{ at, group: listed.group, state: listed.state, ...nothing, lag: null, rate: null }];
 }
 
 function rowsOf(
@@ -139,7 +153,7 @@ function rowsOf(
     members: readersOf(of, description),
     committed: null,
     end: null,
-    lag: of.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
+    lag: totalLag(of),
     rate: null,
   });
   if (by === "group") {
@@ -194,7 +208,8 @@ function columnsFor(by: By): readonly Column<LagRow>[] {
     {
       title: "lag",
       of: ({ lag }) => lag,
-      color: ({ lag }) => (lag > 0 ? "yellow" : "green"),
+      text: ({ lag }) => lag ?? "unknown",
+      color: ({ lag }) => (lag === 0 ? "green" : "yellow"),
       right: true,
     },
     {
@@ -219,13 +234,14 @@ const partitionColumns: readonly Column<LagRow>[] = [
 function frame(terminal: Terminal, rows: readonly LagRow[], by: By, everyMs: number): string {
   const { dim, bold } = paintFor(terminal, terminal.stdout);
   const rowsMax = Math.max(1, (terminal.stdout.rows ?? Infinity) - FOOTER_LINES - 1);
-  const byLag = [...rows].sort((a, b) => b.lag - a.lag);
+  const byLag = [...rows].sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0));
   const shown = rows.length <= rowsMax ? rows : byLag.slice(0, rowsMax);
   const table =
     rows.length === 0
       ? dim("No group has committed offsets yet.\n")
       : renderTable(terminal, { items: shown, columns: columnsFor(by) }, false);
-  const sum = rows.reduce((all, { lag }) => all + lag, 0);
+  const sum = rows.reduce((all, { lag }) => all + (lag ?? 0), 0);
+  const least = rows.some(({ lag }) => lag === null) ? "at least " : "";
   const rate = rows.reduce((all, row) => all + (row.rate ?? 0), 0);
   const hidden =
     rows.length > shown.length
@@ -233,7 +249,7 @@ function frame(terminal: Terminal, rows: readonly LagRow[], by: By, everyMs: num
       : "";
   const groups = new Set(rows.map(({ group }) => group)).size;
   const time = new Date(terminal.platform.clock.nowMs()).toTimeString().slice(0, 8);
-  const total = `${countText(groups, "group")}, lag ${bold(String(sum))} (${rate > 0 ? "+" : ""}${rate} per second)`;
+  const total = `${countText(groups, "group")}, lag ${least}${bold(String(sum))} (${rate > 0 ? "+" : ""}${rate} per second)`;
   return `${table}\n${total}  ${dim(`${time}, every ${everyMs / 1000} s${hidden}; stop with Ctrl-C`)}\n`;
 }
 

@@ -1,5 +1,10 @@
 import { NODE_DAYS, renewAuthority } from "../../secure/authority.ts";
-import { ADMIN, newPassword, writeClientFiles } from "../../secure/client-files.ts";
+import {
+  ADMIN,
+  clientFileNames,
+  newPassword,
+  writeClientFiles,
+} from "../../secure/client-files.ts";
 import { machinesIn, makeMachines, renewMachines } from "../../secure/machine-folders.ts";
 import { SecureFolder } from "../../secure/secure-folder.ts";
 import type { Machines } from "../../secure/settings-text.ts";
@@ -64,7 +69,7 @@ export async function secureMachines(
   await makeMachines(terminal.platform, folder, machines, all, issued);
   const lines = [
     `${bold(shown)} has an authority, clients, and a folder for each machine.`,
-    ...all.map((one) => `  ${one}.properties  ${dim(`client of ${one}, with its password`)}`),
+    ...all.flatMap(clientFileNames).map(([file, about]) => `  ${file}  ${dim(about)}`),
     "",
     "Next, copy these folders:",
     ...copy,

@@ -4,7 +4,14 @@ import { issueCertificate } from "../../../security/certificates.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { secure } from "../../specs/node.ts";
 import { NODE_DAYS, renewAuthority } from "../../secure/authority.ts";
-import { ADMIN, bootstrapOf, newPassword, writeClientFiles } from "../../secure/client-files.ts";
+import {
+  ADMIN,
+  bootstrapOf,
+  clientFileNames,
+  completeClientFiles,
+  newPassword,
+  writeClientFiles,
+} from "../../secure/client-files.ts";
 import { machinesIn, parseHosts } from "../../secure/machine-folders.ts";
 import { SecureFolder } from "../../secure/secure-folder.ts";
 import { NODE_NAME, settingsText } from "../../secure/settings-text.ts";
@@ -15,6 +22,11 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 
 const PORT = 9092;
+const RIGHTS = [
+  ["producer topic:orders", "to write"],
+  ["consumer topic:orders group:GROUP", "to read in a group"],
+  ["read topic:_schemas", "to use the schema registry"],
+] as const;
 const LOCAL_NAMES = ["localhost", "127.0.0.1", "::1"];
 
 /** `moldau secure`: everything that TLS and logins need, for the nodes of one data folder. */
@@ -55,6 +67,7 @@ export async function run(
   for (const user of added) {
     writeClientFiles(folder, { user, password: newPassword(terminal.platform.random), bootstrap });
   }
+  for (const user of new Set([ADMIN, ...users])) completeClientFiles(folder, user);
   folder.newUsers = [...new Set([...folder.newUsers, ...added])];
   const data = options.data;
   const start = data === undefined ? "start" : `start --data ${data}`;
@@ -79,6 +92,7 @@ function summary(
   const { bold, dim, cyan } = paintFor(terminal, terminal.stdout);
   const shown = SecureFolder.shown(folder.path);
   const command = commandOf(terminal);
+  const asAdmin = `--command-config ${shown}/${ADMIN}.properties`;
   const others = added.filter((user) => user !== ADMIN);
   const lines = [
     isNew
@@ -89,17 +103,22 @@ function summary(
           `It is valid for ${hosts.join(", ")} too. Listeners stay as they are in ${shown}/server.properties.`,
         ]
       : []),
-    ...added.map((user) => `  ${user}.properties  ${dim(`client of ${user}, with its password`)}`),
+    ...added.flatMap(clientFileNames).map(([file, about]) => `  ${file}  ${dim(about)}`),
     ...(hosts.length === 0 && isNew
       ? [dim("The node listens on this machine only; --host NAME is for clients on others.")]
       : []),
-    ...others.map((user) =>
-      dim(`${user} needs rights: ${command} acl create ${user} consumer topic:…`),
-    ),
     "",
     "Next:",
     `  ${cyan(`${command} ${start}`)}`,
-    `  ${cyan(`${command} topic list --command-config ${shown}/${ADMIN}.properties`)}`,
+    `  ${cyan(`${command} topic list ${asAdmin}`)}`,
+    ...others.flatMap((user) => [
+      "",
+      `${user} needs rights, for example:`,
+      ...RIGHTS.map(
+        ([rights, why]) =>
+          `  ${cyan(`${command} acl create ${user} ${rights.replace("GROUP", user)} ${asAdmin}`)}  ${dim(`# ${why}`)}`,
+      ),
+    ]),
   ];
   return `${lines.join("\n")}\n`;
 }

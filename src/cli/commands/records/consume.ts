@@ -15,7 +15,7 @@ import { parsePosition } from "../../parsing/log-position.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { fetchingOf } from "../../records/client-properties.ts";
-import { filterOf, grepOf } from "../../records/filter.ts";
+import { filterOf, grepOf, isFiltered } from "../../records/filter.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
 import { RecordReader, type Matches, type Prepare, type ReadLimits } from "../../records/reader.ts";
 import { makePrinter, type RecordPrinter } from "../../records/record-printer.ts";
@@ -24,7 +24,8 @@ import type { SchemaDecoder } from "../../records/schema-decoder.ts";
 import { readerGone } from "../../records/pipe-reader.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { allTopicNames, partitionNumbersOf } from "../../resources/topics.ts";
+import { matchingTopics, partitionNumbersOf } from "../../resources/topics.ts";
+import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
 
 /** Output is written in pieces of this size. */
 const WRITE_BYTES = 64 * 1024;
@@ -108,7 +109,7 @@ function tailOf(
   return { ...reading, limits: { ...reading.limits, count: Infinity, untilEnd: true } };
 }
 
-/** The reading that the options describe; `from` is the default position. `schemas` decodes records for `--grep`. */
+/** The reading that the options describe; `from` is the default position. `schemas` decodes records for filters. */
 export function readingOf(
   terminal: Terminal,
   topics: readonly string[],
@@ -139,8 +140,8 @@ export function readingOf(
       idleMs: options.idle ?? Infinity,
     },
     uncommitted: options.uncommitted === true,
-    matches: filterOf(options, schemas?.decoder),
-    prepare: options.grep !== undefined ? schemas?.prepare : undefined,
+    matches: filterOf(options, schemas?.strictDecoder),
+    prepare: isFiltered(options) ? schemas?.prepare : undefined,
   };
   const isEnd = reading.from.kind === "earliest" || reading.from.kind === "latest";
   if (group !== undefined && !isEnd) {
@@ -158,12 +159,15 @@ async function printerOf(
   options: Options<typeof consumeCommand | typeof tail>,
   schemas: SchemaDecoder | undefined,
 ): Promise<RecordPrinter> {
-  const asked = options.output;
+  const format = options.output ?? (terminal.stdout.isTTY === true ? "table" : "ndjson");
+  const template = options.template ?? options.format;
+  const hasOnlyText = template !== undefined || format === "raw" || format === "csv";
+  const bySchema = hasOnlyText ? schemas?.strictDecoder : schemas?.decoder;
   const types = typesOf([...options.decode, ...options.serdes], decoderOf);
-  const { key = schemas?.decoder, value = schemas?.decoder } = types;
+  const { key = bySchema, value = bySchema } = types;
   const printer = await makePrinter(terminal, {
-    format: asked ?? (terminal.stdout.isTTY === true ? "table" : "ndjson"),
-    template: options.template ?? options.format,
+    format,
+    template,
     decoders: { key, value },
     withTopic: topics.length > 1 || options.regex,
     highlight: highlightOf(options),
@@ -181,7 +185,7 @@ export async function schemaDecoderOf(
   const client = await registryOf(terminal, options);
   if (client === undefined) return undefined;
   const { SchemaDecoder: Loaded } = await import("../../records/schema-decoder.ts");
-  return new Loaded(client);
+  return new Loaded(terminal, client);
 }
 
 function highlightOf(options: Options<typeof consumeCommand | typeof tail>): RegExp | undefined {
@@ -261,7 +265,7 @@ export async function read(
     const reader = new RecordReader(
       consumer,
       { ...reading.limits, until },
-      reading.matches,
+      reading.regex ? withoutInternal(reading) : reading.matches,
       signal,
       reading.prepare,
     );
@@ -287,6 +291,13 @@ export async function read(
   } finally {
     await consumer.close();
   }
+}
+
+/** The pattern of a consumer leaves out only the brokers' own topics, and that of a group cannot name exceptions. */
+function withoutInternal({ topics, matches }: Reading): Matches {
+  return (record) =>
+    (!isInternalTopic({ name: record.topic }) || topics.includes(record.topic)) &&
+    (matches?.(record) ?? true);
 }
 
 function isOutOfRange(thrown: unknown): thrown is KafkaError {
@@ -355,7 +366,7 @@ async function topicsToRead(
   cluster: Cluster,
   { topics, regex, partitions }: Reading,
 ): Promise<readonly string[]> {
-  if (regex) return namesMatchingNow(cluster, topics);
+  if (regex) return matchingTopics(cluster, topics, { internal: false });
   for (const topic of topics) {
     const there = await partitionNumbersOf(cluster, topic);
     const missing = partitions?.find((number) => !there.includes(number));
@@ -364,15 +375,6 @@ async function topicsToRead(
     }
   }
   return topics;
-}
-
-async function namesMatchingNow(
-  cluster: Cluster,
-  patterns: readonly string[],
-): Promise<readonly string[]> {
-  const pattern = wholeName(patterns.join("|"));
-  const names = await allTopicNames(cluster);
-  return names.filter((name) => pattern.test(name));
 }
 
 /** The end offset of each partition: that of `--until`, or the current end. */

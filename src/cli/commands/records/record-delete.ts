@@ -17,6 +17,7 @@ import { parsePosition } from "../../parsing/log-position.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
+import { lossOf } from "../../../console/shared/internal-topics.ts";
 
 interface Deletion extends Change, TopicPartition {
   readonly before: number;
@@ -58,6 +59,7 @@ export function run(
         topic,
         partition,
         before: offset,
+        loss: lossOf(topic),
         ...(count <= 0 ? { settled: { result: "unchanged" }, differences: [] } : {}),
       };
     });

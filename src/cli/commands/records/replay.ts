@@ -20,6 +20,7 @@ import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { read, readingOf, schemaDecoderOf, type Reading } from "./consume.ts";
 import { producerOptions } from "./produce.ts";
 import { changeOf, fromFile, printPlan } from "./replay-file.ts";
+import { isFiltered } from "../../records/filter.ts";
 
 /** Flags that only apply to a topic, not to a file. */
 const TOPIC_FLAGS = ["from", "until", "partition", "uncommitted", "follow"] as const;
@@ -42,8 +43,7 @@ export function run(
   if (options["from-line"] !== undefined) throw usageProblem("--from-line needs --from-file");
   return withStop((signal) =>
     withCluster(terminal, options, async (cluster, properties) => {
-      const schemas =
-        options.grep !== undefined ? await schemaDecoderOf(terminal, options) : undefined;
+      const schemas = isFiltered(options) ? await schemaDecoderOf(terminal, options) : undefined;
       const reading = boundedReading(terminal, source, options, schemas);
       const perSecond = options.rate;
       const replay = { terminal, options, properties, cluster, source, reading, perSecond, signal };

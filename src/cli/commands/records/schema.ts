@@ -23,6 +23,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference, type Change } from "../change-plan.ts";
+import { parseExactJson } from "../../../core/exact-json.ts";
 
 /** Requests at the same time. */
 const REQUESTS_MAX = 20;
@@ -83,13 +84,22 @@ export async function runShow(
       { title: "schema", of: () => row.schema },
     ],
   };
-  await printItems(terminal, options, listing, () => `${readable(row)}\n`);
+  const { output = "raw" } = options;
+  const text = `${readable(row)}\n`;
+  if (output === "raw" && options.template === undefined) await write(terminal.stdout, text);
+  else
+    await printItems(
+      terminal,
+      { ...options, output: output === "raw" ? undefined : output },
+      listing,
+      () => text,
+    );
   return ExitCode.ok;
 }
 
 /** JSON with line breaks; the text of a .proto file has them already. */
 function readable({ type, schema }: SchemaRow): string {
-  return type === "PROTOBUF" ? schema.trimEnd() : JSON.stringify(JSON.parse(schema), null, 2);
+  return type === "PROTOBUF" ? schema.trimEnd() : JSON.stringify(parseExactJson(schema), null, 2);
 }
 
 function versionOf(options: Options<typeof schemaShow | typeof schemaTypes>): number | "latest" {

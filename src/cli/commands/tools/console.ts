@@ -5,7 +5,7 @@ import { silentLogger } from "../../../logging/logger.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { consoleCommand } from "../../specs/tools.ts";
 import { configFolder } from "../../connection/profile-store.ts";
-import { registryOf } from "../../connection/registry.ts";
+import { registryAccessOf } from "../../connection/registry.ts";
 import { connectionSettings } from "../../connection/settings.ts";
 import { clusterOptions, connectCall } from "../../connection/with-cluster.ts";
 import { clientAccess } from "../../console/client-access.ts";
@@ -77,7 +77,7 @@ async function oneCluster(
     ),
     bootstrap: client.bootstrap.join(","),
     insight: undefined,
-    registry: await registryOf(terminal, options),
+    ...(await registryAccessOf(terminal, options, settings.properties)),
     connectCluster: connectClusterOf(terminal.platform, options.connect.at(-1)),
   };
 }

@@ -23,6 +23,10 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { Difference } from "../../shapes/change.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
+import { lossBySettings, lossOf } from "../../../console/shared/internal-topics.ts";
+import { groupBy } from "../../../client/partitions.ts";
+
+const UNKNOWN = "unknown";
 
 /** `moldau topic create`. The broker checks the request, also with `--dry-run`. */
 export async function runCreate(
@@ -207,9 +211,11 @@ async function alterationOf(
   const resource = { type: ConfigResourceType.topic, name: topic.name };
   const names = configs.map(({ name }) => name);
   const [described] = await describeConfigs(cluster, [resource], { names });
+  const isUnknown = described?.error !== undefined;
   const before = new Map(described?.value?.map((entry) => [entry.name, entry]));
   const changed = configs.filter(({ name, value }) => {
     const entry = before.get(name);
+    if (isUnknown) return true;
     return value === null ? entry?.source === "topic" : entry?.value !== value || entry.isDefault;
   });
   const grows = partitions !== undefined && partitions !== topic.partitions.length;
@@ -218,7 +224,7 @@ async function alterationOf(
     ...changed.map(({ name, value }) => {
       const entry = before.get(name);
       const after = value ?? valueWithout(entry, resource) ?? "(default)";
-      return difference(name, entry?.value, after);
+      return difference(name, isUnknown ? UNKNOWN : entry?.value, after);
     }),
   ];
   return {
@@ -228,6 +234,12 @@ async function alterationOf(
     differences,
     partitions: grows ? partitions : undefined,
     configs: changed,
+    loss: grows
+      ? lossOf(topic.name)
+      : lossBySettings(
+          topic.name,
+          changed.map(({ name }) => name),
+        ),
     ...(differences.length === 0 ? { settled: { result: "unchanged" } } : {}),
   };
 }
@@ -276,9 +288,9 @@ export function runDelete(
     const changes = topics.map(({ name, partitions }): Change => {
       const differences = [
         difference("partitions", partitions.length, null),
-        difference("records", counts.get(name), null),
+        difference("records", counts.get(name) ?? UNKNOWN, null),
       ];
-      return { kind: "topic", name, action: "delete", differences };
+      return { kind: "topic", name, action: "delete", differences, loss: lossOf(name) };
     });
     const shown = topics.map(({ name }) => name).join(", ");
     return carryOut(terminal, options, {
@@ -293,7 +305,7 @@ export function runDelete(
   });
 }
 
-/** The number of offsets between the first record and the end, by topic. */
+/** The number of offsets between the first record and the end, by topic; missing if a partition does not tell. */
 async function recordCounts(
   cluster: Cluster,
   topics: readonly TopicDescription[],
@@ -303,10 +315,15 @@ async function recordCounts(
       .filter(({ leader }) => leader !== null)
       .map(({ partition }) => ({ topic: name, partition })),
   );
+  const bounds = groupBy(await listLogBounds(cluster, led), ({ topic }) => topic);
   const counts = new Map<string, number>();
-  for (const { topic, value } of await listLogBounds(cluster, led)) {
-    const { first = 0, end = 0 } = value ?? {};
-    counts.set(topic, (counts.get(topic) ?? 0) + end - first);
+  for (const { name, partitions } of topics) {
+    const known = bounds.get(name)?.flatMap(({ value }) => value ?? []) ?? [];
+    if (known.length < partitions.length) continue;
+    counts.set(
+      name,
+      known.reduce((sum, { first, end }) => sum + end - first, 0),
+    );
   }
   return counts;
 }
@@ -329,20 +346,22 @@ export function runEmpty(
     const topics = found.topics.map((topic) => withPartitions(topic, numbers));
     const counts = await recordCounts(cluster, topics);
     const changes = topics.map(({ name, partitions }): Emptying => {
-      const count = counts.get(name) ?? 0;
+      const count = counts.get(name) ?? UNKNOWN;
       return {
         kind: "topic",
         name,
         action: "empty",
         differences: [difference("records", count, 0)],
+        loss: lossOf(name),
         partitions: partitions.map(({ partition }) => partition),
         ...(count === 0 ? { settled: { result: "unchanged" } } : {}),
       };
     });
     const sum = [...counts.values()].reduce((all, count) => all + count, 0);
+    const records = counts.size < topics.length ? "all records" : countText(sum, "record");
     return carryOut(terminal, options, {
       changes: [...changes, ...found.missing.map((change) => ({ ...change, partitions: [] }))],
-      question: `Delete ${countText(sum, "record")} of ${topics.map(({ name }) => name).join(", ")}?`,
+      question: `Delete ${records} of ${topics.map(({ name }) => name).join(", ")}?`,
       apply: (open) => empty(cluster, open),
     });
   });

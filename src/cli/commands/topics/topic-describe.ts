@@ -17,6 +17,7 @@ import { nestedListing } from "../../output/nested-listing.ts";
 import { type Column, renderTable } from "../../output/table.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
+import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
 
 /** `moldau topic describe`. */
 export function run(
@@ -61,12 +62,13 @@ function csvListing(items: readonly TopicDescriptionItem[]) {
     facts: [
       { title: "topicId", of: ({ topicId }) => topicId },
       { title: "internal", of: ({ internal }) => internal },
+      { title: "configsError", of: ({ configsError }) => configsError },
     ],
   });
 }
 
 async function itemOf(cluster: Cluster, topic: TopicDescription): Promise<TopicDescriptionItem> {
-  const { name, topicId, isInternal } = topic;
+  const { name, topicId } = topic;
   const led = topic.partitions
     .filter(({ leader }) => leader !== null)
     .map(({ partition }) => ({ topic: name, partition }));
@@ -96,9 +98,10 @@ async function itemOf(cluster: Cluster, topic: TopicDescription): Promise<TopicD
   return {
     topic: name,
     topicId,
-    internal: isInternal,
+    internal: isInternalTopic(topic),
     partitions,
     configs: Object.fromEntries(set),
+    configsError: configs[0]?.error?.message ?? null,
   };
 }
 
@@ -149,7 +152,7 @@ const partitionColumns: readonly Column<PartitionRow>[] = [
 ];
 
 function inWords(terminal: Terminal, item: TopicDescriptionItem, wide: boolean): string {
-  const { topic, topicId, partitions, configs } = item;
+  const { topic, topicId, partitions, configs, configsError } = item;
   const { bold, dim } = paintFor(terminal, terminal.stdout);
   const records = partitions.reduce(
     (sum, { firstOffset, endOffset }) => sum + (endOffset ?? 0) - (firstOffset ?? 0),
@@ -160,8 +163,10 @@ function inWords(terminal: Terminal, item: TopicDescriptionItem, wide: boolean):
     countText(partitions.length, "partition"),
     countText(partitions[0]?.replicas.length ?? 0, "replica"),
     // Offsets are not an exact count: compaction and aborted transactions leave gaps.
-    `offsets for ${countText(records, "record")}`,
-    bytesText(bytes),
+    partitions.some(({ endOffset }) => endOffset === null)
+      ? "records unknown"
+      : `offsets for ${countText(records, "record")}`,
+    partitions.some(({ sizeBytes }) => sizeBytes === null) ? "size unknown" : bytesText(bytes),
   ].join(", ");
   const settings = Object.entries(configs).map(([setting, { value, source }]) => ({
     setting,
@@ -180,10 +185,14 @@ function inWords(terminal: Terminal, item: TopicDescriptionItem, wide: boolean):
     },
     wide,
   );
+  const withoutSettings =
+    configsError === null
+      ? "All settings have their defaults."
+      : `Its settings are unknown: ${configsError}`;
   return [
     `${bold(topic)}  ${shape}  ${dim(topicId ?? "")}\n\n`,
     renderTable(terminal, { items: partitions, columns: partitionColumns }, wide),
     "\n",
-    settings.length === 0 ? dim("All settings have their defaults.\n") : table,
+    settings.length === 0 ? dim(`${withoutSettings}\n`) : table,
   ].join("");
 }

@@ -6,10 +6,11 @@ import type { topicList } from "../../specs/topic.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { bytesText, outputFormat, printItems, type Listing } from "../../output/listing.ts";
-import { matching, noMatch } from "../../parsing/name-patterns.ts";
+import { matching, noMatch, wholeName } from "../../parsing/name-patterns.ts";
 import { optionalResponse } from "../../terminal/problem.ts";
 import type { TopicRow } from "../../shapes/topic.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
+import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
 
 /** `moldau topic list`. */
 export function run(
@@ -19,13 +20,16 @@ export function run(
 ): Promise<ExitCode> {
   const sort = options.sort ?? "name";
   return withCluster(terminal, options, async (cluster) => {
-    const includeInternal = options.internal || patterns.length > 0;
+    // The names of internal topics begin with an underscore, so such a pattern asks for them.
+    const asked = patterns.filter((pattern) => pattern.startsWith("_")).map(wholeName);
+    const isShown = (topic: TopicDescription): boolean =>
+      options.internal || !isInternalTopic(topic) || asked.some((one) => one.test(topic.name));
     const needsSizes = outputFormat(terminal, options) !== "id" || sort === "size";
     const [topics, sizes] = await Promise.all([
-      listTopics(cluster, { includeInternal }),
+      listTopics(cluster, { includeInternal: true }),
       needsSizes ? topicSizes(cluster) : undefined,
     ]);
-    const rows = matching(topics, patterns, ({ name }) => name)
+    const rows = matching(topics.filter(isShown), patterns, ({ name }) => name)
       .map((topic) => rowOf(topic, sizes))
       .filter((row) => !options.unhealthy || row.underReplicated + row.leaderless > 0)
       .sort(orders[sort]);
@@ -41,14 +45,14 @@ const orders: Readonly<Record<string, (a: TopicRow, b: TopicRow) => number>> = {
 };
 
 function rowOf(topic: TopicDescription, sizes: ReadonlyMap<string, number> | undefined): TopicRow {
-  const { name, topicId, partitions, replicationFactor, isInternal } = topic;
+  const { name, topicId, partitions, replicationFactor } = topic;
   return {
     topic: name,
     topicId,
     partitions: partitions.length,
     replicas: replicationFactor,
-    internal: isInternal,
-    sizeBytes: sizes === undefined ? null : (sizes.get(name) ?? 0),
+    internal: isInternalTopic(topic),
+    sizeBytes: sizes?.get(name) ?? null,
     underReplicated: partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length,
     leaderless: partitions.filter(({ leader }) => leader === null).length,
   };
@@ -82,7 +86,7 @@ function topicListing(items: readonly TopicRow[], patterns: readonly string[]): 
         title: "size",
         field: "sizeBytes",
         of: ({ sizeBytes }) => sizeBytes,
-        text: ({ sizeBytes }) => (sizeBytes === null ? null : bytesText(sizeBytes)),
+        text: ({ sizeBytes }) => (sizeBytes === null ? "unknown" : bytesText(sizeBytes)),
         right: true,
       },
       {

@@ -16,6 +16,7 @@ import {
 import * as format from "../state/format.ts";
 import { cluster, flow, followFlow, groups } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
+import { Figure } from "../parts/common/figure.tsx";
 
 const BOX_PX = { height: 50, gap: 12, widthMin: 84, widthMax: 250 } as const;
 /** Minimum space for the lines between two columns. */
@@ -75,7 +76,11 @@ export function Flow(): JSX.Element {
         </>
       )}
       {cluster.value?.product === "other" ? (
-        <p class="muted">Only Moldau brokers report which clients produce.</p>
+        <p class="muted">
+          {cluster.value.isLimited === true
+            ? "You are not allowed to see which clients produce."
+            : "Only Moldau brokers report which clients produce."}
+        </p>
       ) : null}
     </Page>
   );
@@ -305,7 +310,9 @@ function Chosen({ sample, id }: { sample: FlowSample; id: string }): JSX.Element
                   <td class="cell-name">{other(edge.from)}</td>
                   <td class="cell-name">{other(edge.to)}</td>
                   <td class="num">{format.rate(edge.records)}</td>
-                  <td class="num">{format.bytes(edge.bytes)}</td>
+                  <td class="num">
+                    <Figure of={edge.bytes} as={format.bytes} />
+                  </td>
                 </tr>
               ))}
             </tbody>

@@ -22,6 +22,7 @@ import { apiPath, call, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups } from "../state/live.ts";
 import { go, linkTo } from "../state/router.ts";
+import { Figure } from "../parts/common/figure.tsx";
 
 /** How often members and verdicts are fetched while the page is open. */
 const REFRESH_MS = 2000;
@@ -74,7 +75,11 @@ export function Group({ name }: { name: string }): JSX.Element {
         <>
           <Facts
             facts={[
-              { name: "Lag", value: format.count(live.lag), note: trendNote(live) },
+              {
+                name: "Lag",
+                value: <Figure of={live.lag} as={format.count} />,
+                note: trendNote(live),
+              },
               {
                 name: "Behind",
                 value: format.behind(live.oldestMs, Date.now()),
@@ -122,6 +127,7 @@ const TREND_MIN = 0.05;
 const LAG_OF_NOTE = 100;
 
 function trendNote({ lag, lagTrend: trend }: GroupRow): string {
+  if (lag === undefined) return "";
   if (lag === 0) return "at the end of the log";
   if (lag < LAG_OF_NOTE && Math.abs(trend) < LAG_OF_NOTE / 10) return "keeps up";
   const speed = `${format.rate(Math.abs(trend))}/s`;
@@ -156,7 +162,7 @@ function Stuck({
   const reasons = new Map<string, GroupPartition[]>();
   for (const row of detail.partitionRows) {
     if (fine.has(row.verdict.kind)) continue;
-    const key = row.verdict.kind === "same-offset" ? `${row.verdict.text}` : row.verdict.kind;
+    const key = row.verdict.offset === undefined ? row.verdict.kind : row.verdict.text;
     const list = reasons.get(key);
     if (list === undefined) reasons.set(key, [row]);
     else list.push(row);
@@ -196,6 +202,9 @@ function Stuck({
               {verdict.record === undefined ? null : (
                 <details open>
                   <summary>The record at offset {format.count(verdict.record.offset)}</summary>
+                  {verdict.record.key.kind === "null" ? null : (
+                    <PayloadView payload={verdict.record.key} label="key" />
+                  )}
                   <PayloadView payload={verdict.record.value} label="value" />
                   <a
                     href={linkTo(["topics", first.topic, "messages"], {
@@ -227,7 +236,12 @@ function Members({ detail }: { detail: GroupDetail }): JSX.Element {
     >
       {detail.memberRows.length === 0 ? (
         <div class="empty">
-          <p>No consumer is running. The committed offsets remain until they expire.</p>
+          <p>
+            No consumer is running.{" "}
+            {detail.type === "share"
+              ? "The group keeps its start offsets."
+              : "The committed offsets remain until they expire."}
+          </p>
         </div>
       ) : (
         <div class="table-wrap" tabIndex={0} role="region" aria-label="Members">
@@ -296,6 +310,7 @@ const verdictColors: Readonly<Record<Verdict["kind"], string>> = {
   "no-member": "bad",
   "never-fetches": "bad",
   "never-commits": "warn",
+  "never-acknowledges": "bad",
   "same-offset": "bad",
   rebalancing: "warn",
   "open-transaction": "warn",
@@ -305,6 +320,7 @@ const verdictColors: Readonly<Record<Verdict["kind"], string>> = {
 
 function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
   const nowMs = Date.now();
+  const isShare = detail.type === "share";
   const hasFetches = detail.partitionRows.some(({ fetchOffset }) => fetchOffset !== undefined);
   return (
     <Card title={format.plural(detail.partitionRows.length, "partition")} flush>
@@ -313,13 +329,13 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
           <thead>
             <tr>
               <th>Partition</th>
-              <th class="num">Committed</th>
+              <th class="num">{isShare ? "Start" : "Committed"}</th>
               {hasFetches ? <th class="num hide-narrow">Fetched</th> : null}
               <th class="num">End</th>
               <th class="num">Lag</th>
               <th class="num">Behind</th>
               <th class="hide-narrow">Read by</th>
-              <th class="hide-narrow">Last commit</th>
+              {isShare ? null : <th class="hide-narrow">Last commit</th>}
               <th>Verdict</th>
             </tr>
           </thead>
@@ -345,19 +361,29 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
                     {row.fetchOffset === undefined ? "–" : format.count(row.fetchOffset)}
                   </td>
                 ) : null}
-                <td class="num">{format.count(row.endOffset)}</td>
-                <td class="num">{format.count(row.lag)}</td>
+                <td class="num">
+                  <Figure of={row.endOffset} as={format.count} />
+                </td>
+                <td class="num">
+                  <Figure of={row.lag} as={format.count} />
+                </td>
                 <td class="num time">
                   {row.lag === 0 ? "–" : format.behind(row.nextRecordMs, nowMs)}
                 </td>
-                <td class="hide-narrow">{row.clientId ?? <span class="muted">–</span>}</td>
-                <td class="hide-narrow time">
-                  {row.lastCommitMs === undefined ? (
-                    <span class="muted">–</span>
-                  ) : (
-                    format.ago(row.lastCommitMs, nowMs)
-                  )}
+                <td class="hide-narrow reader" title={row.clientId}>
+                  {(row.readers ?? 0) > 1
+                    ? format.plural(row.readers ?? 0, "member")
+                    : (row.clientId ?? <span class="muted">–</span>)}
                 </td>
+                {isShare ? null : (
+                  <td class="hide-narrow time">
+                    {row.lastCommitMs === undefined ? (
+                      <span class="muted">–</span>
+                    ) : (
+                      format.ago(row.lastCommitMs, nowMs)
+                    )}
+                  </td>
+                )}
                 <td>
                   <span class={`badge ${verdictColors[row.verdict.kind]}`} title={row.verdict.text}>
                     {verdictName(row.verdict.kind)}

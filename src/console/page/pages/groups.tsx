@@ -10,8 +10,9 @@ import { Card, Page } from "../parts/common/page.tsx";
 import { addressFlag, bootstrap, groupsSnippets } from "../parts/code/snippets.ts";
 import { GroupBadge } from "../parts/groups/state-badge.tsx";
 import * as format from "../state/format.ts";
-import { groupList, overview } from "../state/live.ts";
+import { cluster, groupList, overview } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
+import { Figure, Unknown } from "../parts/common/figure.tsx";
 
 const columns: readonly Column<GroupRow>[] = [
   {
@@ -49,16 +50,23 @@ const columns: readonly Column<GroupRow>[] = [
     width: "78px",
     isNumber: true,
     isOptional: true,
-    order: (group) => group.members,
-    cell: (group) => format.count(group.members),
+    order: (group) => group.members ?? -1,
+    cell: (group) => (
+      <Figure of={group.members} as={format.count} isNotAllowed={group.isNotAllowed} />
+    ),
   },
   {
     key: "lag",
     title: "Lag",
     width: "72px",
     isNumber: true,
-    order: (group) => group.lag,
-    cell: (group) => <span title={format.count(group.lag)}>{format.short(group.lag)}</span>,
+    order: (group) => group.lag ?? -1,
+    cell: ({ lag, isNotAllowed }) =>
+      lag === undefined ? (
+        <Unknown isNotAllowed={isNotAllowed} />
+      ) : (
+        <span title={format.count(lag)}>{format.short(lag)}</span>
+      ),
   },
   {
     key: "behind",
@@ -84,6 +92,7 @@ const columns: readonly Column<GroupRow>[] = [
 const LAG_OF_NOTE = 100;
 
 function Trend({ group: { lag, lagTrend } }: { group: GroupRow }): JSX.Element {
+  if (lag === undefined) return <span class="muted">–</span>;
   if (Math.abs(lagTrend) < 0.05) return <span class="muted">steady</span>;
   const text = `${lagTrend > 0 ? "↑" : "↓"} ${format.rate(Math.abs(lagTrend))}/s`;
   if (lag < LAG_OF_NOTE) return <span class="muted">{text}</span>;
@@ -117,7 +126,9 @@ export function Groups(): JSX.Element {
       actions={<AsCode of={groupsSnippets()} />}
     >
       {all.length === 0 ? (
-        <Card title="No groups yet">
+        <Card
+          title={cluster.value?.isLimited === true ? "No groups that you may see" : "No groups yet"}
+        >
           <div class="page">
             <p>
               A group is created when its first consumer joins. This one prints new records of a
@@ -185,8 +196,11 @@ export function Groups(): JSX.Element {
             .filter(({ name }) => selection.names.has(name))
             .map(({ name, members, lag }) => ({
               name,
-              cells: [format.count(members), format.count(lag)],
-              obstacle: members === 0 ? undefined : "has members",
+              cells: [
+                <Figure key="members" of={members} as={format.count} />,
+                <Figure key="lag" of={lag} as={format.count} />,
+              ],
+              obstacle: (members ?? 0) === 0 ? undefined : "has members",
             }))}
           onClose={(done) => {
             setDeleting(false);

@@ -21,12 +21,14 @@ import {
   isNarrowed,
   NOTHING,
   readPage,
+  registryTroubleIn,
   wantedOf,
   type PageCursor,
   type Shown,
   type Wanted,
 } from "../state/message-pages.ts";
 import { route, setQuery } from "../state/router.ts";
+import { noteFormats } from "../state/seen-schemas.ts";
 
 /** Rows kept while new messages are shown live. */
 const TAIL_MAX = 500;
@@ -53,6 +55,8 @@ export function Messages({
   const isNewestFirst = wanted.from === "newest";
   const { messages } = paged.shown;
   const rows = wanted.isTail ? tail.rows : isNewestFirst ? [...messages].reverse() : messages;
+  useLayoutEffect(() => noteFormats(topic, rows), [topic, messages, tail.rows]);
+  const trouble = registryTroubleIn(rows);
   const open = placeOf(route.value.query.get("at"));
   const openIndex = rows.findIndex(
     (row) => row.partition === open?.partition && row.offset === open.offset,
@@ -61,6 +65,12 @@ export function Messages({
     <>
       <MessageControls partitions={partitions} wanted={wanted} onReload={paged.reload} />
       {wanted.isTail ? null : <TimeSlider topic={topic} times={written + paged.times} />}
+      {trouble === undefined ? null : (
+        <div class="notice warning" role="status">
+          <strong>Messages with a schema are shown as bytes.</strong>
+          <span>They cannot be decoded, because {trouble}.</span>
+        </div>
+      )}
       <Card flush>
         <div class="card-head">
           <p class="muted small" role="status">
@@ -307,29 +317,32 @@ function useTail(topic: string, wanted: Wanted, isPaused: boolean) {
     const { partition, search, key, columns } = wanted;
     const filter = wanted.filter === "" ? undefined : new MessageFilter(wanted.filter);
     const bytes = filter === undefined ? undefined : FILTER_BYTES_MAX;
-    const query = queryText({ tail: topic, partition, search, key, columns, bytes });
+    // A filter takes one list at a time.
+    let filtering = Promise.resolve();
+    // A stream that is opened again continues after the last event of the one before.
+    let after: string | undefined;
+    const query = (): string =>
+      queryText({ tail: topic, partition, search, key, columns, bytes, after });
     const stop = followAlso(query, (source) => {
       source.addEventListener("message", (event: MessageEvent<string>) => {
+        after = event.lastEventId;
         const received = JSON.parse(event.data) as TailEvents["message"];
         const add = (kept: readonly MessageRow[]): void =>
           (takesRows.current ? setRows : setWaiting)((before) =>
             [...[...kept].reverse(), ...before].slice(0, TAIL_MAX),
           );
         if (filter === undefined) add(received);
-        else filter.keep(received).then(add, showProblem);
+        else filtering = filtering.then(() => keep(filter, received)).then(add, showProblem);
       });
       source.addEventListener("problem", (event: MessageEvent<string>) => {
         setTrouble((JSON.parse(event.data) as TailEvents["problem"]).message);
       });
       source.addEventListener("error", () => setTrouble("Waiting for the broker …"));
       source.addEventListener("rate", (event: MessageEvent<string>) => {
-        const { records, shown, left } = JSON.parse(event.data) as TailEvents["rate"];
+        after = event.lastEventId;
+        const rate = JSON.parse(event.data) as TailEvents["rate"];
         setTrouble(undefined);
-        setSeen((before = { records: 0, shown: 0, left: 0 }) => ({
-          records: before.records + records,
-          shown: before.shown + shown,
-          left: before.left + left,
-        }));
+        setSeen((before) => (before === undefined ? rate : sumOf(before, rate)));
       });
     });
     return () => {
@@ -351,6 +364,32 @@ function useTail(topic: string, wanted: Wanted, isPaused: boolean) {
     `${isPaused ? "Paused" : "Live"}: ${format.plural(seen.records, "new record")}` +
     (isNarrowed(wanted) ? `, ${format.count(rows.length)} found` : "") +
     (waiting.length > 0 ? `, ${format.count(waiting.length)} after the pause began` : "") +
-    (seen.left > 0 ? `, ${format.count(seen.left)} not shown because of the rate limit` : "");
+    (seen.left > 0 ? `, ${format.count(seen.left)} not shown because of the rate limit` : "") +
+    ((seen.skipped ?? 0) > 0
+      ? `, ${format.count(seen.skipped ?? 0)} not read after an interruption`
+      : "") +
+    (seen.isIncomplete === true
+      ? "; records that were written during an interruption are missing"
+      : "");
   return { rows, status };
+}
+
+/** The messages that match, and those that a filter cannot judge without the registry. */
+async function keep(
+  filter: MessageFilter,
+  rows: readonly MessageRow[],
+): Promise<readonly MessageRow[]> {
+  const kept = new Set(await filter.keep(rows));
+  return rows.filter((row) => kept.has(row) || registryTroubleIn([row]) !== undefined);
+}
+
+function sumOf(before: TailEvents["rate"], rate: TailEvents["rate"]): TailEvents["rate"] {
+  return {
+    ...before,
+    ...rate,
+    records: before.records + rate.records,
+    shown: before.shown + rate.shown,
+    left: before.left + rate.left,
+    skipped: (before.skipped ?? 0) + (rate.skipped ?? 0),
+  };
 }

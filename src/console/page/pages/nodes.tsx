@@ -12,6 +12,7 @@ import { showProblem, showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReload } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { cluster } from "../state/live.ts";
+import { Unknown } from "../parts/common/figure.tsx";
 
 /** How often the nodes are fetched while the page is open. */
 const REFRESH_MS = 2000;
@@ -91,7 +92,10 @@ export function Nodes(): JSX.Element {
 function Overview({ info, onElected }: { info: NodesInfo; onElected: () => void }): JSX.Element {
   const { nodes, quorum, awayFromPreferred } = info;
   const brokers = nodes.filter(({ roles }) => roles.includes("broker"));
-  const fenced = brokers.filter(({ state }) => state === "fenced").length;
+  const down = brokers.filter(({ state }) => state === "fenced");
+  const fenced = down.length;
+  const waiting = down.filter(({ preferredLeaders }) => preferredLeaders > 0).map(({ id }) => id);
+  const unknown = <Unknown isNotAllowed={info.isLimited} />;
   const elect = async (): Promise<void> => {
     try {
       const { elected } = await call<{ elected: number }>("POST", "api/elections", {});
@@ -112,12 +116,12 @@ function Overview({ info, onElected }: { info: NodesInfo; onElected: () => void 
           },
           {
             name: "Active controller",
-            value: quorum === undefined ? "unknown" : `node ${quorum.leaderId}`,
+            value: quorum === undefined ? unknown : `node ${quorum.leaderId}`,
             note: quorum === undefined ? undefined : `epoch ${quorum.leaderEpoch}`,
           },
           {
             name: "Voters",
-            value: quorum === undefined ? "unknown" : format.count(quorum.voters.length),
+            value: quorum === undefined ? unknown : format.count(quorum.voters.length),
           },
           {
             name: "Preferred leaders",
@@ -132,7 +136,11 @@ function Overview({ info, onElected }: { info: NodesInfo; onElected: () => void 
             {format.plural(awayFromPreferred, "partition")}{" "}
             {awayFromPreferred === 1 ? "has" : "have"} another leader than the preferred one.
           </strong>
-          <span>That is usual after a restart. Brokers correct it within five minutes.</span>
+          <span>
+            {waiting.length === 0
+              ? "That is usual after a restart. Brokers correct it within five minutes."
+              : `${waiting.length === 1 ? `Broker ${waiting.join()} is` : `Brokers ${waiting.join(", ")} are`} down. Others lead until the preferred leaders are back and in sync.`}
+          </span>
           <div class="row" data-changes>
             <button type="button" class="button" onClick={() => void elect()}>
               Elect preferred leaders
@@ -188,6 +196,7 @@ function Node({
             <>
               <Pair name="Partitions">
                 leads {format.count(node.leaders)} of {format.count(node.replicas)}
+                {all.isLimited === true ? " that you may see" : ""}
               </Pair>
               <Pair name="Lag">
                 <Lag node={node} />
@@ -199,7 +208,11 @@ function Node({
           <LogDir key={dir.path} dir={dir} />
         ))}
         {isBroker && node.logDirs === undefined ? (
-          <p class="muted">Its directories are unknown while it does not answer.</p>
+          <p class="muted">
+            {all.isLimited === true
+              ? "You are not allowed to see its directories."
+              : "Its directories are unknown while it does not answer."}
+          </p>
         ) : null}
         {isBroker && others.length > 0 ? (
           <div class="row" data-changes>

@@ -1,4 +1,4 @@
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import type { OverviewPoint } from "../../shared/api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
@@ -11,6 +11,7 @@ import { connection } from "../state/connection.ts";
 import { cluster, groupList, history, overview, topicList } from "../state/live.ts";
 import { linkTo } from "../state/router.ts";
 import { GroupBadge } from "../parts/groups/state-badge.tsx";
+import { Figure, Unknown } from "../parts/common/figure.tsx";
 
 /** Topics and groups in the lists of the overview. */
 const LIST_MAX = 6;
@@ -35,6 +36,9 @@ export function Overview(): JSX.Element {
           <>
             {info.product === "moldau" ? `Moldau ${info.moldauVersion}, cluster` : "Cluster"}{" "}
             <code>{info.clusterId}</code> at <code>{info.bootstrap}</code>
+            {info.isLimited === true
+              ? ". You see only the topics and groups that you have rights to."
+              : ""}
           </>
         )
       }
@@ -78,7 +82,7 @@ function Trend({
   of,
 }: {
   name: string;
-  value: string;
+  value: ComponentChildren;
   note: string;
   about: string;
   /** Missing if the figure is unknown. */
@@ -103,28 +107,36 @@ function Figures(): JSX.Element | null {
   const { process } = now;
   const isReported = now.outBytes !== undefined || info?.product === "moldau";
   // The brokers of a cluster report their figures while a page is open. The first ones follow soon.
-  const missing = isReported ? "…" : "unknown";
+  const isLimited = info?.isLimited === true;
+  const missing = isReported ? "…" : <Unknown isNotAllowed={isLimited} />;
+  const unknownLags = now.unknownLags === 0 ? "" : `, unknown for ${format.count(now.unknownLags)}`;
   return (
     <>
       <div class="tiles trends">
         <Trend
           name="In"
           value={`${format.rate(now.inRecords)}/s`}
-          note={`${format.bytes(now.inBytes)}/s`}
+          note={now.inBytes === undefined ? "records" : `${format.bytes(now.inBytes)}/s`}
           about="Records in"
           of={({ inRecords }) => inRecords}
         />
         <Trend
           name="Out"
           value={now.outBytes === undefined ? missing : `${format.bytes(now.outBytes)}/s`}
-          note={isReported ? "to consumers" : "not reported by this broker"}
+          note={isReported || isLimited ? "to consumers" : "not reported by this broker"}
           about="Bytes out"
           {...(isReported ? { of: ({ outBytes }) => outBytes } : {})}
         />
         <Trend
           name="Lag"
-          value={format.short(now.totalLag)}
-          note={`over ${format.plural(now.groups, "group")}`}
+          value={
+            now.groups > 0 && now.unknownLags === now.groups ? (
+              <Unknown />
+            ) : (
+              format.short(now.totalLag)
+            )
+          }
+          note={`over ${format.plural(now.groups - now.unknownLags, "group")}${unknownLags}`}
           about="Lag"
           of={({ totalLag }) => totalLag}
         />
@@ -135,12 +147,12 @@ function Figures(): JSX.Element | null {
           value={format.count(now.topics)}
           note={format.plural(now.partitions, "partition")}
         />
+        <Brokers />
         <Tile
-          name="Brokers"
-          value={info === undefined ? "…" : format.count(info.brokers.length)}
-          note={info === undefined ? "" : `controller ${info.controllerId}`}
+          name="Disk"
+          value={<Figure of={now.diskBytes} as={format.bytes} isNotAllowed={isLimited} />}
+          note="with indexes"
         />
-        <Tile name="Disk" value={format.bytes(now.diskBytes)} note="with indexes" />
         {process === undefined ? null : (
           <>
             <Tile
@@ -172,12 +184,28 @@ function Figures(): JSX.Element | null {
   );
 }
 
+function Brokers(): JSX.Element {
+  const info = cluster.value;
+  if (info === undefined) return <Tile name="Brokers" value="…" note="" />;
+  const all = info.brokers.length;
+  const up = all - (overview.value?.fenced ?? 0);
+  return (
+    <Tile
+      name="Brokers"
+      value={up === all ? format.count(all) : `${up} of ${all}`}
+      note={info.controllerId < 0 ? "" : `controller ${info.controllerId}`}
+    />
+  );
+}
+
 function Busiest(): JSX.Element {
   const topics = topicList.value
     .filter((topic) => !topic.isInternal)
-    .sort((a, b) => b.inRecords - a.inRecords || b.records - a.records)
+    .sort((a, b) => b.inRecords - a.inRecords || (b.records ?? 0) - (a.records ?? 0))
     .slice(0, LIST_MAX);
-  const groups = [...groupList.value].sort((a, b) => b.lag - a.lag).slice(0, LIST_MAX);
+  const groups = [...groupList.value]
+    .sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1))
+    .slice(0, LIST_MAX);
   return (
     <div class="columns">
       <Card title="Busiest topics" actions={<a href="#/topics">All topics</a>} flush>
@@ -198,8 +226,12 @@ function Busiest(): JSX.Element {
                     <NameLink href={linkTo(["topics", topic.name])} name={topic.name} />
                   </td>
                   <td class="num">{format.rate(topic.inRecords)}</td>
-                  <td class="num">{format.short(topic.records)}</td>
-                  <td class="num">{format.short(topic.lag)}</td>
+                  <td class="num">
+                    <Figure of={topic.records} as={format.short} />
+                  </td>
+                  <td class="num">
+                    <Figure of={topic.lag} as={format.short} />
+                  </td>
                 </tr>
               ))}
             </tbody>
@@ -234,8 +266,16 @@ function Busiest(): JSX.Element {
                     <td>
                       <GroupBadge group={group} />
                     </td>
-                    <td class="num">{format.count(group.members)}</td>
-                    <td class="num">{format.short(group.lag)}</td>
+                    <td class="num">
+                      <Figure
+                        of={group.members}
+                        as={format.count}
+                        isNotAllowed={group.isNotAllowed}
+                      />
+                    </td>
+                    <td class="num">
+                      <Figure of={group.lag} as={format.short} isNotAllowed={group.isNotAllowed} />
+                    </td>
                     <td class="num time">
                       {format.behind(group.oldestMs, overview.value?.atMs ?? Date.now())}
                     </td>

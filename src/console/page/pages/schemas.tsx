@@ -10,7 +10,9 @@ import { subjectSnippets, subjectsSnippets } from "../parts/code/schema-snippets
 import { apiPath, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { lineDiff } from "../state/line-diff.ts";
-import { go, linkTo } from "../state/router.ts";
+import { go, linkTo, route, setQuery } from "../state/router.ts";
+import { Coloured, SchemaFields } from "../parts/schemas/schema-view.tsx";
+import { parseJson } from "../state/json.ts";
 
 /** The subjects of the schema registry. */
 export function Schemas(): JSX.Element {
@@ -212,13 +214,12 @@ export function Subject({ name }: { name: string }): JSX.Element {
   const { state, reload } = useGet<SubjectInfo>(apiPath(["schemas", name]));
   const [dialog, setDialog] = useState<SubjectDialog | undefined>(undefined);
   const { value, problem } = state.value;
-  const [chosen, choose] = useState<number | undefined>(undefined);
+  const chosen = Number(route.value.query.get("version"));
+  const choose = (version: number | undefined): void => setQuery({ version });
   const [isWhole, setWhole] = useState(true);
   const versions = value?.versions ?? [];
-  const at =
-    chosen === undefined
-      ? versions.length - 1
-      : versions.findIndex(({ version }) => version === chosen);
+  const found = versions.findIndex(({ version }) => version === chosen);
+  const at = found < 0 ? versions.length - 1 : found;
   const version = versions[at];
   const before = versions[at - 1];
   return (
@@ -241,6 +242,11 @@ export function Subject({ name }: { name: string }): JSX.Element {
           <Facts
             facts={[
               { name: "Format", value: version.type },
+              {
+                name: "Version",
+                value: version.version,
+                note: at === versions.length - 1 ? "the newest" : undefined,
+              },
               { name: "Id", value: version.id },
               {
                 name: "Compatibility",
@@ -249,6 +255,7 @@ export function Subject({ name }: { name: string }): JSX.Element {
               },
             ]}
           />
+          <SchemaFields of={version} />
           <Card
             title={`Version ${version.version}`}
             actions={
@@ -289,7 +296,9 @@ export function Subject({ name }: { name: string }): JSX.Element {
             }
           >
             {isWhole || before === undefined ? (
-              <Code label="schema" text={readable(version)} />
+              <Code label="schema" text={readable(version)}>
+                <Coloured text={readable(version)} />
+              </Code>
             ) : (
               <Difference before={readable(before)} after={readable(version)} />
             )}
@@ -429,7 +438,8 @@ function Difference({ before, after }: { before: string; after: string }): JSX.E
       <pre tabIndex={0} aria-label="difference">
         {lineDiff(before, after).map(({ kind, text }, index) => (
           <span key={index} class={`diff-line ${COLORS[kind]}`}>
-            {`${SIGNS[kind]}${text}\n`}
+            {SIGNS[kind]}
+            <Coloured text={`${text}\n`} />
           </span>
         ))}
       </pre>
@@ -441,7 +451,7 @@ function Difference({ before, after }: { before: string; after: string }): JSX.E
 function readable({ type, schema }: SubjectVersionInfo): string {
   if (type === "PROTOBUF") return schema;
   try {
-    return JSON.stringify(JSON.parse(schema), null, 2);
+    return JSON.stringify(parseJson(schema), null, 2);
   } catch {
     return schema;
   }

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import type { AclInfo, QuotaInfo, UserInfo } from "../../shared/security-api.ts";
 import { AclDialog } from "../parts/security/acl-dialog.tsx";
 import { AuditLog } from "../parts/security/audit-log.tsx";
-import { AsCode } from "../parts/code/code.tsx";
+import { AsCode, Code } from "../parts/code/code.tsx";
 import { Icon } from "../parts/common/icons.tsx";
 import { LongList, ordered, type Column } from "../parts/common/long-list.tsx";
 import { Card, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
@@ -199,12 +199,31 @@ function Tabs({ tab }: { tab: keyof typeof tabs }): JSX.Element {
   );
 }
 
+function NoAuthorizer(): JSX.Element {
+  return (
+    <Card title="The cluster has no authorizer">
+      <div class="page">
+        <p>
+          Every client may do everything, so there are no ACLs. This command sets up TLS, logins and
+          ACLs for the next start of Moldau:
+        </p>
+        <Code label="command for security" text="moldau secure" />
+        <p class="muted">
+          For another cluster, set <code>authorizer.class.name</code> and <code>super.users</code>{" "}
+          on all nodes.
+        </p>
+      </div>
+    </Card>
+  );
+}
+
 function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.Element {
   const { query } = route.value;
   const { state, reload } = useGet<readonly T[]>(of.path);
   const [opened, open] = useState<{ readonly item: T | undefined } | undefined>(undefined);
   const close = (): void => open(undefined);
   const { value: all, problem } = state.value;
+  const isOpenCluster = problem?.code === "SECURITY_DISABLED";
   const search = (query.get("q") ?? "").toLowerCase();
   const order = {
     key: query.get("by") ?? of.columns[0]?.key ?? "",
@@ -230,21 +249,24 @@ function ListPage<T>({ tab, of }: { tab: keyof typeof tabs; of: List<T> }): JSX.
       title="Security"
       about={of.about}
       actions={
-        <>
-          <button
-            type="button"
-            data-changes
-            class="button primary"
-            onClick={() => open({ item: undefined })}
-          >
-            <Icon name="plus" size={16} /> {of.add}
-          </button>
-          <AsCode of={of.snippets()} />
-        </>
+        isOpenCluster ? undefined : (
+          <>
+            <button
+              type="button"
+              data-changes
+              class="button primary"
+              onClick={() => open({ item: undefined })}
+            >
+              <Icon name="plus" size={16} /> {of.add}
+            </button>
+            <AsCode of={of.snippets()} />
+          </>
+        )
       }
     >
       <Tabs tab={tab} />
-      {problem === undefined ? null : <ProblemNotice problem={problem} />}
+      {isOpenCluster ? <NoAuthorizer /> : null}
+      {problem === undefined || isOpenCluster ? null : <ProblemNotice problem={problem} />}
       {all === undefined ? (
         problem === undefined ? (
           <Waiting what={tabs[tab]} />

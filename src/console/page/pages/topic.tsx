@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { MorePartitions, TopicDetail, TopicRow } from "../../shared/api.ts";
+import type { MorePartitions, PartitionRow, TopicDetail, TopicRow } from "../../shared/api.ts";
 import { ConfigComparison } from "../parts/topics/config-comparison.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { DeleteRecordsDialog } from "../parts/topics/delete-records-dialog.tsx";
@@ -18,10 +18,13 @@ import { messagesSnippets, topicSnippets } from "../parts/code/snippets.ts";
 import { showToast, showProblem } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
-import { topics } from "../state/live.ts";
+import { cluster, topics } from "../state/live.ts";
 import { wantedOf } from "../state/message-pages.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
+import { Figure, Unknown } from "../parts/common/figure.tsx";
+import { lossOf } from "../../shared/internal-topics.ts";
+import { LossNotice } from "../parts/topics/loss-notice.tsx";
 
 /** How often offsets and groups are fetched while their tab is open. */
 const REFRESH_MS = 2000;
@@ -214,7 +217,7 @@ function ConfigTab({ name }: { name: string }): JSX.Element {
 }
 
 function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
-  const { cleanupPolicy, retentionMs, retentionBytes } = topic;
+  const { cleanupPolicy = "", retentionMs, retentionBytes = -1, notAllowed } = topic;
   const isCompacted = cleanupPolicy.includes("compact");
   const limit = retentionBytes < 0 ? "" : `at most ${format.bytes(retentionBytes)} per partition`;
   return (
@@ -223,15 +226,24 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
         {
           name: "In",
           value: `${format.rate(topic.inRecords)}/s`,
-          note: `${format.bytes(topic.inBytes)}/s`,
+          note: topic.inBytes === undefined ? undefined : `${format.bytes(topic.inBytes)}/s`,
         },
         {
           name: "Records",
-          value: format.count(topic.records),
+          value: <Figure of={topic.records} as={format.count} />,
           // Brokers report offsets only.
           ...(isCompacted ? { note: "before compaction" } : {}),
         },
-        { name: "On disk", value: format.bytes(topic.sizeBytes) },
+        {
+          name: "On disk",
+          value: (
+            <Figure
+              of={topic.sizeBytes}
+              as={format.bytes}
+              isNotAllowed={notAllowed.includes("size")}
+            />
+          ),
+        },
         {
           name: "Partitions",
           value: format.count(topic.partitions),
@@ -239,17 +251,30 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
         },
         {
           name: "Retention",
-          value: cleanupPolicy === "compact" ? "newest" : format.retention(retentionMs),
+          value:
+            cleanupPolicy === "compact" ? (
+              "newest"
+            ) : (
+              <Figure
+                of={retentionMs}
+                as={format.retention}
+                isNotAllowed={notAllowed.includes("settings")}
+              />
+            ),
           note: isCompacted ? "per key" : limit,
         },
         {
           name: "Lag",
-          value: format.count(topic.lag),
-          note: `in ${format.plural(topic.groups, "group")}`,
+          value: <Figure of={topic.lag} as={format.count} />,
+          note: `in ${format.plural(topic.groups, "group")}${cluster.value?.isLimited === true ? " that you may see" : ""}`,
         },
       ]}
     />
   );
+}
+
+function recordsIn({ startOffset = 0, endOffset }: PartitionRow): number | undefined {
+  return endOffset === undefined ? undefined : endOffset - startOffset;
 }
 
 function PartitionsTab({
@@ -260,7 +285,7 @@ function PartitionsTab({
   onChanged: () => void;
 }): JSX.Element {
   const [isAdding, setAdding] = useState(false);
-  const most = Math.max(1, ...detail.partitionRows.map((row) => row.endOffset - row.startOffset));
+  const most = Math.max(1, ...detail.partitionRows.map((row) => recordsIn(row) ?? 0));
   return (
     <Card
       title={format.plural(detail.partitionRows.length, "partition")}
@@ -297,30 +322,47 @@ function PartitionsTab({
                     {row.partition}
                   </a>
                 </td>
-                <td class="num hide-narrow">{format.count(row.startOffset)}</td>
-                <td class="num hide-narrow">{format.count(row.endOffset)}</td>
-                <td class="num">{format.count(row.endOffset - row.startOffset)}</td>
+                <td class="num hide-narrow">
+                  <Figure of={row.startOffset} as={format.count} />
+                </td>
+                <td class="num hide-narrow">
+                  <Figure of={row.endOffset} as={format.count} />
+                </td>
+                <td class="num">
+                  <Figure of={recordsIn(row)} as={format.count} />
+                </td>
                 <td class="hide-narrow" style={{ minWidth: "90px" }}>
                   <div class="meter" aria-hidden="true">
-                    <span
-                      style={{ width: `${((row.endOffset - row.startOffset) / most) * 100}%` }}
-                    />
+                    <span style={{ width: `${((recordsIn(row) ?? 0) / most) * 100}%` }} />
                   </div>
                 </td>
                 <td class="num">{format.rate(row.inRecords)}</td>
-                <td class="num">{format.bytes(row.sizeBytes)}</td>
+                <td class="num">
+                  <Figure
+                    of={row.sizeBytes}
+                    as={format.bytes}
+                    isNotAllowed={detail.notAllowed.includes("size")}
+                  />
+                </td>
                 <td>{row.leader < 0 ? <span class="badge bad">none</span> : row.leader}</td>
                 <td>
                   {row.isr.length < row.replicas.length ? (
                     <span class="badge bad">
-                      {row.isr.join(", ")} of {row.replicas.join(", ")}
+                      {row.isr.length} of {row.replicas.length}, without{" "}
+                      {row.replicas.filter((id) => !row.isr.includes(id)).join(", ")}
                     </span>
                   ) : (
                     row.isr.join(", ")
                   )}
                 </td>
                 <td class="time">
-                  {row.lastRecordMs === undefined ? "–" : format.time(row.lastRecordMs)}
+                  {row.endOffset === undefined ? (
+                    <Unknown />
+                  ) : row.lastRecordMs === undefined ? (
+                    "–"
+                  ) : (
+                    format.time(row.lastRecordMs)
+                  )}
                 </td>
               </tr>
             ))}
@@ -376,6 +418,7 @@ function AddPartitions({
             onInput={(event) => setCount(Number(event.currentTarget.value))}
           />
         </label>
+        <LossNotice losses={[lossOf(detail.name)]} />
         <p class="muted">
           Existing records stay in their partitions. New records of a key may go to another
           partition than the old ones, so consumers may read them out of order. The number of
@@ -397,7 +440,9 @@ function GroupsTab({ detail }: { detail: TopicDetail }): JSX.Element {
     <Card flush title={format.plural(detail.groupRows.length, "group reads it", "groups read it")}>
       {detail.groupRows.length === 0 ? (
         <div class="empty">
-          <p>No group reads this topic.</p>
+          <p>
+            No group {cluster.value?.isLimited === true ? "that you may see " : ""}reads this topic.
+          </p>
         </div>
       ) : (
         <div class="table-wrap">
@@ -418,7 +463,9 @@ function GroupsTab({ detail }: { detail: TopicDetail }): JSX.Element {
                   <td>
                     <StateBadge state={group.state} />
                   </td>
-                  <td class="num">{format.count(group.lag)}</td>
+                  <td class="num">
+                    <Figure of={group.lag} as={format.count} />
+                  </td>
                 </tr>
               ))}
             </tbody>
@@ -451,6 +498,7 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
     <Dialog title="Delete the topic" onClose={onClose}>
       <form class="page" onSubmit={(event) => void submit(event)}>
         <p>{warning}</p>
+        <LossNotice losses={[lossOf(name)]} />
         <label class="field">
           <span>Type the name of the topic to confirm</span>
           <input

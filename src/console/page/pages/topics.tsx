@@ -19,6 +19,7 @@ import * as format from "../state/format.ts";
 import { connection } from "../state/connection.ts";
 import { topicList } from "../state/live.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
+import { Figure, Unknown } from "../parts/common/figure.tsx";
 
 /** Separators between the parts of a topic name. */
 const PREFIX_END = /[._-]/;
@@ -60,8 +61,9 @@ const columns: readonly Column<TopicRow>[] = [
     width: "96px",
     isNumber: true,
     isOptional: true,
-    order: (topic) => topic.records,
-    cell: ({ records, cleanupPolicy }) => {
+    order: (topic) => topic.records ?? -1,
+    cell: ({ records, cleanupPolicy = "" }) => {
+      if (records === undefined) return <Unknown />;
       const note = cleanupPolicy.includes("compact") ? " before compaction" : "";
       return <span title={`${format.count(records)}${note}`}>{format.short(records)}</span>;
     },
@@ -72,8 +74,8 @@ const columns: readonly Column<TopicRow>[] = [
     width: "88px",
     isNumber: true,
     isOptional: true,
-    order: (topic) => topic.sizeBytes,
-    cell: (topic) => format.bytes(topic.sizeBytes),
+    order: (topic) => topic.sizeBytes ?? -1,
+    cell: (topic) => <Size topic={topic} />,
   },
   {
     key: "partitions",
@@ -90,9 +92,18 @@ const columns: readonly Column<TopicRow>[] = [
     width: "116px",
     isNumber: true,
     isOptional: true,
-    order: (topic) => (topic.retentionMs < 0 ? Infinity : topic.retentionMs),
+    order: ({ retentionMs }) =>
+      retentionMs === undefined ? -1 : retentionMs < 0 ? Infinity : retentionMs,
     cell: (topic) =>
-      topic.cleanupPolicy === "compact" ? "newest per key" : format.retention(topic.retentionMs),
+      topic.cleanupPolicy === "compact" ? (
+        "newest per key"
+      ) : (
+        <Figure
+          of={topic.retentionMs}
+          as={format.retention}
+          isNotAllowed={topic.notAllowed.includes("settings")}
+        />
+      ),
   },
   {
     key: "groups",
@@ -108,10 +119,15 @@ const columns: readonly Column<TopicRow>[] = [
     title: "Lag",
     width: "64px",
     isNumber: true,
-    order: (topic) => topic.lag,
-    cell: (topic) => <span title={format.count(topic.lag)}>{format.short(topic.lag)}</span>,
+    order: (topic) => topic.lag ?? -1,
+    cell: ({ lag }) =>
+      lag === undefined ? <Unknown /> : <span title={format.count(lag)}>{format.short(lag)}</span>,
   },
 ];
+
+function Size({ topic: { sizeBytes, notAllowed } }: { topic: TopicRow }): JSX.Element {
+  return <Figure of={sizeBytes} as={format.bytes} isNotAllowed={notAllowed.includes("size")} />;
+}
 
 export function Topics(): JSX.Element {
   const { query } = route.value;
@@ -252,8 +268,8 @@ function BulkTopics({
       items={rows.map((row) => ({
         name: row.name,
         cells: [
-          format.count(row.records),
-          format.bytes(row.sizeBytes),
+          <Figure key="records" of={row.records} as={format.count} />,
+          <Size key="size" topic={row} />,
           row.groups === 0 ? "none" : format.count(row.groups),
         ],
       }))}

@@ -15,7 +15,7 @@ export interface Box {
 export function movingIds({ edges, topics, groups }: FlowSample): ReadonlySet<string> {
   const moving = new Set<string>();
   for (const { id, inRecords } of topics) if (inRecords > 0) moving.add(id);
-  for (const { id, lag, members } of groups) if (lag > 0 && members > 0) moving.add(id);
+  for (const { id, lag = 0, members = 0 } of groups) if (lag > 0 && members > 0) moving.add(id);
   const late = new Set(moving);
   for (const { from, to, records } of edges) {
     if (records > 0) moving.add(from).add(to);
@@ -67,11 +67,11 @@ export function boxesOf(
     sub: software === undefined ? host : `${software} · ${host}`,
     isStuck: false,
   }));
-  const groups = sample.groups.map(({ id, name, state, members, lag }): Box => ({
+  const groups = sample.groups.map(({ id, name, state, members = 0, lag }): Box => ({
     id,
     kind: "group",
     title: name,
-    sub: `lag ${format.short(lag)} · ${members === 0 ? state.toLowerCase() : format.plural(members, "member")}`,
+    sub: `lag ${lag === undefined ? "unknown" : format.short(lag)} · ${members === 0 ? state.toLowerCase() : format.plural(members, "member")}`,
     isStuck: members > 0 && isStuck(name),
   }));
   return [besideTopics(producers, sample, rows), shownTopics, besideTopics(groups, sample, rows)];

@@ -57,14 +57,14 @@ async function learnCluster(): Promise<void> {
 }
 
 /** Keeps an event stream open while the page is visible, until the returned function is called. */
-function follow(path: string, begin: (source: EventSource) => void): () => void {
+function follow(path: () => string, begin: (source: EventSource) => void): () => void {
   let source: EventSource | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const open = (): void => {
     clearTimeout(timer);
     // Browsers do not reconnect a stream that the server refused.
     if (source !== undefined && source.readyState !== EventSource.CLOSED) return;
-    source = new EventSource(path);
+    source = new EventSource(path());
     source.addEventListener("error", () => {
       if (source?.readyState !== EventSource.CLOSED) return;
       timer = setTimeout(open, HIDDEN_MS);
@@ -93,15 +93,15 @@ function follow(path: string, begin: (source: EventSource) => void): () => void 
 
 /** Events of one page in addition to those that all pages need. */
 interface MoreEvents {
-  /** The query parameters that ask for them. */
-  readonly query: string;
+  /** The query parameters that ask for them. Called each time the stream is opened. */
+  readonly query: () => string;
   readonly begin: (source: EventSource) => void;
 }
 
 const moreEvents = signal<MoreEvents | undefined>(undefined);
 
 /** Adds events to the stream of the window, until the returned function is called. */
-export function followAlso(query: string, begin: (source: EventSource) => void): () => void {
+export function followAlso(query: () => string, begin: (source: EventSource) => void): () => void {
   const mine: MoreEvents = { query, begin };
   moreEvents.value = mine;
   return () => {
@@ -119,11 +119,14 @@ export function followAlso(query: string, begin: (source: EventSource) => void):
 export function startLive(): () => void {
   return effect(() => {
     const more = moreEvents.value;
-    return followLive(more === undefined ? "api/live" : `api/live?${more.query}`, more?.begin);
+    return followLive(
+      () => (more === undefined ? "api/live" : `api/live?${more.query()}`),
+      more?.begin,
+    );
   });
 }
 
-function followLive(path: string, begin: MoreEvents["begin"] | undefined): () => void {
+function followLive(path: () => string, begin: MoreEvents["begin"] | undefined): () => void {
   return follow(path, (source) => {
     begin?.(source);
     // After a reconnect, the first event of each kind has all rows and replaces the old ones.
@@ -192,9 +195,12 @@ function takeOverview(sample: OverviewSample): void {
 
 /** Opens the stream of the flow page. */
 export function followFlow(): () => void {
-  return followAlso("flow=1", (source) => {
-    source.addEventListener("flow", (event: MessageEvent<string>) => {
-      flow.value = JSON.parse(event.data) as FlowSample;
-    });
-  });
+  return followAlso(
+    () => "flow=1",
+    (source) => {
+      source.addEventListener("flow", (event: MessageEvent<string>) => {
+        flow.value = JSON.parse(event.data) as FlowSample;
+      });
+    },
+  );
 }

@@ -4,7 +4,7 @@ import { messageLine } from "../../shared/message-line.ts";
 import { csvHead, csvLine } from "../../shared/message-csv.ts";
 import { readColumns } from "../../shared/message-fields.ts";
 import { parseJson } from "./json.ts";
-import { apiPath, call } from "./api.ts";
+import { ApiError, apiPath, call } from "./api.ts";
 import { MessageFilter } from "./filter.ts";
 
 const PAGE = 50;
@@ -94,6 +94,7 @@ export async function readPage(
         undefined,
         signal,
       );
+      if (filter !== undefined) checkDecoded(page.messages);
       const matching = filter === undefined ? page.messages : await filter.keep(page.messages);
       if (signal.aborted) return;
       limit = nextLimit(limit, page.messages);
@@ -114,6 +115,20 @@ export async function readPage(
   } finally {
     filter?.close();
   }
+}
+
+/** Why messages are not decoded, if the registry is the reason. */
+export function registryTroubleIn(messages: readonly MessageRow[]): string | undefined {
+  const payloads = messages.flatMap(({ key, value }) => [key, value]);
+  return payloads.find(({ needsRegistry }) => needsRegistry)?.undecodable;
+}
+
+/** A filter would miss the messages that are not decoded. */
+function checkDecoded(messages: readonly MessageRow[]): void {
+  const trouble = registryTroubleIn(messages);
+  if (trouble === undefined) return;
+  const message = `The filter cannot run, because ${trouble}.`;
+  throw new ApiError({ code: "REGISTRY_UNAVAILABLE", message }, 503);
 }
 
 /** Progress of a download with a filter. */
@@ -142,7 +157,9 @@ export async function readMatches(
     undefined,
     signal,
   );
-  const ends = new Map(partitionRows.map(({ partition, endOffset }) => [partition, endOffset]));
+  const ends = new Map(
+    partitionRows.map(({ partition, endOffset }) => [partition, endOffset ?? 0]),
+  );
   const begin = { ...wanted, from: wanted.from === "newest" ? "oldest" : wanted.from };
   const found: { readonly timestamp: number; readonly line: string }[] = [];
   let cursor: PageCursor | undefined;
@@ -152,6 +169,7 @@ export async function readMatches(
     for (;;) {
       const path = pathOf(topic, begin, cursor, filterPage(limit));
       const page = await call<MessagePage>("GET", path, undefined, signal);
+      checkDecoded(page.messages);
       const kept = await filter.keep(page.messages);
       for (const message of kept) {
         const line = await lineOf(topic, message, wanted, format, signal);

@@ -1,11 +1,9 @@
 import type {
   BulkAction,
-  Content,
   MovePlan,
   NewMoves,
   NewTopic,
   OffsetsReset,
-  ProduceRequest,
   RecordsToDelete,
   ReplayRequest,
 } from "../../../shared/api.ts";
@@ -157,118 +155,6 @@ export function configSnippets(
   };
 }
 
-export function produceSnippets(topic: string, request: ProduceRequest): Snippets {
-  const { repeat } = request;
-  const one = produceCommand(topic, request, repeat !== undefined);
-  const pauseS = repeat === undefined ? 0 : Number((1 / repeat.perSecond).toPrecision(3));
-  return {
-    cli:
-      repeat === undefined
-        ? one
-        : `for i in $(seq 0 ${repeat.count - 1}); do\n  ${one}\n  sleep ${pauseS}\ndone`,
-    typescript: program(produceProgram(topic, request, Math.round(pauseS * 1000))),
-  };
-}
-
-function produceCommand(topic: string, request: ProduceRequest, isRepeated: boolean): string {
-  const { key, value, headers = [], partition } = request;
-  const textHeaders = headers.flatMap(({ key: name, value: content }) =>
-    typeof content === "string" ? [` -H ${shellWord(`${name}=${content}`)}`] : [],
-  );
-  const encoded = [
-    ...(isBytes(key) ? [" --encode key=base64"] : []),
-    ...(isBytes(value) ? [" --encode value=base64"] : []),
-  ];
-  const left = headers.length - textHeaders.length;
-  const note = left === 0 ? "" : `# headers with binary values are missing here: ${left}\n`;
-  const words = [
-    `moldau produce ${shellWord(topic)}`,
-    key === null ? "" : ` -k ${filledWord(plain(key), isRepeated)}`,
-    partition === undefined ? "" : ` -p ${partition}`,
-    ...textHeaders,
-    ...encoded,
-    value === null ? " --tombstone" : "",
-    addressFlag(),
-    // After --, a value that begins with a dash is not an option.
-    value === null ? "" : ` -- ${filledWord(plain(value), isRepeated)}`,
-  ];
-  return note + words.join("");
-}
-
-function isBytes(content: Content): content is { readonly base64: string } {
-  return typeof content === "object" && content !== null;
-}
-
-function plain(content: Exclude<Content, null>): string {
-  return typeof content === "string" ? content : content.base64;
-}
-
-const SHELL_FILL: Readonly<Record<string, string>> = {
-  i: "$i",
-  uuid: "$(uuidgen)",
-  now: "$(date -u +%FT%TZ)",
-};
-
-/** Like {@link shellWord}, but the shell fills in placeholders. */
-function filledWord(text: string, isRepeated: boolean): string {
-  const parts = text.split(/\{\{(i|uuid|now)\}\}/);
-  if (parts.length === 1) return shellWord(text);
-  return parts
-    .map((part, index) => {
-      if (index % 2 === 0) return part === "" ? "" : shellWord(part);
-      return part === "i" && !isRepeated ? "0" : `"${SHELL_FILL[part] ?? ""}"`;
-    })
-    .join("");
-}
-
-const PROGRAM_FILL: Readonly<Record<string, string>> = {
-  i: "i",
-  uuid: "crypto.randomUUID()",
-  now: "new Date().toISOString()",
-};
-
-/** A TypeScript expression for the content, which fills in placeholders. */
-function filledLiteral(content: Content, isRepeated: boolean): string {
-  if (content === null) return "null";
-  if (typeof content !== "string") return `Buffer.from(${literal(content.base64)}, "base64")`;
-  const parts = content.split(/\{\{(i|uuid|now)\}\}/);
-  if (parts.length === 1) return literal(content);
-  const text = parts.map((part, index) => {
-    if (index % 2 === 0) return part.replaceAll(/[\\`]|\$(?=\{)/g, "\\$&");
-    return part === "i" && !isRepeated ? "0" : `\${${PROGRAM_FILL[part] ?? ""}}`;
-  });
-  return `\`${text.join("")}\``;
-}
-
-function produceProgram(topic: string, request: ProduceRequest, pauseMs: number): string {
-  const { key, value, headers = [], partition, repeat } = request;
-  const isRepeated = repeat !== undefined;
-  const fields = [
-    `key: ${filledLiteral(key, isRepeated)}`,
-    `value: ${filledLiteral(value, isRepeated)}`,
-    ...(partition === undefined ? [] : [`partition: ${partition}`]),
-    ...(headers.length === 0
-      ? []
-      : [
-          `headers: [${headers
-            .map(
-              ({ key: name, value: content }) =>
-                `[${literal(name)}, ${filledLiteral(content, true)}]`,
-            )
-            .join(", ")}]`,
-        ]),
-  ];
-  const send = `await producer.send(${literal(topic)}, {\n${fields.map((field) => `  ${field},\n`).join("")}});`;
-  const indented = send.replaceAll(/^/gm, "  ");
-  const body = !isRepeated
-    ? send
-    : `for (let i = 0; i < ${repeat.count}; i++) {
-${indented}
-  await new Promise((resolve) => setTimeout(resolve, ${pauseMs}));
-}`;
-  return `const producer = kafka.producer();\n${body}\nawait producer.close();`;
-}
-
 export function replaySnippets(
   topic: string,
   partitions: number,
@@ -317,16 +203,23 @@ function positionText(at: { readonly offset: number } | { readonly timeMs: numbe
   return "offset" in at ? String(at.offset) : `s@${at.timeMs}`;
 }
 
-export function resetSnippets(group: string, reset: OffsetsReset): Snippets {
+export function resetSnippets(group: string, reset: OffsetsReset, isShare: boolean): Snippets {
   const { topics, to } = reset;
   const topic = topics?.[0]?.topic;
   const of = topic === undefined ? "" : ` -t ${shellWord(topic)}`;
   const command = `moldau group reset ${shellWord(group)}${of}`;
   const [before, target] = resetOption(to);
+  const name = literal(group);
+  const current = isShare
+    ? `((await kafka.admin.shareGroupOffsetsOf([${name}]))[0]?.value ?? [])\n  .map((one) => ({ ...one, offset: one.startOffset ?? 0 }))`
+    : `(await kafka.admin.groupOffsets(${name}))`;
+  const alter = isShare
+    ? `const starts = offsets.map(({ topic, partition, offset }) => ({ topic, partition, startOffset: offset }));
+console.log(await kafka.admin.alterShareGroupOffsets(${name}, starts));`
+    : `console.log(await kafka.admin.alterGroupOffsets(${name}, offsets));`;
   return {
     cli: `${before}${command} ${target}${addressFlag()} --dry-run\n${command} ${target}${addressFlag()}`,
-    typescript: program(`${targetsProgram(group, topic, to)}
-console.log(await kafka.admin.alterGroupOffsets(${literal(group)}, offsets));`),
+    typescript: program(`${targetsProgram(current, topic, to)}\n${alter}`),
   };
 }
 
@@ -341,7 +234,12 @@ function resetOption(to: OffsetsReset["to"]): readonly [before: string, option: 
   return [`printf '%s\\n' ${lines.join(" ")} > offsets.csv\n`, "--from-file offsets.csv"];
 }
 
-function targetsProgram(group: string, topic: string | undefined, to: OffsetsReset["to"]): string {
+/** `current` is the expression for the offsets that the group has now. */
+function targetsProgram(
+  current: string,
+  topic: string | undefined,
+  to: OffsetsReset["to"],
+): string {
   if (typeof to === "object" && "offsets" in to) {
     const lines = to.offsets.map(
       (one) =>
@@ -350,7 +248,7 @@ function targetsProgram(group: string, topic: string | undefined, to: OffsetsRes
     return `const offsets = [\n${lines.join("")}];`;
   }
   const only = topic === undefined ? "" : `.filter(({ topic }) => topic === ${literal(topic)})`;
-  const committed = `const committed = (await kafka.admin.groupOffsets(${literal(group)}))${only};`;
+  const committed = `const committed = ${current}${only};`;
   if (typeof to === "object" && "shift" in to) {
     return `${committed}
 const offsets = committed.map(({ topic, partition, offset }) => {

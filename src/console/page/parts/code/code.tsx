@@ -1,4 +1,4 @@
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { isNarrow } from "../../state/narrow.ts";
 import { Dialog } from "../common/dialog.tsx";
@@ -15,12 +15,20 @@ export async function copy(text: string): Promise<void> {
   }
 }
 
-/** Code with a button to copy it. */
-export function Code({ text, label }: { text: string; label: string }): JSX.Element {
+/** Code with a button to copy it. `children` are the text with colours. */
+export function Code({
+  text,
+  label,
+  children,
+}: {
+  text: string;
+  label: string;
+  children?: ComponentChildren;
+}): JSX.Element {
   return (
     <div class="code">
       <pre tabIndex={0} aria-label={label}>
-        <code>{text}</code>
+        <code>{children ?? text}</code>
       </pre>
       <button type="button" class="button copy" onClick={() => void copy(text)}>
         Copy<span class="visually-hidden"> {label}</span>

@@ -1,17 +1,27 @@
 import type { SchemaDeletion, SchemaInfo } from "../../../shared/schema-api.ts";
-import { literal, shellWord, type Snippets } from "./snippets.ts";
+import { cluster } from "../../state/live.ts";
+import { addressFlag, literal, shellWord, type Snippets } from "./snippets.ts";
 
 const CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
 const ENDINGS: Readonly<Record<string, string>> = { AVRO: "avsc", PROTOBUF: "proto", JSON: "json" };
 
 /** A program that sends requests to the registry's own API. */
 function requests(url: string, calls: readonly [method: string, path: string, body?: string][]) {
+  const { user, mechanism } = cluster.value?.login ?? {};
+  const hasLogin = user !== undefined && mechanism !== "OAUTHBEARER";
+  const login = hasLogin
+    ? `const login = ${literal(`${user}:`)} + (process.env.MOLDAU_PASSWORD ?? "");
+const authorization = \`Basic \${Buffer.from(login).toString("base64")}\`;\n`
+    : "";
   const lines = calls.map(([method, path, body]) => {
+    const headers = [
+      ...(hasLogin ? ["authorization"] : []),
+      ...(body === undefined ? [] : [`"content-type": "${CONTENT_TYPE}"`]),
+    ];
     const options = [
       `method: "${method}"`,
-      ...(body === undefined
-        ? []
-        : [`headers: { "content-type": "${CONTENT_TYPE}" }`, `body: JSON.stringify(${body})`]),
+      ...(headers.length === 0 ? [] : [`headers: { ${headers.join(", ")} }`]),
+      ...(body === undefined ? [] : [`body: JSON.stringify(${body})`]),
     ];
     return `{
   const response = await fetch(${literal(`${url}/${path}`)}, {
@@ -22,10 +32,12 @@ function requests(url: string, calls: readonly [method: string, path: string, bo
 }
 `;
   });
-  return lines.join("");
+  return login + lines.join("");
 }
 
-const flag = (url: string): string => ` --registry ${shellWord(url)}`;
+/** The registry gets the login of the cluster. */
+const flag = (url: string): string =>
+  ` --registry ${shellWord(url)}${cluster.value?.login === undefined ? "" : addressFlag()}`;
 const pathOf = (subject: string): string => `subjects/${encodeURIComponent(subject)}`;
 
 export const subjectsSnippets = (url: string): Snippets => ({

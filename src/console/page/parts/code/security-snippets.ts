@@ -40,18 +40,19 @@ export function operationText(operation: string): string {
   return operation.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** Creates ACLs that differ in their operations alone, then deletes others. */
+/** Creates ACLs, with a command for each resource, then deletes others. */
 export function aclSnippets(created: readonly AclInfo[], deleted: readonly AclInfo[]): Snippets {
-  const [first] = created;
-  const words = created.map(({ operation }) => operationText(operation)).join(",");
-  const create =
-    first === undefined
-      ? []
-      : [
-          `moldau acl create ${shellWord(first.principal)} ${words} ${shellWord(resourceText(first))}` +
-            `${first.permission === "deny" ? " --deny" : ""}` +
-            `${first.host === "*" ? "" : ` --host ${shellWord(first.host)}`}${addressFlag()}`,
-        ];
+  const resources = new Map(created.map((acl) => [resourceText(acl), acl]));
+  const create = [...resources].map(([resource, { principal, permission, host }]) => {
+    const words = created
+      .filter((acl) => resourceText(acl) === resource)
+      .map(({ operation }) => operationText(operation));
+    return (
+      `moldau acl create ${shellWord(principal)} ${words.join(",")} ${shellWord(resource)}` +
+      `${permission === "deny" ? " --deny" : ""}` +
+      `${host === "*" ? "" : ` --host ${shellWord(host)}`}${addressFlag()}`
+    );
+  });
   const remove = deleted.map(
     (acl) =>
       `moldau acl delete ${shellWord(resourceText(acl))} --principal ${shellWord(acl.principal)} ` +

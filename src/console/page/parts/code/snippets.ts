@@ -1,5 +1,6 @@
 import type { ClientLogin } from "../../../shared/api.ts";
 import { cluster } from "../../state/live.ts";
+import { seenFormats } from "../../state/seen-schemas.ts";
 
 /** Shell commands and a TypeScript program that do the same as the page. */
 export interface Snippets {
@@ -35,9 +36,54 @@ export function addressFlag(): string {
 }
 
 /** ` --registry URL` for commands that decode messages. */
-function registryFlag(): string {
+export function registryFlag(): string {
   const url = cluster.value?.registry;
   return url === undefined ? "" : ` --registry ${shellWord(url)}`;
+}
+
+/** The function of the client that makes the codec for a format of schemas. */
+export function codecName(format: string): string {
+  return { PROTOBUF: "protobuf", JSON: "jsonSchema" }[format] ?? "avro";
+}
+
+/** The option `registry` of a codec. */
+export function registryOption(): string {
+  const { registry = "", login } = cluster.value ?? {};
+  if (login === undefined || login.mechanism === "OAUTHBEARER") return literal(registry);
+  const tls =
+    registry.startsWith("https:") && login.isEncrypted
+      ? `, tls: { ca: readFileSync("${AUTHORITY}") }`
+      : "";
+  return `{ url: ${literal(registry)}, user: ${literal(login.user)}, password: process.env.MOLDAU_PASSWORD ?? ""${tls} }`;
+}
+
+/** The parts of a program that turn keys and values into the text that the page shows. */
+interface Decoding {
+  readonly imports: string;
+  readonly declarations: string;
+  /** The expression for the text of the variable `key` or `value`. */
+  readonly text: (part: "key" | "value") => string;
+}
+
+function decodingOf(topic: string): Decoding {
+  const format = seenFormats.value.get(topic);
+  if (format === undefined) {
+    return { imports: "connect", declarations: "", text: (part) => `${part}?.toString()` };
+  }
+  return {
+    imports: ["connect", codecName(format)].sort().join(", "),
+    declarations: `const codec = ${codecName(format)}({ registry: ${registryOption()} });
+
+/** JSON for bytes with a schema id, otherwise their text. */
+async function textOf(bytes: Buffer | null, header?: Uint8Array | null): Promise<string | undefined> {
+  if (bytes === null || (bytes[0] !== 0 && !header)) return bytes?.toString();
+  const decoded = await codec.decode(bytes, header);
+  return JSON.stringify(decoded, (_name, one) => (typeof one === "bigint" ? String(one) : one));
+}
+
+`,
+    text: (part) => `await textOf(${part}, headers.get("__${part}_schema_id"))`,
+  };
 }
 
 /** A word for the shell, quoted if necessary. */
@@ -159,7 +205,7 @@ export function groupSnippets(group: string): Snippets {
   return {
     cli: `moldau group describe ${shellWord(group)}${addressFlag()}\nmoldau group describe ${shellWord(group)} --members${addressFlag()}`,
     typescript: program(`console.log(await kafka.admin.describeGroup(${literal(group)}));
-console.log(await kafka.admin.groupLag(${literal(group)}));`),
+console.log(await kafka.admin.groupLag(${literal(group)}, { withMembers: true }));`),
   };
 }
 
@@ -208,33 +254,49 @@ export function messagesSnippets(topic: string, wanted: ListedMessages): Snippet
     ...(partition === "" ? [] : [`partitions: [${partition}]`]),
     ...(isTail ? [] : [`until: "end"`]),
   ];
-  const fields = ["partition", "offset", "timestamp", "key", "value", "headers"];
+  const { imports, declarations, text } = decodingOf(topic);
+  const hasSchemas = declarations !== "";
+  const [keyText, valueText] = hasSchemas ? ["keyText", "valueText"] : [text("key"), text("value")];
+  const isKey = hasSchemas
+    ? `keyText !== ${literal(key)} && keyText !== ${literal(JSON.stringify(key))}`
+    : `${keyText} !== ${literal(key)}`;
   const tests = [
-    ...(key === "" ? [] : [`  if (key?.toString() !== ${literal(key)}) continue;`]),
-    ...(search === "" ? [] : [searchTest(search)]),
-    ...(filter === "" ? [] : [`  if (!isWanted(${fields.join(", ")})) continue;`]),
+    ...(hasSchemas
+      ? [`  const keyText = ${text("key")};`, `  const valueText = ${text("value")};`]
+      : []),
+    ...(key === "" ? [] : [`  if (${isKey}) continue;`]),
+    ...(search === ""
+      ? []
+      : [searchTest(search, hasSchemas ? "keyText, valueText" : "key, value")]),
+    ...(filter === ""
+      ? []
+      : [
+          `  if (!isWanted(partition, offset, timestamp, ${keyText}, ${valueText}, headers)) continue;`,
+        ]),
   ];
-  const taken =
-    filter !== ""
-      ? fields
-      : fields.filter((field) => field !== "timestamp" && (search !== "" || field !== "headers"));
+  const taken = [
+    "partition",
+    "offset",
+    ...(filter === "" ? [] : ["timestamp"]),
+    "key",
+    "value",
+    ...(filter === "" && search === "" && !hasSchemas ? [] : ["headers"]),
+  ];
   return {
     cli: [...notes, command].join("\n"),
-    typescript:
-      program(`${filter === "" ? "" : filterFunction(filter)}const messages = kafka.consume(${literal(topic)}, { ${options.join(", ")} });
+    typescript: program(
+      `${declarations}${filter === "" ? "" : filterFunction(filter)}const messages = kafka.consume(${literal(topic)}, { ${options.join(", ")} });
 for await (const { ${taken.join(", ")} } of messages) {
-${tests.map((line) => `${line}\n`).join("")}  console.log(partition, offset, key?.toString(), value?.toString());
-}`),
+${tests.map((line) => `${line}\n`).join("")}  console.log(partition, offset, ${keyText}, ${valueText});
+}`,
+      imports,
+    ),
   };
 }
 
 /** Code that skips messages without the search text. */
-function searchTest(search: string): string {
-  const note =
-    cluster.value?.registry === undefined
-      ? ""
-      : "  // Unlike on the page, the search looks at the bytes of messages with a schema.\n";
-  return `${note}  const parts = [key, value, ...[...headers].flatMap((header) => [header.key, header.value])];
+function searchTest(search: string, parts: string): string {
+  return `  const parts = [${parts}, ...[...headers].flatMap((header) => [header.key, header.value])];
   const needle = ${literal(search.toLowerCase())};
   if (!parts.some((part) => part?.toString().toLowerCase().includes(needle))) continue;`;
 }
@@ -244,9 +306,9 @@ function filterFunction(filter: string): string {
   const text = filter.trim();
   const body = /\breturn\b/.test(text) ? text : `return Boolean(${text.replace(/;$/, "")}\n    );`;
   return `/** JSON, or text. */
-function contentOf(bytes: Uint8Array | null): any {
-  if (bytes === null) return null;
-  const text = Buffer.from(bytes).toString();
+function contentOf(content: Uint8Array | string | null | undefined): any {
+  if (content === null || content === undefined) return null;
+  const text = typeof content === "string" ? content : Buffer.from(content).toString();
   try {
     return /^\\s*[[{]/.test(text) ? JSON.parse(text) : text;
   } catch {
@@ -258,12 +320,12 @@ function isWanted(
   partition: number,
   offset: number,
   timestamp: number,
-  keyBytes: Uint8Array | null,
-  valueBytes: Uint8Array | null,
+  keyText: string | undefined,
+  valueText: string | undefined,
   headerList: Iterable<{ readonly key: string; readonly value: Uint8Array | null }>,
 ): unknown {
-  const key = contentOf(keyBytes);
-  const value = contentOf(valueBytes);
+  const key = contentOf(keyText);
+  const value = contentOf(valueText);
   const headers = Object.fromEntries([...headerList].map((one) => [one.key, contentOf(one.value)]));
   try {
     ${body}
@@ -289,15 +351,19 @@ function escapedForPattern(text: string): string {
 
 /** Snippets that read one message. */
 export function messageSnippets(topic: string, partition: number, offset: number): Snippets {
+  const { imports, declarations, text } = decodingOf(topic);
   return {
     cli: `moldau consume ${shellWord(topic)} -p ${partition} --from ${offset} -n 1 -o json${registryFlag()}${addressFlag()}`,
-    typescript: program(`const messages = kafka.consume(${literal(topic)}, {
+    typescript: program(
+      `${declarations}const messages = kafka.consume(${literal(topic)}, {
   partitions: [${partition}],
   from: { offset: ${offset} },
 });
 for await (const { key, value, headers, timestamp } of messages) {
-  console.log(new Date(timestamp), key?.toString(), value?.toString(), [...headers]);
+  console.log(new Date(timestamp), ${text("key")}, ${text("value")}, [...headers]);
   break;
-}`),
+}`,
+      imports,
+    ),
   };
 }

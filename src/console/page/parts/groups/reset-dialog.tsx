@@ -41,7 +41,8 @@ export function ResetDialog({
                 offsets: rows.map((row) => ({
                   topic: row.topic,
                   partition: row.partition,
-                  offset: own[`${row.topic} ${row.partition}`] ?? row.committed ?? row.startOffset,
+                  offset:
+                    own[`${row.topic} ${row.partition}`] ?? row.committed ?? row.startOffset ?? 0,
                 })),
               }
             : kind,
@@ -154,7 +155,10 @@ export function ResetDialog({
                       min={0}
                       aria-label={`Offset of ${row.topic}-${row.partition}`}
                       value={
-                        own[`${row.topic} ${row.partition}`] ?? row.committed ?? row.startOffset
+                        own[`${row.topic} ${row.partition}`] ??
+                        row.committed ??
+                        row.startOffset ??
+                        0
                       }
                       onInput={(event) => {
                         const value = Number(event.currentTarget.value);
@@ -186,7 +190,7 @@ export function ResetDialog({
         >
           Reset
         </button>
-        <AsCode of={resetSnippets(detail.name, reset(true))} />
+        <AsCode of={resetSnippets(detail.name, reset(true), detail.type === "share")} />
       </div>
     </Dialog>
   );

@@ -50,7 +50,10 @@ export function MessageDialog({
       ? detail.message
       : row;
   const isCut =
-    whole === undefined || whole.value.truncated === true || whole.key.truncated === true;
+    whole === undefined ||
+    [whole.key, whole.value, ...whole.headers.map(({ value }) => value)].some(
+      ({ truncated, decoded }) => truncated === true || decoded?.isCut === true,
+    );
   const [isAgain, setAgain] = useState(false);
   useLayoutEffect(() => {
     if (isAgain) return undefined;
@@ -233,7 +236,8 @@ function Before({
   );
 }
 
-function contentOf({ kind, text }: Payload): unknown {
+function contentOf({ kind, text, decoded }: Payload): unknown {
+  if (decoded !== undefined) return contentOf({ kind: "json", text: decoded.text, bytes: 0 });
   if (kind === "null") return null;
   if (kind !== "json") return text;
   try {
@@ -246,7 +250,7 @@ function contentOf({ kind, text }: Payload): unknown {
 /** The message as in a download, but indented, and with a JSON value as JSON instead of a string. */
 function asJson(topic: string, message: MessageRow): string {
   const { value } = message;
-  const line = JSON.parse(messageLine(topic, message)) as Record<string, unknown>;
+  const line = parseJson(messageLine(topic, message)) as Record<string, unknown>;
   const whole = value.kind === "json" ? { ...line, value: contentOf(value) } : line;
   return JSON.stringify(whole, null, 2);
 }

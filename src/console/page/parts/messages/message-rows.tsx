@@ -6,7 +6,7 @@ import * as format from "../../state/format.ts";
 import { isNarrowed, type Wanted } from "../../state/message-pages.ts";
 import { setQuery } from "../../state/router.ts";
 import { isTyping } from "../frame/keys.tsx";
-import { headerText, PayloadLine } from "./payload.tsx";
+import { FormatBadge, headerText, PayloadLine } from "./payload.tsx";
 
 export function MessageRows({
   rows,
@@ -45,9 +45,10 @@ export function MessageRows({
     body.current?.children[selected]?.scrollIntoView({ block: "nearest" });
   }, [selected]);
   const hasHeaders = rows.some(({ headers }) => headers.length > 0);
+  const hasSchemas = rows.some(({ value }) => (value.schema ?? value.undecodable) !== undefined);
   return (
     <div class="table-wrap" tabIndex={0} role="region" aria-label="Messages">
-      <table class="messages" style={{ "--columns": String(columns.length) }}>
+      <table class="messages" style={{ "--columns": String(columns.length), ...widthsOf(rows) }}>
         <thead>
           <tr>
             <th class="num">
@@ -99,13 +100,16 @@ export function MessageRows({
                   {row.fields?.[index] ?? <span class="muted">–</span>}
                 </td>
               ))}
-              <td>
-                <PayloadLine payload={row.value} isValue />
+              <td class="value">
+                <div>
+                  <PayloadLine payload={row.value} isValue />
+                  {hasSchemas ? <FormatBadge payload={row.value} /> : null}
+                </div>
               </td>
               {hasHeaders ? (
                 <td class="hide-narrow">
-                  <span class="message-value muted">
-                    {row.headers.map(({ key, value }) => `${key}: ${headerText(value)}`).join(", ")}
+                  <span class="message-value muted" title={headersText(row)}>
+                    {headersText(row)}
                   </span>
                 </td>
               ) : null}
@@ -115,6 +119,25 @@ export function MessageRows({
       </table>
     </div>
   );
+}
+
+function headersText({ headers }: MessageRow): string {
+  return headers.map(({ key, value }) => `${key}: ${headerText(value)}`).join(", ");
+}
+
+/** Characters of the longest offset, time and key. These columns are no wider, so that the value gets the rest. */
+function widthsOf(rows: readonly MessageRow[]): Readonly<Record<string, string>> {
+  const longest = (lengthOf: (row: MessageRow) => number): string =>
+    String(Math.max(0, ...rows.map(lengthOf)));
+  return {
+    "--offset": longest(({ offset }) => format.count(offset).length),
+    "--time": longest(({ timestamp }) => format.time(timestamp).length),
+    "--key": longest(
+      ({ key }) =>
+        (key.decoded?.text ?? key.text).length *
+        (key.kind === "binary" && key.decoded === undefined ? 3 : 1),
+    ),
+  };
 }
 
 function shortName(column: string): string {

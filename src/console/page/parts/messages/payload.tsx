@@ -5,6 +5,9 @@ import * as format from "../../state/format.ts";
 import { parseJson } from "../../state/json.ts";
 import { copy } from "../code/code.tsx";
 import { JsonTree } from "./json-tree.tsx";
+import { exactText } from "../../../shared/message-line.ts";
+import { longLabel, shortLabel } from "../../../shared/schema-label.ts";
+import { linkTo } from "../../state/router.ts";
 
 /** Bytes per row in the hex view. */
 const HEX_ROW = 16;
@@ -42,6 +45,37 @@ export function PayloadLine({
   );
 }
 
+const kindNames = { null: "", json: "JSON", text: "text", binary: "bytes" } as const;
+
+/** The format of a key or value in a list. Among messages with a schema, one without is marked. */
+export function FormatBadge({ payload }: { payload: Payload }): JSX.Element | null {
+  const { kind, schema, undecodable } = payload;
+  if (kind === "null") return null;
+  if (schema !== undefined) {
+    return (
+      <span class="badge violet" title={longLabel(schema)}>
+        {shortLabel(schema)}
+      </span>
+    );
+  }
+  return (
+    <span class="badge warn" title={undecodable ?? `Plain ${kindNames[kind]}, without a schema id`}>
+      {undecodable === undefined ? "no schema" : "not decoded"}
+    </span>
+  );
+}
+
+/** The format of an opened key or value, with a link to its schema. */
+function Format({ payload: { kind, schema } }: { payload: Payload }): JSX.Element {
+  if (schema === undefined) return <>{kindNames[kind]}</>;
+  if (schema.subject === undefined) return <>{longLabel(schema)}</>;
+  return (
+    <a class="in-text" href={linkTo(["schemas", schema.subject], { version: schema.version })}>
+      {longLabel(schema)}
+    </a>
+  );
+}
+
 type View = "tree" | "text" | "hex";
 
 const viewNames: Readonly<Record<View, string>> = { tree: "Tree", text: "Text", hex: "Hex" };
@@ -71,6 +105,12 @@ export function PayloadView({ payload, label }: { payload: Payload; label: strin
           <span class="muted small">
             {payload.kind === "null" ? "" : format.bytes(payload.bytes)}
             {payload.truncated === true ? ", only the beginning" : ""}
+            {payload.kind === "null" ? null : (
+              <>
+                {" "}
+                · <Format payload={payload} />
+              </>
+            )}
           </span>
         </h3>
         {payload.kind === "null" ? null : (
@@ -144,9 +184,9 @@ function prettyOf({ kind, text }: Payload): string {
   }
 }
 
-function bytesOf({ kind, text }: Payload): Uint8Array {
-  if (kind !== "binary") return new TextEncoder().encode(text);
-  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+function bytesOf(payload: Payload): Uint8Array {
+  if (payload.kind !== "binary") return new TextEncoder().encode(exactText(payload));
+  return Uint8Array.from(atob(payload.text), (character) => character.charCodeAt(0));
 }
 
 function hexOf(bytes: Uint8Array, between: string): string {

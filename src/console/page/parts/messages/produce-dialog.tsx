@@ -1,25 +1,27 @@
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import type {
-  Content,
   MessageRow,
-  Payload,
   Problem,
   Produced,
   ProduceProgress,
   ProduceRequest,
 } from "../../../shared/api.ts";
-import { ApiError, apiPath } from "../../state/api.ts";
+import { ApiError, apiPath, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { postForEvents } from "../../state/post-events.ts";
-import { produceSnippets } from "../code/change-snippets.ts";
+import { produceSnippets } from "../code/produce-snippets.ts";
 import { AsCode } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showToast, showProblem } from "../common/toast.tsx";
+import type { TopicSchemas } from "../../../shared/schema-api.ts";
+import { cluster } from "../../state/live.ts";
+import { exampleOf } from "../../state/schema-example.ts";
+import { contentOf, PartHead, SchemaNote, usePart } from "./produce-part.tsx";
 
-type Encoding = "text" | "base64";
 type Header = NonNullable<ProduceRequest["headers"]>[number];
 
+const VALUE_ROWS_MAX = 12;
 const EXAMPLE = '{ "id": "{{uuid}}", "at": "{{now}}" }';
 
 /** Writes one message, or many from a template. */
@@ -37,10 +39,25 @@ export function ProduceDialog({
   onClose: () => void;
   onDone: () => void;
 }): JSX.Element {
-  const [key, setKey] = useState(begin?.key.text ?? "");
-  const [keyEncoding, setKeyEncoding] = useState(encodingOf(begin?.key));
-  const [value, setValue] = useState(begin?.value.text ?? EXAMPLE);
-  const [valueEncoding, setValueEncoding] = useState(encodingOf(begin?.value));
+  const hasRegistry = cluster.value?.registry !== undefined;
+  const asked = useGet<TopicSchemas>(
+    hasRegistry ? apiPath(["topics", topic, "schemas"]) : undefined,
+  ).state.value;
+  const schemas = hasRegistry ? asked.value : {};
+  const [message, setMessage] = useState("");
+  const key = usePart({
+    original: begin?.key,
+    newest: schemas === undefined ? "unknown" : schemas.key,
+    example: "",
+  });
+  const value = usePart({
+    original: begin?.value,
+    newest: schemas === undefined ? "unknown" : schemas.value,
+    example: schemas?.value === undefined ? EXAMPLE : exampleOf(schemas.value),
+    message,
+  });
+  // The text of a message that is produced again may look like a placeholder.
+  const [hasPlaceholders, setPlaceholders] = useState(begin === undefined);
   const [headers, setHeaders] = useState(begin === undefined ? "" : headerLines(begin));
   const kept = begin === undefined ? [] : otherHeaders(begin);
   const [partition, setPartition] = useState("");
@@ -49,10 +66,18 @@ export function ProduceDialog({
   const [perSecond, setPerSecond] = useState(10);
   const [progress, setProgress] = useState<ProduceProgress | undefined>(undefined);
   const abort = useRef<AbortController | undefined>(undefined);
-  const allHeaders = [...headersOf(headers), ...kept];
+  const allHeaders =
+    begin !== undefined && headers === headerLines(begin)
+      ? begin.headers.map(copyOf)
+      : [...headersOf(headers), ...kept];
+  const hasKey =
+    key.text !== "" || (!key.isEdited && begin !== undefined && begin.key.kind !== "null");
   const request: ProduceRequest = {
-    key: key === "" ? null : contentOf(key, keyEncoding),
-    value: isTombstone ? null : contentOf(value, valueEncoding),
+    key: hasKey ? key.content : null,
+    value: isTombstone ? null : value.content,
+    ...(key.schema === undefined ? {} : { keySchema: key.schema }),
+    ...(value.schema === undefined ? {} : { valueSchema: value.schema }),
+    ...(hasPlaceholders ? {} : { placeholders: false }),
     ...(allHeaders.length === 0 ? {} : { headers: allHeaders }),
     ...(partition === "" ? {} : { partition: Number(partition) }),
     ...(times > 1 ? { repeat: { count: times, perSecond } } : {}),
@@ -85,24 +110,27 @@ export function ProduceDialog({
   };
   const isBusy = progress !== undefined;
   const mistake = mistakeIn(headers);
-  const isBroken = !isTombstone && valueEncoding === "text" && isBrokenJson(value);
+  const isBroken = !isTombstone && value.encoding === "text" && isBrokenJson(value.text);
   return (
     <Dialog title={`Produce to ${topic}`} onClose={leave} wide>
       <form class="page" onSubmit={(event) => void submit(event)}>
+        {asked.problem === undefined ? null : (
+          <div class="notice warning" role="status">
+            <strong>It is unknown whether {topic} has a schema.</strong>
+            <span>The reason: {asked.problem.message}.</span>
+            <span class="muted">If the topic has none, choose Text for key and value.</span>
+          </div>
+        )}
         <div class="fields">
           <div class="field">
-            <FieldHead
-              id="the-key"
-              title="Key (optional)"
-              encoding={keyEncoding}
-              onEncoding={setKeyEncoding}
-            />
+            <PartHead id="the-key" title="Key (optional)" part={key} />
             <input
               id="the-key"
               class="input mono"
-              value={key}
-              onInput={(event) => setKey(event.currentTarget.value)}
+              value={key.text}
+              onInput={(event) => key.setText(event.currentTarget.value)}
             />
+            {hasKey ? <SchemaNote part={key} /> : null}
           </div>
           <label class="field end">
             <span>Partition</span>
@@ -111,7 +139,7 @@ export function ProduceDialog({
               value={partition}
               onChange={(event) => setPartition(event.currentTarget.value)}
             >
-              <option value="">{key === "" ? "any" : "by the key"}</option>
+              <option value="">{hasKey ? "by the key" : "any"}</option>
               {Array.from({ length: partitions }, (_, index) => (
                 <option key={index}>{index}</option>
               ))}
@@ -119,23 +147,35 @@ export function ProduceDialog({
           </label>
         </div>
         <div class="field">
-          <FieldHead
-            id="the-value"
-            title="Value"
-            encoding={valueEncoding}
-            onEncoding={setValueEncoding}
-          />
+          <PartHead id="the-value" title="Value" part={value} />
           <textarea
             id="the-value"
             class="input"
             disabled={isTombstone}
-            value={value}
-            onInput={(event) => setValue(event.currentTarget.value)}
+            rows={Math.min(VALUE_ROWS_MAX, value.text.split("\n").length)}
+            value={value.text}
+            onInput={(event) => value.setText(event.currentTarget.value)}
           />
+          {isTombstone ? null : <SchemaNote part={value} />}
           {isBroken ? (
             <small role="status">This is not valid JSON. It is written as text.</small>
           ) : null}
         </div>
+        {value.encoding === "schema" && value.label?.format === "PROTOBUF" ? (
+          <label class="field">
+            <span>Message type</span>
+            <input
+              class="input mono"
+              placeholder={
+                begin?.value.schema === undefined
+                  ? "the first one of the schema"
+                  : "that of the original"
+              }
+              value={message}
+              onInput={(event) => setMessage(event.currentTarget.value.trim())}
+            />
+          </label>
+        ) : null}
         <label class="check">
           <input
             type="checkbox"
@@ -187,10 +227,17 @@ export function ProduceDialog({
             />
           </label>
         </div>
-        <p class="muted">
-          Placeholders in key and value: <code>{"{{i}}"}</code> is the number of the message,{" "}
-          <code>{"{{uuid}}"}</code> a new id and <code>{"{{now}}"}</code> the time.
-        </p>
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={hasPlaceholders}
+            onChange={() => setPlaceholders(!hasPlaceholders)}
+          />
+          <span class="muted">
+            Fill in placeholders: <code>{"{{i}}"}</code> counts from 0, <code>{"{{uuid}}"}</code> is
+            a new id and <code>{"{{now}}"}</code> the time.
+          </span>
+        </label>
         {progress === undefined || times <= 1 ? null : <Progress {...progress} />}
         <div class="row">
           <button type="submit" class="button primary" disabled={isBusy || mistake !== undefined}>
@@ -201,41 +248,15 @@ export function ProduceDialog({
               Stop
             </button>
           ) : null}
-          <AsCode of={produceSnippets(topic, request)} />
+          <AsCode
+            of={produceSnippets(topic, request, {
+              key: key.label?.format,
+              value: value.label?.format,
+            })}
+          />
         </div>
       </form>
     </Dialog>
-  );
-}
-
-function FieldHead({
-  id,
-  title,
-  encoding,
-  onEncoding,
-}: {
-  id: string;
-  title: string;
-  encoding: Encoding;
-  onEncoding: (encoding: Encoding) => void;
-}): JSX.Element {
-  return (
-    <div class="row spread">
-      <label for={id}>{title}</label>
-      <span class="joined" role="group" aria-label={`Text or Base64, for ${id.replace("-", " ")}`}>
-        {(["text", "base64"] as const).map((one) => (
-          <button
-            key={one}
-            type="button"
-            class="button small"
-            aria-pressed={one === encoding}
-            onClick={() => onEncoding(one)}
-          >
-            {one === "text" ? "Text" : "Base64"}
-          </button>
-        ))}
-      </span>
-    </div>
   );
 }
 
@@ -271,18 +292,11 @@ async function write(
   return done;
 }
 
-function encodingOf(payload: Payload | undefined): Encoding {
-  return payload?.kind === "binary" ? "base64" : "text";
-}
-
-function contentOf(text: string, encoding: Encoding): Content {
-  return encoding === "text" ? text : { base64: text.trim() };
-}
-
 /** Whether a header can be edited as a line of the form. */
 function isLine({ key, value }: MessageRow["headers"][number]): boolean {
   const isText = value.kind === "text" || value.kind === "json";
-  return isText && value.text === value.text.trim() && !/\n/.test(value.text) && !/[:\n]/.test(key);
+  const isPlain = (text: string): boolean => text === text.trim() && !/[\r\n]/.test(text);
+  return isText && isPlain(value.text) && isPlain(key) && /^[^:]+$/.test(key);
 }
 
 function headerLines({ headers }: MessageRow): string {
@@ -293,12 +307,11 @@ function headerLines({ headers }: MessageRow): string {
 }
 
 function otherHeaders({ headers }: MessageRow): readonly Header[] {
-  return headers
-    .filter((header) => !isLine(header))
-    .map(({ key, value: { kind, text } }) => {
-      const value = kind === "null" ? null : kind === "binary" ? { base64: text } : text;
-      return { key, value };
-    });
+  return headers.filter((header) => !isLine(header)).map(copyOf);
+}
+
+function copyOf({ key, value }: MessageRow["headers"][number]): Header {
+  return { key, value: contentOf(value) };
 }
 
 function headersOf(text: string): readonly Header[] {

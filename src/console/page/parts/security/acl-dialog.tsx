@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import type { AclInfo } from "../../../shared/security-api.ts";
 import { ChangeDialog } from "./change-dialog.tsx";
 import { aclSnippets, operationText } from "../code/security-snippets.ts";
+import { aclsOfRole, RoleFields, type Role } from "./acl-role.tsx";
 
 /** The operations that Kafka checks for a type of resource. */
 const operations: Readonly<Record<string, readonly string[]>> = {
@@ -40,6 +41,12 @@ const typeNames: Readonly<Record<string, string>> = {
 };
 const CLUSTER_NAME = "kafka-cluster";
 
+const PRESETS = [
+  ["producer", "Producer"],
+  ["consumer", "Consumer"],
+  [undefined, "Custom"],
+] as const;
+
 const fresh: AclInfo = {
   resourceType: "topic",
   resourceName: "",
@@ -67,14 +74,16 @@ export function AclDialog({
   const known = [...(operations[form.resourceType] ?? []), "all"];
   const isCluster = form.resourceType === "cluster";
   const { principal } = form;
-  const wanted = known
+  const [role, setRole] = useState<Role | undefined>(undefined);
+  const user = { ...form, principal: principal.includes(":") ? principal : `User:${principal}` };
+  const single = known
     .filter((operation) => chosen.includes(operation))
     .map((operation) => ({
-      ...form,
+      ...user,
       operation,
-      principal: principal.includes(":") ? principal : `User:${principal}`,
       ...(isCluster ? { resourceName: CLUSTER_NAME, patternType: "literal" } : {}),
     }));
+  const wanted = role === undefined ? single : aclsOfRole(role, user);
   const isKept = wanted.some((one) => JSON.stringify(one) === JSON.stringify(acl));
   const replaced = acl === undefined || isKept ? [] : [acl];
   return (
@@ -93,6 +102,24 @@ export function AclDialog({
       onClose={onClose}
       onDone={onDone}
     >
+      {acl === undefined ? (
+        <fieldset class="choices">
+          <legend>Rights</legend>
+          {PRESETS.map(([kind, title]) => (
+            <label class="check" key={title}>
+              <input
+                type="radio"
+                name="preset"
+                checked={role?.kind === kind}
+                onInput={() =>
+                  setRole(kind && { topic: "", usesSchemas: false, ...role, kind, other: "" })
+                }
+              />
+              {title}
+            </label>
+          ))}
+        </fieldset>
+      ) : null}
       <div class="fields">
         <label class="field">
           <span>User (* for everybody)</span>
@@ -114,73 +141,81 @@ export function AclDialog({
             onInput={(event) => set({ host: event.currentTarget.value.trim() })}
           />
         </label>
-        <label class="field">
-          <span>Permission</span>
-          <select
-            class="input"
-            value={form.permission}
-            onInput={(event) => set({ permission: event.currentTarget.value })}
-          >
-            <option value="allow">allow</option>
-            <option value="deny">deny (counts before every allow)</option>
-          </select>
-        </label>
-        <label class="field">
-          <span>Resource</span>
-          <select
-            class="input"
-            value={form.resourceType}
-            onInput={(event) => set({ resourceType: event.currentTarget.value })}
-          >
-            {Object.entries(typeNames).map(([type, name]) => (
-              <option key={type} value={type}>
-                {name}
-              </option>
-            ))}
-          </select>
-        </label>
-        {isCluster ? null : (
-          <>
+      </div>
+      {role === undefined ? (
+        <>
+          <div class="fields">
             <label class="field">
-              <span>Name (* for all)</span>
-              <input
-                class="input"
-                required
-                autocapitalize="none"
-                value={form.resourceName}
-                onInput={(event) => set({ resourceName: event.currentTarget.value })}
-              />
-            </label>
-            <label class="field">
-              <span>The name is</span>
+              <span>Permission</span>
               <select
                 class="input"
-                value={form.patternType}
-                onInput={(event) => set({ patternType: event.currentTarget.value })}
+                value={form.permission}
+                onInput={(event) => set({ permission: event.currentTarget.value })}
               >
-                <option value="literal">the whole name</option>
-                <option value="prefixed">a prefix</option>
+                <option value="allow">allow</option>
+                <option value="deny">deny (counts before every allow)</option>
               </select>
             </label>
-          </>
-        )}
-      </div>
-      <fieldset class="choices">
-        <legend>Operations</legend>
-        {known.map((operation) => (
-          <label class="check" key={operation}>
-            <input
-              type="checkbox"
-              checked={chosen.includes(operation)}
-              onInput={(event) => {
-                const others = chosen.filter((one) => one !== operation);
-                choose(event.currentTarget.checked ? [...others, operation] : others);
-              }}
-            />
-            {operationText(operation)}
-          </label>
-        ))}
-      </fieldset>
+            <label class="field">
+              <span>Resource</span>
+              <select
+                class="input"
+                value={form.resourceType}
+                onInput={(event) => set({ resourceType: event.currentTarget.value })}
+              >
+                {Object.entries(typeNames).map(([type, name]) => (
+                  <option key={type} value={type}>
+                    {name}
+                  </option>
+                ))}
+              </select>
+            </label>
+            {isCluster ? null : (
+              <>
+                <label class="field">
+                  <span>Name (* for all)</span>
+                  <input
+                    class="input"
+                    required
+                    autocapitalize="none"
+                    value={form.resourceName}
+                    onInput={(event) => set({ resourceName: event.currentTarget.value })}
+                  />
+                </label>
+                <label class="field">
+                  <span>The name is</span>
+                  <select
+                    class="input"
+                    value={form.patternType}
+                    onInput={(event) => set({ patternType: event.currentTarget.value })}
+                  >
+                    <option value="literal">the whole name</option>
+                    <option value="prefixed">a prefix</option>
+                  </select>
+                </label>
+              </>
+            )}
+          </div>
+          <fieldset class="choices">
+            <legend>Operations</legend>
+            {known.map((operation) => (
+              <label class="check" key={operation}>
+                <input
+                  type="checkbox"
+                  checked={chosen.includes(operation)}
+                  onInput={(event) => {
+                    const others = chosen.filter((one) => one !== operation);
+                    choose(event.currentTarget.checked ? [...others, operation] : others);
+                  }}
+                />
+                {operationText(operation)}
+              </label>
+            ))}
+          </fieldset>
+        </>
+      ) : (
+        <RoleFields role={role} onChange={setRole} />
+      )}
     </ChangeDialog>
   );
 }

@@ -7,6 +7,8 @@ import { bulkSnippets } from "../code/change-snippets.ts";
 import { AsCode } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showProblem } from "../common/toast.tsx";
+import { lossOf } from "../../../shared/internal-topics.ts";
+import { LossNotice } from "./loss-notice.tsx";
 
 /** Names in one request. */
 const REQUEST_NAMES = 50;
@@ -85,6 +87,7 @@ export function BulkDialog({
         ) : (
           <>
             <p>{about}</p>
+            {noun === "topic" ? <LossNotice losses={names.map(lossOf)} /> : null}
             <Preview items={items} noun={noun} heads={heads} />
             <label class="field">
               <span>

@@ -9,6 +9,8 @@ import { configSnippets } from "../code/change-snippets.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
 import { refusedBy, showToast, showProblem } from "../common/toast.tsx";
+import { lossBySettings } from "../../../shared/internal-topics.ts";
+import { LossNotice } from "./loss-notice.tsx";
 
 /** The settings of a topic, a broker or a group, with a dialog to change them. */
 export function ConfigTable({
@@ -215,6 +217,7 @@ export function EditDialog({
             Default: <code>{valueText(row.defaultValue, false)}</code>
           </p>
         )}
+        {noun === "topic" ? <LossNotice losses={[lossBySettings(name, [row.name])]} /> : null}
         {noun === "topic" && row.name === "retention.ms" ? (
           <DeletedByAge topic={name} retentionMs={meant} />
         ) : null}

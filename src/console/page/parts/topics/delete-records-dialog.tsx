@@ -7,6 +7,8 @@ import { deleteRecordsSnippets } from "../code/change-snippets.ts";
 import { AsCode } from "../code/code.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
+import { lossOf } from "../../../shared/internal-topics.ts";
+import { LossNotice } from "./loss-notice.tsx";
 
 /** Deletes all records of a topic, or those of one partition before an offset. */
 export function DeleteRecordsDialog({
@@ -24,6 +26,7 @@ export function DeleteRecordsDialog({
   const [before, setBefore] = useState("");
   const [typed, setTyped] = useState("");
   const isAll = partition === "";
+  const needsName = isAll || lossOf(topic) !== undefined;
   const records: RecordsToDelete = isAll
     ? {}
     : { partition: Number(partition), ...(before === "" ? {} : { before: Number(before) }) };
@@ -45,6 +48,7 @@ export function DeleteRecordsDialog({
           This permanently deletes records of <strong>{topic}</strong>. The topic keeps its
           settings, and groups keep their offsets.
         </p>
+        <LossNotice losses={[lossOf(topic)]} />
         <label class="field">
           <span>Records of</span>
           <select
@@ -60,16 +64,7 @@ export function DeleteRecordsDialog({
             ))}
           </select>
         </label>
-        {isAll ? (
-          <label class="field">
-            <span>Type the name of the topic to confirm</span>
-            <input
-              class="input"
-              value={typed}
-              onInput={(event) => setTyped(event.currentTarget.value)}
-            />
-          </label>
-        ) : (
+        {isAll ? null : (
           <label class="field">
             <span>First offset to keep (empty: delete all)</span>
             <input
@@ -81,8 +76,18 @@ export function DeleteRecordsDialog({
             />
           </label>
         )}
+        {needsName ? (
+          <label class="field">
+            <span>Type the name of the topic to confirm</span>
+            <input
+              class="input"
+              value={typed}
+              onInput={(event) => setTyped(event.currentTarget.value)}
+            />
+          </label>
+        ) : null}
         <div class="row">
-          <button type="submit" class="button danger" disabled={isAll && typed !== topic}>
+          <button type="submit" class="button danger" disabled={needsName && typed !== topic}>
             Delete records
           </button>
           <AsCode of={deleteRecordsSnippets(topic, records)} />

@@ -1,0 +1,43 @@
+import { NOTES_TOPIC } from "./topic-note.ts";
+
+const SCHEMAS_TOPIC = "_schemas";
+
+/** What is lost with the records of each internal topic. */
+const LOSSES: ReadonlyMap<string, string> = new Map([
+  [
+    SCHEMAS_TOPIC,
+    "holds all schemas of the schema registry. Without them no record that was written with a schema can be read, and new schemas get the ids of the old ones.",
+  ],
+  [
+    "__consumer_offsets",
+    "holds all groups and their committed offsets. Without them consumers read records again, or skip them.",
+  ],
+  [
+    "__transaction_state",
+    "holds the state of all transactions. Without it open transactions never end, and block their consumers.",
+  ],
+  [
+    "__share_group_state",
+    "holds the progress of all share groups. Without it they process records again, or skip them.",
+  ],
+  [NOTES_TOPIC, "holds the descriptions and labels of all topics."],
+]);
+
+/** Whether a topic belongs to the brokers, the schema registry or the console. Brokers mark only their own as internal. */
+export function isInternalTopic(topic: {
+  readonly name: string;
+  readonly isInternal?: boolean;
+}): boolean {
+  return topic.isInternal === true || LOSSES.has(topic.name);
+}
+
+/** Says what deleting a topic or its records destroys; `undefined` for the topics of applications. */
+export function lossOf(topic: string): string | undefined {
+  const loss = LOSSES.get(topic);
+  return loss === undefined ? undefined : `${topic} ${loss}`;
+}
+
+/** The same for a change of settings: another cleanup policy lets the broker delete old records. */
+export function lossBySettings(topic: string, settings: readonly string[]): string | undefined {
+  return settings.includes("cleanup.policy") ? lossOf(topic) : undefined;
+}
