@@ -160,7 +160,9 @@ test("a node that starts from a snapshot alone knows the epoch of its last recor
     .snapshot({ offset: 10, epoch: 2 });
   const { driver } = oneOfThree(node);
   assert.deepEqual([driver.epoch, driver.latestSnapshot], [4, { offset: 20, epoch: 4 }]);
-  const answer = await driver.answer(voteRequest({ lastEpoch: 3, lastOffset: 99 }));
+  const answer = await node.clock.wait(
+    driver.answer(voteRequest({ lastEpoch: 3, lastOffset: 99 })),
+  );
   assert.equal(answer.kind === "vote" && answer.granted, false);
 });
 
@@ -238,7 +240,7 @@ test("a failed fsync commits nothing, and ends the node once", async () => {
   driver.propose(["a"]);
   await flushed();
   assert.deepEqual([node.calls.take(), failures.length], [["append 1: a"], 1]);
-  await assert.rejects(driver.answer(voteRequest()), STOPS);
+  await assert.rejects(driver.answer(voteRequest({ lastEpoch: 0, lastOffset: 0 })), STOPS);
   assert.equal(driver.epoch, 1);
 });
 
@@ -277,7 +279,7 @@ test("the proposals of one turn answer a waiting fetch together, before their fs
 
 test("a vote is on disk when it is answered, and each transition is in the log", async () => {
   const { node, driver } = oneOfThree();
-  const answer = await driver.answer(voteRequest());
+  const answer = await driver.answer(voteRequest({ lastEpoch: 0, lastOffset: 0 }));
   assert.equal(answer.kind === "vote" && answer.granted, true);
   assert.deepEqual(node.directory.readElection(), election({ voted: withoutDirectory(3) }));
   const file = node.disk.readFile(`${node.directory.path}/quorum-state`).toString();
@@ -297,7 +299,7 @@ test("a vote is on disk when it is answered, and each transition is in the log",
 test("a vote that cannot be written is not given", async () => {
   const { node, driver, failures } = oneOfThree();
   node.disk.faults.plan({ operation: "write", path: "quorum-state" });
-  await assert.rejects(driver.answer(voteRequest()), STOPS);
+  await assert.rejects(driver.answer(voteRequest({ lastEpoch: 0, lastOffset: 0 })), STOPS);
   assert.deepEqual([failures.length, node.reserve.releases], [1, 0]);
 });
 

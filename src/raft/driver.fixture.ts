@@ -103,6 +103,7 @@ export class QuorumMember {
   asked: readonly string[] = [];
   readonly #quorum: Quorum;
   readonly #host: SimHost;
+  #directory = "/data";
   #running:
     | { readonly driver: RaftDriver<string>; readonly log: Log; readonly register: Register }
     | undefined;
@@ -140,7 +141,7 @@ export class QuorumMember {
     const manager = LogManager.open({
       platform,
       logger: silentLogger,
-      settings: settings("/data"),
+      settings: settings(this.#directory),
       nodeId: this.id,
       format: { clusterId: CLUSTER_ID },
     });
@@ -190,6 +191,12 @@ export class QuorumMember {
   losePower(): void {
     this.#host.losePower();
     this.#running = undefined;
+  }
+
+  /** The node ends, and its next start finds an empty directory. */
+  loseDisk(): void {
+    this.kill();
+    this.#directory += "-new";
   }
 
   async stop(): Promise<void> {

@@ -17,6 +17,7 @@ import {
   NotLeaderError,
 } from "./errors.ts";
 import { EventQueue } from "./event-queue.ts";
+import { HistoryCheck } from "./history-check.ts";
 import { LogLoader } from "./log/log-loader.ts";
 import { LogServer, type FetchLimits } from "./log/log-server.ts";
 import { LogWriter, type DiskReserve, type LeaderAppend } from "./log/log-writer.ts";
@@ -103,6 +104,9 @@ export class RaftDriver<T> implements AnsweringReplica {
   /** Changes of the voters, while this node leads. */
   readonly voterChanges: VoterChanges;
   #ownEntry: OwnVoterEntry | undefined;
+  /** All requests to other nodes pass it. */
+  #historyCheck: HistoryCheck | undefined;
+  #isCatchingUp: boolean;
   readonly #bootstrap: Snapshot | undefined;
   readonly #events = new EventQueue((error) => this.#fail(error));
   #timer: Timer | undefined;
@@ -133,7 +137,12 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#bootstrap = directory.readBootstrap();
     if (this.#bootstrap !== undefined) this.#loader.noteSnapshotVoters(this.#bootstrap, -1);
     const latestSnapshot = this.#loader.load();
+    if (log.logEndOffset === 0 && !voters.voters.isOnlyVoter(options.self)) {
+      directory.setCatchingUp(true);
+    }
+    this.#isCatchingUp = directory.isCatchingUp();
     this.#raft = new Raft({
+      isCatchingUp: this.#isCatchingUp,
       self: options.self,
       selfEndpoints: options.selfEndpoints,
       election: directory.readElection(),
@@ -179,11 +188,27 @@ export class RaftDriver<T> implements AnsweringReplica {
     const driver = new RaftDriver(options);
     if (options.peers === undefined) driver.#refuseOtherQuorums();
     driver.#raft.start(driver.#clock.monotonicMs());
+    driver.#checkHistory();
     driver.#pump();
     if (driver.#failure !== undefined) throw driver.#failure;
     driver.#cleaner.start();
     driver.#keepOwnEntry();
     return driver;
+  }
+
+  #checkHistory(): void {
+    const { peers, isController = true, timeouts = defaultTimeouts } = this.#options;
+    if (peers === undefined) return;
+    this.#historyCheck = new HistoryCheck({
+      ...this.#options,
+      raft: this.#raft,
+      peers,
+      clock: this.#clock,
+      isController,
+      fetchTimeoutMs: timeouts.fetchTimeoutMs,
+      onRefused: (error) => this.#fail(error),
+    });
+    this.#historyCheck.start();
   }
 
   #keepOwnEntry(): void {
@@ -227,6 +252,11 @@ export class RaftDriver<T> implements AnsweringReplica {
   /** The leader's addresses. A broker may know no voters, and has them from the leader's answers. */
   get leaderEndpoints(): readonly VoterEndpoint[] {
     return this.#raft.leaderView().leaderEndpoints;
+  }
+
+  /** Whether this node has not had all committed records since it started with an empty log. */
+  get isCatchingUp(): boolean {
+    return this.#isCatchingUp;
   }
 
   /** Whether this node leads, or the leader of its epoch has answered a fetch. */
@@ -354,6 +384,8 @@ export class RaftDriver<T> implements AnsweringReplica {
   // ---- requests of other replicas
 
   answer(request: RaftRequest): Promise<RaftResponse> {
+    const starting = this.#historyCheck?.starting;
+    if (starting !== undefined) return starting.then(() => this.answer(request));
     return this.#answerInTurn((answer) => {
       const response = this.#raft.receive(request, this.#clock.monotonicMs());
       assert(response !== undefined, "only fetches wait", { kind: request.kind });
@@ -438,6 +470,7 @@ export class RaftDriver<T> implements AnsweringReplica {
   #letGo(): void {
     this.#timer?.cancel();
     this.#ownEntry?.close();
+    this.#historyCheck?.close();
     this.voterChanges.resigned();
     this.#onHandedOver?.();
     this.#writer.close();
@@ -512,6 +545,10 @@ export class RaftDriver<T> implements AnsweringReplica {
     if (fetchedSnapshot !== undefined) {
       this.#events.run(() => this.#thenPump(this.#replicator.loadSnapshot(fetchedSnapshot)));
     }
+    if (this.#isCatchingUp && !this.#raft.isCatchingUp) {
+      this.#directory.setCatchingUp(false);
+      this.#isCatchingUp = false;
+    }
     for (const request of ready.requests) this.#send(request);
     const steps = [election, truncateTo, elected, highWatermark, leader];
     return steps.some((step) => step !== undefined);
@@ -554,13 +591,16 @@ export class RaftDriver<T> implements AnsweringReplica {
   }
 
   #send(request: OutboundRequest): void {
-    const { peers } = this.#options;
-    assert(peers !== undefined, "a quorum of one sends requests", { to: request.to });
-    void peers.send(request).then((answer) => {
-      this.#events.run(() => {
-        if (!this.#isOver) return this.#thenPump(this.#replicator.take(request, answer));
-      });
-    });
+    const sender = this.#historyCheck;
+    assert(sender !== undefined, "a quorum of one sends requests", { to: request.to });
+    sender.send(request).then(
+      (answer) => {
+        this.#events.run(() => {
+          if (!this.#isOver) return this.#thenPump(this.#replicator.take(request, answer));
+        });
+      },
+      (error: unknown) => this.#fail(error),
+    );
   }
 
   #thenPump(done: void | Promise<void>): void | Promise<void> {

@@ -422,6 +422,15 @@ test("EndQuorumEpoch of a node that it does not follow leaves a follower's timer
   assert.equal(timerMs(raft), FETCH_MS);
 });
 
+test("a vote restarts the election timer, and a pre-vote or a refused vote does not", () => {
+  const deadlines = [{}, { preVote: true }, { lastOffset: 1 }].map((changes) => {
+    const raft = nodes.unattached();
+    raft.receive(voteRequest({ epoch: 6, ...changes }), NOW + 1000);
+    return raft.nextDeadlineMs;
+  });
+  assert.deepEqual(deadlines, [NOW + 1000 + ELECTION_MS, NOW + ELECTION_MS, NOW + ELECTION_MS]);
+});
+
 // ---- resigning
 
 test("a leader that resigns proposes the voters with the longest logs first", () => {
@@ -432,7 +441,7 @@ test("a leader that resigns proposes the voters with the longest logs first", ()
   raft.resign(NOW, "it stops");
   const { requests, transitions } = raft.takeReady(NOW);
   const successors = [4, 5, 3, 2].map((id) => raft.voters.voters.voter(id)!);
-  const request = endRequest({ leaderId: 1, successors });
+  const request = endRequest({ leaderId: 1, leaderEndpoints: endpointsOf(1), successors });
   const expected = [2, 3, 4, 5].map((to) => ({ to, endpoints: endpointsOf(to), request }));
   assert.deepEqual(requests, expected);
   assert.equal(transitions.at(-1)?.reason, "it stops");

@@ -1,4 +1,5 @@
 import { assert } from "../core/assert.ts";
+import { CatchUp } from "./catch-up.ts";
 import type { LogOutline } from "./epochs.ts";
 import { checkQuorumDeadlineMs, progressOf } from "./leader.ts";
 import type {
@@ -46,12 +47,14 @@ export class Elections {
   readonly #log: LogOutline;
   #state: RaftState;
   #hasStarted = false;
+  #catchUp: CatchUp | undefined;
 
   constructor(options: ElectionsOptions) {
     this.#options = options;
     this.#self = options.self;
     this.#voters = options.voters;
     this.#log = options.log;
+    this.#catchUp = options.isCatchingUp === true ? new CatchUp(options.self) : undefined;
     const election = options.election ?? noElection;
     this.#state = { kind: "unattached", ...election, electionDeadlineMs: undefined };
   }
@@ -71,6 +74,15 @@ export class Elections {
 
   get isVoter(): boolean {
     return this.#voters.voters.isVoter(this.#self);
+  }
+
+  get isCatchingUp(): boolean {
+    return this.#catchUp !== undefined;
+  }
+
+  /** The log has all records that a leader has reported as committed. */
+  caughtUp(): void {
+    this.#catchUp = undefined;
   }
 
   /** When the timer of the present state expires; `undefined` if none runs. */
@@ -179,11 +191,13 @@ export class Elections {
     };
     const { epoch, candidate } = request;
     if (illegalVote(request)) return answer("INVALID_REQUEST");
+    this.#catchUp?.heard(this.#voters.voters, request);
     if (epoch < this.#state.epoch) return answer("FENCED_LEADER_EPOCH");
     if (epoch > this.#state.epoch) {
       this.#becomeUnattached(epoch, nowMs, `node ${candidate.id} asks for a vote in a later epoch`);
     }
     if (!this.#isMe(request.voter)) return answer("INVALID_VOTER_KEY");
+    if (!this.#mayElect(request.lastEpoch, request.lastOffset)) return answer("NONE", false);
     if (request.preVote) return answer("NONE", answerPreVote(this.#state, this.#log, request));
     const granted = answerVote(this.#state, this.#log, request);
     if (granted && this.election.voted === undefined) {
@@ -205,7 +219,9 @@ export class Elections {
     if (answer.error !== "NONE") return;
     state.votes.record(from, answer.granted);
     const { ids, size, majority } = this.#voters.voters;
-    const hasWon = state.votes.granting(ids).length >= majority;
+    const hasWon =
+      state.votes.granting(ids).length >= majority &&
+      this.#mayElect(this.#log.lastEpoch, this.#log.endOffset);
     if (state.kind === "candidate") {
       if (hasWon) this.#becomeLeader(state, nowMs);
     } else if (hasWon) {
@@ -213,6 +229,10 @@ export class Elections {
     } else if (size - state.votes.refusing(ids).length < majority) {
       this.#giveUpPreVote(state, nowMs, "too many voters have refused a pre-vote");
     }
+  }
+
+  #mayElect(epoch: number, offset: number): boolean {
+    return this.#catchUp?.mayElect(this.#voters.voters, { epoch, offset }) ?? true;
   }
 
   /**
@@ -241,7 +261,7 @@ export class Elections {
     };
     if (request.epoch < this.#state.epoch) return answer("FENCED_LEADER_EPOCH");
     if (request.leaderId < 0) return answer("INVALID_REQUEST");
-    this.learnLeader({ ...request, leaderEndpoints: [] }, nowMs);
+    this.learnLeader(request, nowMs);
     const state = this.#state;
     if (state.kind === "follower" && state.leaderId === request.leaderId) {
       const place = request.successors.findIndex((key) => this.#isMe(key));
@@ -322,8 +342,10 @@ export class Elections {
 
   #becomeUnattached(epoch: number, nowMs: number, reason: string, vote?: ReplicaKey): void {
     const election = this.#electionIn(epoch);
-    // A running timer is kept, so a stream of new epochs can't keep a node from becoming candidate.
-    const runningMs = this.#state.kind === "leader" ? undefined : this.deadlineMs;
+    // A running timer is kept, so a stream of new epochs can't keep a node from becoming candidate. A vote restarts it, so
+    // that the node does not stand against the candidate that it has just chosen.
+    const restarts = this.#state.kind === "leader" || vote !== undefined;
+    const runningMs = restarts ? undefined : this.deadlineMs;
     const electionDeadlineMs = this.isVoter ? (runningMs ?? this.#newDeadline(nowMs)) : undefined;
     const voted = vote ?? election.voted;
     this.#enter({ kind: "unattached", ...election, voted, electionDeadlineMs }, reason);

@@ -68,6 +68,7 @@ export interface EndQuorumEpochRequest {
   readonly kind: "end-quorum-epoch";
   readonly epoch: number;
   readonly leaderId: number;
+  readonly leaderEndpoints: readonly VoterEndpoint[];
   /** The voters that should become candidates, the best first. */
   readonly successors: readonly ReplicaKey[];
 }

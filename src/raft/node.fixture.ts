@@ -181,7 +181,8 @@ export function beginRequest(
 
 export function endRequest(changes: Partial<EndQuorumEpochRequest> = {}): EndQuorumEpochRequest {
   const successors = [key(1), key(3)];
-  return { kind: "end-quorum-epoch", epoch: 5, leaderId: 2, successors, ...changes };
+  const leader = { leaderId: 2, leaderEndpoints: [] };
+  return { kind: "end-quorum-epoch", epoch: 5, ...leader, successors, ...changes };
 }
 
 /** A fetch at the end of {@link twentyRecords}. */

@@ -37,7 +37,15 @@ for (const [name, requestTo] of [
   ],
   ["candidate", (to: number) => voteRequest({ candidate: key(1), voter: voter(to) })],
   ["leader", (to: number) => beginRequest({ leaderId: 1, voter: voter(to) })],
-  ["resigned", () => endRequest({ leaderId: 1, successors: [voter(2), voter(3)] })],
+  [
+    "resigned",
+    () =>
+      endRequest({
+        leaderId: 1,
+        leaderEndpoints: endpointsOf(1),
+        successors: [voter(2), voter(3)],
+      }),
+  ],
 ] as const) {
   test(`a node that is ${name} has one request under way to each other voter`, () => {
     const raft = nodes[name]();

@@ -110,8 +110,8 @@ export class Outbox {
         for (const id of state.unacknowledged) {
           const { epoch, successors } = state;
           const endpoints = voters.voter(id)?.endpoints ?? [];
-          const leaderId = sender.self.id;
-          send(id, endpoints, { kind: "end-quorum-epoch", epoch, leaderId, successors });
+          const leader = { leaderId: sender.self.id, leaderEndpoints: selfEndpoints };
+          send(id, endpoints, { kind: "end-quorum-epoch", epoch, ...leader, successors });
         }
         break;
       case "follower":

@@ -70,7 +70,7 @@ for (const [content, reason] of [
     assert.throws(() => decodeQuorumState(Buffer.from(content), "quorum-state"), {
       code: "QUORUM_STATE_DAMAGED",
       message: `quorum-state is damaged: ${reason}`,
-      remedy: /^Restore the file from a backup/,
+      remedy: /Do not restore an old copy/,
     });
   });
 }

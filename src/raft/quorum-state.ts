@@ -100,6 +100,7 @@ function damaged(path: string, reason: string): MoldauError {
   return new MoldauError(`${path} is damaged: ${reason}`, {
     code: "QUORUM_STATE_DAMAGED",
     remedy:
-      "Restore the file from a backup; on a single node it may be removed, then a new election is held.",
+      "On the only controller, remove the file. On one of several, move its whole folder out of the log directory, so that " +
+      "the node fetches the metadata again. Do not restore an old copy: the node could vote twice in an election.",
   });
 }

@@ -26,6 +26,8 @@ export interface RaftOptions {
   readonly election: ElectionState | undefined;
   readonly voters: VoterHistory;
   readonly log: LogOutline;
+  /** The log was empty at a start, and has not had all committed records since. Default false. */
+  readonly isCatchingUp?: boolean;
   readonly timeouts?: RaftTimeouts;
   /** A whole number in [0, bound). */
   readonly random: (bound: number) => number;

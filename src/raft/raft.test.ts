@@ -123,13 +123,24 @@ test("the leader's fsync commits what a follower has already, and a late one tak
   assert.equal(raft.highWatermark, 30);
 });
 
-test("a fetch that arrives late does not take back what a later one has shown", () => {
+test("records that a replica has lost since its last fetch do not count for the high watermark", () => {
   const raft = nodes.leader();
   raft.appended(30);
   fetchAt(raft, 2, 30);
   fetchAt(raft, 2, 25);
   raft.persisted(30);
-  assert.equal(raft.highWatermark, 30);
+  assert.equal(raft.highWatermark, 25);
+});
+
+test("a replica that keeps up with a growing log was caught up at its fetch before", () => {
+  const raft = nodes.leader();
+  const caughtUpMs = [21, 30, 35].map((fetchOffset, index) => {
+    raft.appended(30 + 10 * index);
+    raft.receive(fetchRequest({ fetchOffset, lastFetchedEpoch: 5 }), NOW + index);
+    const { state } = raft;
+    return state.kind === "leader" && [...state.progress.values()][0]?.lastCaughtUpMs;
+  });
+  assert.deepEqual(caughtUpMs, [undefined, NOW, NOW]);
 });
 
 test("a follower with other records at its offset does not count", () => {

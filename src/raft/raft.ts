@@ -93,6 +93,11 @@ export class Raft {
     return this.#elections.isVoter;
   }
 
+  /** Whether this node has not had all committed records since it started with an empty log. */
+  get isCatchingUp(): boolean {
+    return this.#elections.isCatchingUp;
+  }
+
   /** Begins in the state that the file quorum-state describes. An only voter leads when this returns. */
   start(nowMs: number): void {
     this.#elections.start(nowMs);
@@ -305,8 +310,15 @@ export class Raft {
   #noteFetch(state: Leader, request: FetchRequest, valid: boolean, nowMs: number): boolean {
     const progress = this.#heardOf(state, request.replica, nowMs);
     if (!valid) return false;
-    progress.endOffset = Math.max(progress.endOffset ?? 0, request.fetchOffset);
-    if (request.fetchOffset >= this.log.endOffset) progress.lastCaughtUpMs = nowMs;
+    // The end may go back: records that a replica has lost must not count for a majority.
+    progress.endOffset = request.fetchOffset;
+    const offered = { endOffset: this.log.endOffset, atMs: nowMs };
+    // While the log grows without a pause a replica never has its end, but it has the end of one fetch before.
+    const reached = [offered, progress.lastOffered].find(
+      (end) => end !== undefined && request.fetchOffset >= end.endOffset,
+    );
+    if (reached !== undefined) progress.lastCaughtUpMs = reached.atMs;
+    progress.lastOffered = offered;
     return this.#advanceHighWatermark(state);
   }
 
@@ -342,6 +354,7 @@ export class Raft {
     if (committed === undefined || !hasCommittedInEpoch(state, committed)) return false;
     if (committed <= (this.#highWatermark ?? -1)) return false;
     this.#moveHighWatermark(committed);
+    this.#elections.caughtUp();
     return true;
   }
 
@@ -380,6 +393,7 @@ export class Raft {
     } else {
       const reached = Math.min(answer.highWatermark, this.log.endOffset);
       if (reached > (this.#highWatermark ?? -1)) this.#moveHighWatermark(reached);
+      if (reached > 0 && reached === answer.highWatermark) this.#elections.caughtUp();
       // The answer may have waited for a paused process, so only the time of the request is safe.
       const hasAll = reached >= 0 && reached === answer.highWatermark;
       if (hasAll) this.#caughtUpAtMs = Math.max(this.#caughtUpAtMs, this.#outbox.sentMs(from));

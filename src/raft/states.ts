@@ -55,6 +55,8 @@ export interface Progress {
   lastFetchMs: number | undefined;
   /** When it last had the leader's whole log. */
   lastCaughtUpMs: number | undefined;
+  /** The end of the leader's log at its last fetch, and the time of that. */
+  lastOffered?: { readonly endOffset: number; readonly atMs: number };
 }
 
 /** How far the fetch of a snapshot is. */

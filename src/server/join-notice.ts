@@ -6,7 +6,12 @@ import { addressText } from "../wire/address.ts";
 /** Says what a broker that has not joined its cluster yet waits for, as far as this node can see it. */
 export function joinNotice(config: BrokerConfig, { driver, image }: QuorumMember): string {
   const { leaderId, leaderEndpoints, hasReachedLeader } = driver;
-  if (leaderId === undefined) return withoutLeader(config);
+  if (leaderId === undefined) {
+    const hasLostVote = driver.isCatchingUp && driver.epoch > 0 && driver.voters.size > 1;
+    const note =
+      "; this node has no metadata yet, so it votes for one that has only when all voters run";
+    return withoutLeader(config) + (hasLostVote ? note : "");
+  }
   if (!hasReachedLeader) {
     const addresses = leaderEndpoints.map(addressText).join(", ") || "an unknown address";
     return `waiting for controller ${leaderId}, which has not answered at ${addresses}`;

@@ -64,6 +64,8 @@ test("a controller with controller.quorum.auto.join.enable becomes a voter by it
 test("static voters go into the log when kraft.version is raised to 1", () =>
   SimulatedCluster.run({ roles: "controller" }, async (cluster) => {
     const leader = await cluster.elected();
+    // The leader commits its first record meanwhile.
+    await cluster.pause(100);
     const [voter] = (await describe(cluster, leader)).currentVoters;
     assert.equal(await remove(cluster, leader, voter!), "UNSUPPORTED_VERSION");
     assert.equal(await raiseKraftVersion(cluster, leader), "INVALID_UPDATE_VERSION");

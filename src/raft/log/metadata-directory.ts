@@ -20,6 +20,8 @@ import {
 /** Folder of the metadata log within its log directory. */
 export const METADATA_FOLDER = "__cluster_metadata-0";
 const QUORUM_STATE_FILE = "quorum-state";
+/** An empty file that exists from a start with an empty log until the log has all committed records. */
+const CATCHING_UP_FILE = "catching-up";
 /** Kafka before 4.4 has the bootstrap records in this file, beside the metadata log's folder. */
 const LEGACY_BOOTSTRAP_FILE = "bootstrap.checkpoint";
 const DELETED_SUFFIX = ".deleted";
@@ -66,6 +68,19 @@ export class MetadataDirectory {
     // The name of a new folder is not on disk before the log's first flush, and the vote would be lost with the folder.
     if (this.#disk.status(path) === undefined) this.#disk.syncDirectory(parentOf(this.path));
     writeFileAtomically(this.#disk, path, content);
+  }
+
+  isCatchingUp(): boolean {
+    return this.#disk.status(`${this.path}/${CATCHING_UP_FILE}`) !== undefined;
+  }
+
+  /** Durable when this returns. */
+  setCatchingUp(isCatchingUp: boolean): void {
+    if (isCatchingUp === this.isCatchingUp()) return;
+    const path = `${this.path}/${CATCHING_UP_FILE}`;
+    if (isCatchingUp) this.#disk.open(path, "create").close();
+    else this.#disk.remove(path);
+    this.#disk.syncDirectory(this.path);
   }
 
   /** The finished snapshots, oldest first, without the one of formatting (0-0). */

@@ -57,7 +57,8 @@ export function fetchBody(
     // The answer of a leader without new records must arrive in time.
     maxWaitMs: Math.min(FETCH_WAIT_MS_MAX, Math.floor(fetchTimeoutMs / 2)),
     minBytes: 0,
-    maxBytes: FETCH_BYTES_MAX,
+    // A fetch without a replica only compares logs, for which one batch is enough.
+    maxBytes: request.replica.id === NO_NODE ? 1 : FETCH_BYTES_MAX,
     topics: [{ topic: METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }],
   };
 }

@@ -65,14 +65,18 @@ for (const [version, lost] of [
   });
 }
 
-for (const [version, successors] of [
-  [1, [key(1), key(3)]],
-  [0, [withoutDirectory(1), withoutDirectory(3)]],
+for (const [version, successors, leaderEndpoints] of [
+  [1, [key(1), key(3)], ledBy(2).leaderEndpoints],
+  [0, [withoutDirectory(1), withoutDirectory(3)], []],
 ] as const) {
-  test(`EndQuorumEpoch v${version} carries the successors in their order`, () => {
-    const body = sent(endQuorumEpochRequest, version, endQuorumEpochBody(endRequest(), "cluster"));
+  test(`EndQuorumEpoch v${version} carries the successors in their order, and from v1 the leader's address`, () => {
+    const request = endRequest({ leaderEndpoints: ledBy(2).leaderEndpoints });
+    const body = sent(endQuorumEpochRequest, version, endQuorumEpochBody(request, "cluster"));
     assert.equal(body.clusterId, "cluster");
-    assert.deepEqual(readEndQuorumEpoch(body, version), endRequest({ successors }));
+    assert.deepEqual(
+      readEndQuorumEpoch(body, version),
+      endRequest({ successors, leaderEndpoints }),
+    );
   });
 }
 

@@ -191,7 +191,7 @@ export function readBeginQuorumEpoch(
 }
 
 export function endQuorumEpochBody(
-  { epoch, leaderId, successors }: EndQuorumEpochRequest,
+  { epoch, leaderId, leaderEndpoints, successors }: EndQuorumEpochRequest,
   clusterId: string,
 ): EndQuorumEpochRequestInput {
   const topics = metadataTopic({
@@ -202,7 +202,7 @@ export function endQuorumEpochBody(
       return { candidateId: id, candidateDirectoryId: directoryId };
     }),
   });
-  return { clusterId, topics };
+  return { clusterId, topics, leaderEndpoints };
 }
 
 export function readEndQuorumEpoch(
@@ -218,7 +218,8 @@ export function readEndQuorumEpoch(
         })
       : partition.preferredSuccessors.map((id) => ({ id, directoryId: ZERO_UUID }));
   const { leaderEpoch: epoch, leaderId } = partition;
-  return { kind: "end-quorum-epoch", epoch, leaderId, successors };
+  const { leaderEndpoints } = body;
+  return { kind: "end-quorum-epoch", epoch, leaderId, leaderEndpoints, successors };
 }
 
 /** The response to either request; both have the same fields. */

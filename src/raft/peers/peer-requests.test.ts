@@ -78,10 +78,12 @@ for (const [api, send] of Object.entries(apis)) {
   }
 }
 
-test("a fetch gets the bytes that it asks for up to 1 MiB, and its wait is never negative", async () => {
+test("a fetch gets the bytes that it asks for up to 1 MiB, and one with a negative wait is refused", async () => {
   const { asked, requests } = answering();
   await apis.Fetch(requests, { maxBytes: 10, maxWaitMs: 20 });
-  await apis.Fetch(requests, { maxBytes: MEBIBYTE + 1, maxWaitMs: -1 });
+  await apis.Fetch(requests, { maxBytes: MEBIBYTE + 1, maxWaitMs: 0 });
+  const { errorCode = 0 } = await apis.Fetch(requests, { maxWaitMs: -1 });
+  assert.equal(errorName(errorCode), "INVALID_REQUEST");
   await apis.FetchSnapshot(requests, { maxBytes: 10 });
   await apis.FetchSnapshot(requests, { maxBytes: MEBIBYTE + 1 });
   const limits = [

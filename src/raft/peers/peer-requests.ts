@@ -99,9 +99,10 @@ export class PeerRequests {
 
   async fetch(body: FetchRequest, apiVersion: number): Promise<FetchResponseInput> {
     const request = readFetch(body, apiVersion);
-    if (this.#isOther(body) || request === undefined) return this.#refuse(body);
+    const isValid = request !== undefined && body.maxWaitMs >= 0;
+    if (this.#isOther(body) || !isValid) return this.#refuse(body);
     const maxBytes = Math.min(body.maxBytes, FETCH_BYTES_MAX);
-    const limits = { maxWaitMs: Math.max(0, body.maxWaitMs), maxBytes };
+    const limits = { maxWaitMs: body.maxWaitMs, maxBytes };
     const answered = await this.#replica.answerFetch(request, limits);
     return fetchResponseBody(answered, apiVersion, this.#listenerName);
   }

@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { LogOutline } from "./epochs.ts";
+import type { VoteRequest } from "./messages.ts";
+import {
+  ELECTION_MS,
+  election,
+  fetchRequest,
+  fetchResponse,
+  key,
+  nodes,
+  NOW,
+  startNode,
+  stateOf,
+  staticVoters,
+  voteRequest,
+  voteResponse,
+} from "./node.fixture.ts";
+import type { Raft } from "./raft.ts";
+
+/** Node 1 of three static voters, on a new disk. */
+function emptyVoter(): Raft {
+  const log = new LogOutline({ startOffset: 0, endOffset: 0, epochs: [] });
+  return startNode({ voters: staticVoters(1, 2, 3), log, isCatchingUp: true });
+}
+
+type Asking = readonly [id: number, lastEpoch: number, lastOffset: number];
+
+function ask(raft: Raft, [id, lastEpoch, lastOffset]: Asking, more: Partial<VoteRequest>): boolean {
+  const request = voteRequest({ candidate: key(id), lastEpoch, lastOffset, ...more });
+  const answer = raft.receive(request, NOW);
+  return answer?.kind === "vote" && answer.granted;
+}
+
+const rows: [what: string, heard: Asking[], candidate: Asking, granted: boolean][] = [
+  ["an empty log, as when a cluster begins", [], [3, 0, 0], true],
+  ["an empty log after it has heard of records", [[2, 1, 5]], [3, 0, 0], false],
+  ["a log with records while another log is unknown", [], [3, 3, 20], false],
+  ["a log with records that only an observer confirms", [[9, 3, 20]], [3, 3, 20], false],
+  ["a log as long as the other one", [[2, 3, 20]], [3, 3, 20], true],
+  ["a log beside an empty one", [[2, 0, 0]], [3, 3, 20], true],
+  ["a shorter log than the other one", [[2, 3, 21]], [3, 3, 20], false],
+  ["a longer log of an earlier epoch", [[2, 4, 10]], [3, 3, 20], false],
+  ["a shorter log of a later epoch", [[2, 2, 30]], [3, 3, 20], true],
+];
+for (const [what, heard, candidate, granted] of rows) {
+  test(`a voter on a new disk ${granted ? "votes" : "does not vote"} for ${what}`, () => {
+    for (const preVote of [true, false]) {
+      const raft = emptyVoter();
+      for (const other of heard) ask(raft, other, { preVote: true });
+      assert.equal(ask(raft, candidate, { preVote }), granted);
+    }
+  });
+}
+
+test("a voter that has fetched only a part of the log counts its own vote when it knows all other logs", () => {
+  const raft = nodes.unattached({ voters: staticVoters(1, 2, 3), isCatchingUp: true });
+  raft.tick(NOW + ELECTION_MS);
+  const preVote = voteRequest({ candidate: key(1), preVote: true });
+  raft.answered(3, preVote, voteResponse(), NOW);
+  assert.equal(stateOf(raft), "prospective 5");
+  ask(raft, [2, 3, 20], { preVote: true });
+  ask(raft, [3, 3, 15], { preVote: true });
+  raft.answered(2, preVote, voteResponse(), NOW);
+  assert.equal(stateOf(raft), "candidate 6, voted 1");
+});
+
+test("a node has caught up when its log reaches the high watermark of a leader", () => {
+  const raft = startNode({ election: election({ leaderId: 2 }), isCatchingUp: true });
+  const isCatchingUp = [-1, 21, 20].map((highWatermark) => {
+    raft.answered(2, fetchRequest(), fetchResponse({ highWatermark }), NOW);
+    return raft.isCatchingUp;
+  });
+  assert.deepEqual(isCatchingUp, [true, true, false]);
+});

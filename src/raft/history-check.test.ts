@@ -1,0 +1,93 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { MoldauError } from "../core/errors.ts";
+import { SimWorld } from "../simulator/sim-platform.ts";
+import { Quorum, type QuorumMember } from "./driver.fixture.ts";
+
+/** Three voters that have committed `texts`, after some more elections. */
+async function quorumWith(texts: readonly string[], elections = 0): Promise<Quorum> {
+  const quorum = new Quorum(new SimWorld({ seed: 1 }), 3);
+  await quorum.start();
+  await restartLeader(quorum, elections);
+  await commit(quorum, texts);
+  return quorum;
+}
+
+async function restartLeader(quorum: Quorum, times: number): Promise<void> {
+  for (let round = 0; round < times; round++) {
+    const leader = await quorum.elected();
+    leader.kill();
+    await leader.start();
+  }
+}
+
+async function commit(quorum: Quorum, texts: readonly string[]): Promise<void> {
+  const { driver } = await quorum.elected();
+  for (const text of texts) driver.propose([text]);
+  await quorum.world.clock.advance(1000);
+}
+
+/** Starts a member that must end, and returns the code of its error. */
+async function refusalOf(quorum: Quorum, member: QuorumMember): Promise<unknown> {
+  let failure: Error | undefined;
+  await member.start({ onFatal: (error) => void (failure = error) });
+  await quorum.world.clock.advance(10_000);
+  return failure instanceof MoldauError ? failure.code : failure;
+}
+
+for (const [what, before, after, hasSnapshot] of [
+  ["the same epoch", 0, 0, false],
+  ["an earlier epoch", 2, 0, false],
+  ["a later epoch", 0, 2, false],
+  ["the same epoch as its snapshot", 0, 0, true],
+  ["an earlier epoch than its snapshot", 2, 0, true],
+] as const) {
+  test(`a voter with records stays out of a quorum that was formed anew in ${what}`, async () => {
+    const quorum = await quorumWith(["a", "b"], before);
+    const [survivor, ...others] = quorum.members as [QuorumMember, ...QuorumMember[]];
+    if (hasSnapshot) await quorum.world.clock.wait(survivor.writeSnapshot());
+    await commit(quorum, ["c"]);
+    const { logEndOffset } = survivor.log;
+    survivor.kill();
+    for (const member of others) member.loseDisk();
+    for (const member of others) await member.start();
+    await restartLeader(quorum, after);
+    await commit(quorum, ["v", "w", "x", "y", "z"]);
+    const { epoch } = (await quorum.elected()).driver;
+
+    assert.equal(await refusalOf(quorum, survivor), "QUORUM_FORMED_ANEW");
+    assert.equal(survivor.log.logEndOffset, logEndOffset);
+    assert.deepEqual(survivor.register.committed, []);
+    assert.equal(quorum.leader?.driver.epoch, epoch, "the new quorum is not disturbed");
+  });
+}
+
+test("voters on new disks elect the one that has records, if it runs when they start", async () => {
+  const quorum = await quorumWith(["a"]);
+  for (const member of quorum.members.slice(1)) member.loseDisk();
+  await quorum.world.clock.advance(5000);
+  await quorum.start();
+  await commit(quorum, ["b"]);
+  for (const { register } of quorum.members) assert.deepEqual(register.committed, ["a", "b"]);
+});
+
+test("a voter on a new disk elects no voter that is behind, also after a restart", async () => {
+  const quorum = await quorumWith(["a"]);
+  const leader = await quorum.elected();
+  const [behind, replaced] = quorum.members.filter((member) => member !== leader);
+  behind!.kill();
+  await commit(quorum, ["b"]);
+  leader.kill();
+  replaced!.loseDisk();
+  await behind!.start();
+  for (let start = 0; start < 2; start++) {
+    await replaced!.start();
+    await quorum.world.clock.advance(8000);
+    assert.equal(quorum.leader, undefined);
+  }
+  await leader.start();
+  await commit(quorum, ["c"]);
+  for (const { register, driver } of quorum.members) {
+    assert.deepEqual([register.committed, driver.isCatchingUp], [["a", "b", "c"], false]);
+  }
+});
