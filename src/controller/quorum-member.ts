@@ -248,7 +248,7 @@ function driverOptions(options: QuorumMemberOptions, listener: RaftListener<Clus
 }
 
 /** Snapshots decide how long the metadata log is kept, and the consensus decides when it is flushed. */
-function metadataLogConfig(config: BrokerConfig): LogConfig {
+export function metadataLogConfig(config: BrokerConfig): LogConfig {
   return {
     ...logConfigOf(config, new Map()),
     segmentBytes: config.get("metadata.log.segment.bytes"),
@@ -269,7 +269,7 @@ function metadataLogConfig(config: BrokerConfig): LogConfig {
 }
 
 /** The voters of `controller.quorum.voters`; their directory ids are not known. */
-function staticVotersOf(config: BrokerConfig): VoterSet {
+export function staticVotersOf(config: BrokerConfig): VoterSet {
   const name = config.get("controller.listener.names")[0] ?? "CONTROLLER";
   return new VoterSet(
     quorumVotersOf(config).map(({ id, host, port }) => ({

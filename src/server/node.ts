@@ -72,6 +72,7 @@ import { nodeSecurityOf, type NodeSecurity } from "./security/node-security.ts";
 import { joinNotice } from "./join-notice.ts";
 import { NodeRoles } from "./node-roles.ts";
 import { brokerWatchOf, otherControllersOf } from "./other-controllers.ts";
+import { controllerAdminRoutes } from "./controller-admin-routes.ts";
 import { controllerRoutes } from "./controller-routes.ts";
 import { electionRoutes, metadataLogRoutes } from "./quorum-routes.ts";
 import { ReceiveBuffers } from "./connections/receive-buffers.ts";
@@ -565,11 +566,12 @@ class Node implements RunningNode {
   #routesFor(kind: ListenerKind): readonly Route[] {
     const served = routes.filter(({ listeners }) => listeners.includes(kind));
     if (kind !== "controller" || this.#roles === undefined) return served;
-    const { quorumRequests, controller, isOnlyController } = this.#roles;
+    const { quorum, quorumRequests, controller, isOnlyController } = this.#roles;
     const ofQuorum = [
       ...(isOnlyController ? [] : electionRoutes(quorumRequests)),
       ...metadataLogRoutes(quorumRequests),
       ...controllerRoutes(controller),
+      ...controllerAdminRoutes(quorum),
     ];
     const isReplaced = ({ key }: Route): boolean => ofQuorum.some((route) => route.key === key);
     return [...served.filter((route) => !isReplaced(route)), ...ofQuorum];

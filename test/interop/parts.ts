@@ -18,6 +18,7 @@ import { connectPart } from "./parts/connect.ts";
 import { crossReadingPart, crossReadingPartOf } from "./parts/cross-reading.ts";
 import { differentialPart } from "./parts/differential.ts";
 import { examplesPart } from "./parts/examples.ts";
+import { controllerToolsPart } from "./parts/controller-tools.ts";
 import { flinkPart } from "./parts/flink.ts";
 import { javaToolsPart } from "./parts/java-tools.ts";
 import { kcatPart } from "./parts/kcat.ts";
@@ -89,6 +90,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   crossReadingPartOf(franzGo, quicklyFetched),
   schemasPart,
   javaToolsPart,
+  controllerToolsPart,
   swapPart({ name: "swap-from-kafka", first: "kafka", second: "moldau" }),
   compactionPart,
   streamsPart,

@@ -60,6 +60,7 @@ const ENVIRONMENT: readonly (readonly [variable: string, property: string])[] = 
 
 const FLAGS = [
   ["bootstrap", "bootstrap.servers"],
+  ["bootstrap-controller", "bootstrap.servers"],
   ["ca", "ssl.truststore.location"],
   ["cert", "ssl.certificate.location"],
   ["cert-key", "ssl.key.location"],
@@ -81,6 +82,9 @@ class Layers {
   }
 
   addOptions(options: ConnectionOptions): void {
+    if (options.bootstrap !== undefined && options["bootstrap-controller"] !== undefined) {
+      throw usageProblem("give the addresses of brokers or --bootstrap-controller, not both");
+    }
     for (const file of [options["command-config"] ?? []].flat()) {
       this.add(file, readClientProperties(file));
     }
@@ -125,7 +129,7 @@ function profileOf(
   const fromEnvironment = terminal.env["MOLDAU_PROFILE"];
   if (fromEnvironment !== undefined && fromEnvironment !== "") return fromEnvironment;
   const given =
-    givenOf(options, ["bootstrap", "command-config"]).length > 0 ||
+    givenOf(options, ["bootstrap", "bootstrap-controller", "command-config"]).length > 0 ||
     (terminal.env["MOLDAU_BOOTSTRAP"] ?? "") !== "" ||
     overridesOf(options).has("bootstrap.servers");
   return given ? undefined : store.inUse();

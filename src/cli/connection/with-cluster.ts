@@ -34,8 +34,12 @@ export async function withCluster<T>(
   call: ConnectCall = connectCall(options),
 ): Promise<T> {
   const settings = connectionSettings(terminal, options);
-  const client = await clusterOptions(terminal, options, settings);
-  const cluster = await Cluster.connect(client, call);
+  const isOfControllers = options["bootstrap-controller"] !== undefined;
+  const ofAnyNode = { ...options, "bootstrap-controller": undefined };
+  const client = await clusterOptions(terminal, ofAnyNode, settings);
+  const cluster = await (isOfControllers
+    ? Cluster.connectToControllers(client, call)
+    : Cluster.connect(client, call));
   try {
     return await use(cluster, settings.properties);
   } finally {
@@ -49,6 +53,9 @@ export async function clusterOptions(
   options: ConnectionOptions,
   { properties }: ConnectionSettings,
 ): Promise<ClusterOptions> {
+  if (options["bootstrap-controller"] !== undefined) {
+    throw usageProblem("this command needs brokers", "use -b in place of --bootstrap-controller");
+  }
   const bootstrap = bootstrapOf(properties);
   const secured =
     properties.has("security.protocol") &&

@@ -13,6 +13,7 @@ import type {
   kafkaClusterUnregister,
 } from "../specs/kafka-tools.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
+import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { kafkaTable, withKafkaCluster } from "./options.ts";
 
@@ -36,14 +37,21 @@ export function runListEndpoints(
 ): Promise<ExitCode> {
   return withKafkaCluster(terminal, options, async (cluster) => {
     const includeFencedBrokers = options["include-fenced-brokers"];
-    const { brokers } = await describeCluster(cluster, { includeFencedBrokers });
+    const { isOfControllers } = cluster;
+    if (includeFencedBrokers && isOfControllers) {
+      throw usageProblem("--include-fenced-brokers needs --bootstrap-server");
+    }
+    // Controllers name each other without a leader too.
+    const brokers = isOfControllers
+      ? Array.from(cluster.brokers, ([id, node]) => ({ id, ...node, isFenced: false }))
+      : (await describeCluster(cluster, { includeFencedBrokers })).brokers;
     const hostWidth = Math.max("HOST".length, ...brokers.map(({ host }) => host.length));
     const columns = [
       { title: "ID", width: 10 },
       { title: "HOST", width: hostWidth },
       { title: "PORT", width: 10 },
       { title: "RACK", width: 10 },
-      { title: "STATE", width: 10 },
+      ...(isOfControllers ? [] : [{ title: "STATE", width: 10 }]),
       { title: "ENDPOINT_TYPE", width: 15 },
     ];
     const rows = brokers.map(({ id, host, port, rack, isFenced }) => [
@@ -51,8 +59,7 @@ export function runListEndpoints(
       host,
       String(port),
       rack ?? "null",
-      isFenced ? "fenced" : "unfenced",
-      "broker",
+      ...(isOfControllers ? ["controller"] : [isFenced ? "fenced" : "unfenced", "broker"]),
     ]);
     await write(terminal.stdout, kafkaTable(columns, rows));
     return ExitCode.ok;

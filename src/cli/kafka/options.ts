@@ -77,14 +77,9 @@ export function connectionOptions(
   options: KafkaConnection,
   ...single: readonly Properties[]
 ): ConnectionOptions {
-  if (options["bootstrap-controller"] !== undefined) {
-    throw usageProblem(
-      "--bootstrap-controller is not taken: this client asks brokers",
-      "use --bootstrap-server: brokers forward requests to the controller",
-    );
-  }
   return {
     bootstrap: options["bootstrap-server"],
+    "bootstrap-controller": options["bootstrap-controller"],
     "command-config": configFiles(options),
     properties: merged(single),
   };

@@ -63,5 +63,9 @@ export const clusterCommands: readonly CommandSpec[] = [
     specs.quorumRemove,
     async () => (await import("../commands/cluster/quorum-change.ts")).runRemove,
   ),
+  withCode(
+    specs.quorumRecover,
+    async () => (await import("../commands/cluster/quorum-recover.ts")).run,
+  ),
   withCode(specs.logDirs, async () => (await import("../commands/cluster/log-dirs.ts")).run),
 ];

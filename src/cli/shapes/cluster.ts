@@ -41,6 +41,9 @@ export const clusterNodeShape = shape("ClusterNode", "one node of the cluster", 
   outOfSync: integer("those replicas that are behind their leaders"),
   behindBytes: nullable(integer("how much smaller they are than their leaders")),
   metadataLag: nullable(integer("records behind in the metadata log")),
+  voter: nullable(
+    choice(["in-sync", "behind", "lost-disk"], "its state in the quorum; null if it is no voter"),
+  ),
 });
 
 export type ClusterNodeRow = ItemOf<typeof clusterNodeShape>;

@@ -1,5 +1,5 @@
 import { command } from "./command-spec.ts";
-import { choice, duration, flag, text, whole } from "./option.ts";
+import { choice, duration, flag, text, texts, whole } from "./option.ts";
 import { changeOptions, connectionOptions, outputOptions, waitOptions } from "./common.ts";
 
 const common = { ...outputOptions, ...connectionOptions };
@@ -157,7 +157,10 @@ export const quorumAdd = command({
   about: "Make controllers that follow the metadata log voters of the quorum",
   args: [{ name: "<id@host:port...>", about: "as in controller.quorum.voters" }],
   options: { ...changeOptions, ...common },
-  examples: [["moldau quorum add 4@four:9093", "controller 4 votes from now on"]],
+  examples: [
+    ["moldau quorum add 4@four:9093", "controller 4 votes from now on"],
+    ["moldau quorum add 3@three:9093", "voter 3 has a new disk, which replaces the lost one"],
+  ],
   changes: true,
   shape: changeShape,
 });
@@ -168,6 +171,29 @@ export const quorumRemove = command({
   args: [{ name: "<id...>", about: "ids of the controllers" }],
   options: { ...changeOptions, ...common },
   examples: [["moldau quorum remove 3", "controller 3 only follows the log from now on"]],
+  changes: true,
+  shape: changeShape,
+});
+
+export const quorumRecover = command({
+  name: "quorum recover",
+  about: "Make a stopped controller the only voter, when the majority of the voters is gone",
+  args: [{ name: "[file]", about: "its server.properties", completes: "files" }],
+  options: {
+    data: text({
+      short: "d",
+      takes: "folder",
+      about: "data folder (default: ./moldau-data)",
+      completes: "files",
+    }),
+    set: texts({ short: "s", takes: "name=value", about: "a setting, by its name in Kafka" }),
+    ...changeOptions,
+    ...outputOptions,
+  },
+  examples: [
+    ["moldau quorum recover server.properties --dry-run", "what is kept, and what may be lost"],
+    ["moldau quorum recover server.properties", "then start the node"],
+  ],
   changes: true,
   shape: changeShape,
 });

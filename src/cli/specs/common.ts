@@ -34,6 +34,12 @@ export const shownConnectionOptions = {
 
 /** Connection options that only `moldau help connection` shows. */
 export const moreConnectionOptions = {
+  "bootstrap-controller": text({
+    takes: "host:port,…",
+    about:
+      "addresses of controllers, in place of brokers: for the quorum, features, settings, ACLs",
+    section,
+  }),
   tls: flag({ about: "encrypt, and verify the broker's certificate", section }),
   ca: text({
     takes: "file",

@@ -11,8 +11,7 @@ export const common = {
   }),
   "bootstrap-controller": text({
     takes: "host:port,…",
-    about: "not supported: brokers forward requests to the controller",
-    hidden: true,
+    about: "addresses of controllers, in place of brokers",
   }),
 };
 

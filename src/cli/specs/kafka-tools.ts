@@ -319,8 +319,7 @@ const clusterFlags = {
   "bootstrap-controller": text({
     short: "C",
     takes: "host:port,…",
-    about: "not supported: brokers forward requests to the controller",
-    hidden: true,
+    about: "addresses of controllers, in place of brokers",
   }),
   config: oldConfig,
 };

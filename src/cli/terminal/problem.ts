@@ -54,6 +54,8 @@ const known: Readonly<Record<string, Known>> = {
   LOG_FOLDER_TWICE: { code: "MLD1013" },
   METADATA_LOG_MISPLACED: { code: "MLD1013" },
   QUORUM_NOT_SUPPORTED: { code: "MLD1014" },
+  QUORUM_FORMED_ANEW: { code: "MLD1014" },
+  QUORUM_RECOVERY_REFUSED: { code: "MLD1014" },
   QUORUM_STATE_DAMAGED: { code: "MLD1015" },
   SNAPSHOT_DAMAGED: { code: "MLD1015" },
   SNAPSHOT_MISSING: { code: "MLD1015" },

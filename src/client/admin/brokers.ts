@@ -115,8 +115,9 @@ function brokersOf(
     if (version === undefined) return brokersByMetadata(cluster, deadline);
     const body = {
       includeClusterAuthorizedOperations: includeAuthorizedOperations,
-      endpointType: EndpointType.BROKER,
-      includeFencedBrokers: includeFencedBrokers && version >= FENCED_BROKERS_VERSION,
+      endpointType: cluster.isOfControllers ? EndpointType.CONTROLLER : EndpointType.BROKER,
+      includeFencedBrokers:
+        includeFencedBrokers && !cluster.isOfControllers && version >= FENCED_BROKERS_VERSION,
     };
     const response = await connection.request(describeClusterCall, body, cluster.bounds(deadline));
     throwOnError(response.errorCode, { api: "DescribeCluster" }, response.errorMessage);

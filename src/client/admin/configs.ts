@@ -157,7 +157,11 @@ export async function alterConfigs(
     items: alterations,
     deadline,
     contextOf: ({ resource }) => contextOf(resource),
-    brokerOf: ({ resource }) => brokerOf(resource),
+    // The active controller changes the settings of all brokers. Only loggers belong to one process.
+    brokerOf: ({ resource }) =>
+      cluster.isOfControllers && resource.type === ConfigResourceType.broker
+        ? undefined
+        : brokerOf(resource),
     async ask(connection, items, settle) {
       const body = {
         resources: items.map(({ resource: { type, name }, changes }) => ({

@@ -145,6 +145,29 @@ export async function describeMetadataQuorum(
 }
 
 /**
+ * The observer that a dynamic voter's node has become with a new disk, if there is one. The leader remembers observers
+ * for some minutes, so the one that has fetched last counts.
+ */
+export function successorOf(
+  { observers }: QuorumDescription,
+  voter: QuorumReplica,
+): QuorumReplica | undefined {
+  const latest = latestObserver(observers, voter.replicaId);
+  const isLater = (latest?.lastFetchTimestamp ?? -1) > (voter.lastFetchTimestamp ?? -1);
+  return isLater && voter.directoryId !== null ? latest : undefined;
+}
+
+/** Of the directories with which a node has followed the log, the one that has fetched last. */
+export function latestObserver(
+  observers: readonly QuorumReplica[],
+  nodeId: number,
+): QuorumReplica | undefined {
+  return observers
+    .filter(({ replicaId }) => replicaId === nodeId)
+    .sort((a, b) => (b.lastFetchTimestamp ?? -1) - (a.lastFetchTimestamp ?? -1))[0];
+}
+
+/**
  * Makes a controller that follows the metadata log a voter (KIP-853). Throws
  * `DUPLICATE_VOTER`, `UNSUPPORTED_VERSION` for quorums with static voters.
  */

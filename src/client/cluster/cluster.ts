@@ -83,6 +83,8 @@ export class Cluster {
   readonly rack: string | undefined;
   /** Producers and consumers register their counters here. */
   readonly metrics = new ClientMetrics();
+  /** Whether this client talks to controllers, which {@link brokers} then lists (KIP-919). */
+  readonly isOfControllers: boolean;
   readonly #clientId: string;
   readonly #cache = new MetadataCache();
   readonly #pool: ConnectionPool;
@@ -94,7 +96,8 @@ export class Cluster {
   #hasAnswered = false;
   #closed = false;
 
-  private constructor(given: ClusterOptions) {
+  private constructor(given: ClusterOptions, isOfControllers: boolean) {
+    this.isOfControllers = isOfControllers;
     const options = clusterOptions.read(given);
     const { platform, requestTimeoutMs, clientId } = options;
     this.platform = platform;
@@ -112,13 +115,14 @@ export class Cluster {
       clusterId: () => this.#cache.clusterId,
       onLost: (nodeId) => this.#onLost(nodeId),
     });
-    const connect = (): Promise<BrokerConnection> => this.anyConnection(this.deadline());
+    const connect = (): Promise<BrokerConnection> => this.#anyNode(this.deadline());
     const timeoutMs = (): number => this.#anyBrokerTimeoutMs();
     this.#coordinators = new Coordinators({ connect, timeoutMs });
     this.#refresher = new MetadataRefresher({
       platform,
       logger: this.logger,
       cache: this.#cache,
+      ofControllers: isOfControllers,
       timeoutMs,
       maxAgeMs: options.metadataMaxAgeMs,
       rebootstrapTriggerMs: options.rebootstrapTriggerMs,
@@ -140,9 +144,22 @@ export class Cluster {
   }
 
   /** Connects to the first bootstrap address that answers. Throws `BOOTSTRAP_FAILED`. */
-  static async connect(options: ClusterOptions, call?: ConnectCall): Promise<Cluster> {
+  static connect(options: ClusterOptions, call?: ConnectCall): Promise<Cluster> {
+    return Cluster.#open(options, call, false);
+  }
+
+  /** The same for addresses of controllers, which answer a part of the admin's calls, also without any broker. */
+  static connectToControllers(options: ClusterOptions, call?: ConnectCall): Promise<Cluster> {
+    return Cluster.#open(options, call, true);
+  }
+
+  static async #open(
+    options: ClusterOptions,
+    call: ConnectCall | undefined,
+    isOfControllers: boolean,
+  ): Promise<Cluster> {
     const bounds = connectCall.read(call);
-    const cluster = new Cluster(options);
+    const cluster = new Cluster(options, isOfControllers);
     try {
       await Promise.all([cluster.#firstAnswer(bounds), loadTracing()]);
     } catch (thrown) {
@@ -424,7 +441,13 @@ export class Cluster {
    * Connects to any broker: preferably on the open connection with the fewest requests, else to known brokers, then to
    * the bootstrap addresses (KIP-899). Throws `BOOTSTRAP_FAILED` if no broker ever answered.
    */
-  async anyConnection(deadline: Deadline): Promise<BrokerConnection> {
+  anyConnection(deadline: Deadline): Promise<BrokerConnection> {
+    // Controllers of Apache Kafka forward nothing.
+    const isActiveKnown = this.isOfControllers && this.brokers.has(this.controllerId);
+    return isActiveKnown ? this.connectionTo(this.controllerId, deadline) : this.#anyNode(deadline);
+  }
+
+  async #anyNode(deadline: Deadline): Promise<BrokerConnection> {
     if (this.#closed) throw closed();
     const open = this.#pool.leastLoaded();
     if (open !== undefined) return open;

@@ -12,6 +12,7 @@ import type { Logger } from "../../logging/logger.ts";
 import { brokerError } from "../errors.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";
+import { requestControllers } from "./controller-metadata.ts";
 import { Coalesced } from "./coalesced.ts";
 import type { BrokerConnection, RequestOptions } from "../../wire/connection.ts";
 import type { MetadataCache } from "./metadata-cache.ts";
@@ -50,6 +51,8 @@ export interface MetadataRefresherOptions {
   readonly timeoutMs: () => number;
   readonly maxAgeMs: number;
   readonly rebootstrapTriggerMs: number;
+  /** The nodes are controllers. */
+  readonly ofControllers?: boolean;
   /** Connects to any broker. */
   readonly connect: () => Promise<BrokerConnection>;
   /** Called after a response is in the cache. */
@@ -150,6 +153,9 @@ export class MetadataRefresher {
   async #exchange(names: readonly string[] | null, create: boolean): Promise<MetadataResponse> {
     const { cache, connect, timeoutMs, onRebootstrap } = this.#options;
     const connection = await connect();
+    if (this.#options.ofControllers === true) {
+      return requestControllers(connection, names, { timeoutMs: timeoutMs() });
+    }
     // Cached topics that may be outdated are requested with the others.
     const wanted =
       names === null ? null : [...new Set([...names, ...(create ? [] : cache.staleTopicNames())])];

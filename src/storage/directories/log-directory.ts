@@ -10,7 +10,7 @@ export const LOCK_FILE = ".lock";
 export const CLEAN_SHUTDOWN_FILE = ".kafka_cleanshutdown";
 const RECOVERY_POINT_FILE = "recovery-point-offset-checkpoint";
 const LOG_START_FILE = "log-start-offset-checkpoint";
-const HIGH_WATERMARK_FILE = "replication-offset-checkpoint";
+export const HIGH_WATERMARK_FILE = "replication-offset-checkpoint";
 const CLEANER_FILE = "cleaner-offset-checkpoint";
 
 /** Called once, when a directory goes offline. */

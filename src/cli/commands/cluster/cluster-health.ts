@@ -3,25 +3,23 @@ import { ConfigResourceType } from "../../../client/admin/config-values.ts";
 import { describeConfigs } from "../../../client/admin/configs.ts";
 import { listTopics, type TopicDescription } from "../../../client/admin/describe-topics.ts";
 import { describeLogDirs } from "../../../client/admin/log-dirs.ts";
-import { describeMetadataQuorum } from "../../../client/admin/quorum.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { KafkaError } from "../../../client/errors.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { clusterHealth } from "../../specs/cluster.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { durationText } from "../../parsing/duration.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { bytesText, countText, printItems } from "../../output/listing.ts";
 import { optionalResponse } from "../../terminal/problem.ts";
 import type { HealthItem } from "../../shapes/cluster.ts";
 import { wrap } from "../../output/wrap.ts";
 import { paintFor, type Paint, type Terminal } from "../../terminal/terminal.ts";
+import { NO_CONTROLLER, quorumHealth } from "./quorum-health.ts";
 
 /** Time between two checks with `--wait`. */
 const CHECK_EVERY_MS = 500;
 /** A volume with a smaller share of free space gives a warning. */
 const FREE_SHARE_MIN = 0.1;
-/** A controller that has not caught up for this long is counted as lost. */
-const FETCH_AGE_MAX_MS = 30_000;
 
 /** `moldau cluster health`. */
 export function run(
@@ -33,10 +31,10 @@ export function run(
   const { clock } = terminal.platform;
   return withCluster(terminal, options, async (cluster) => {
     const untilMs = clock.monotonicMs() + waitMs;
-    let items = await examine(cluster);
+    let items = await examine(cluster, waitMs > 0);
     while (isBroken(items) && clock.monotonicMs() < untilMs) {
       await new Promise<void>((resolve) => clock.setTimer(CHECK_EVERY_MS, resolve));
-      items = await examine(cluster);
+      items = await examine(cluster, true);
     }
     const listing = {
       items,
@@ -58,15 +56,28 @@ function isBroken(items: readonly HealthItem[]): boolean {
   return items.some(({ status }) => status === "failed");
 }
 
-async function examine(cluster: Cluster): Promise<HealthItem[]> {
-  const [topics, directories, quorum, brokers] = await Promise.all([
-    listTopics(cluster, { includeInternal: true }),
-    directoriesHealth(cluster),
-    quorumHealth(cluster),
-    brokersHealth(cluster),
-  ]);
-  const writes = await writesHealth(cluster, topics);
-  return [brokers, ...topicsHealth(topics), ...writes, ...directories, quorum];
+/** While it waits, a cluster that does not answer is not healthy yet. */
+async function examine(cluster: Cluster, isWaiting: boolean): Promise<HealthItem[]> {
+  try {
+    if (cluster.isOfControllers) return [await quorumHealth(cluster, isWaiting)];
+    const [topics, directories] = await Promise.all([
+      listTopics(cluster, { includeInternal: true }),
+      directoriesHealth(cluster),
+    ]);
+    const writes = await writesHealth(cluster, topics);
+    // These come last: without a controller they hold up other requests on their connection.
+    const quorum = await quorumHealth(cluster, isWaiting);
+    const brokers =
+      quorum.detail === NO_CONTROLLER
+        ? item("brokers", "unknown", "not known without a controller")
+        : await brokersHealth(cluster);
+    return [brokers, ...topicsHealth(topics), ...writes, ...directories, quorum];
+  } catch (thrown) {
+    const isPassing =
+      thrown instanceof KafkaError && (thrown.retriable || thrown.code === "TIMED_OUT");
+    if (!isWaiting || !isPassing) throw thrown;
+    return [item("brokers", "failed", thrown.message)];
+  }
 }
 
 /** Partitions that refuse records of producers with acks=all. */
@@ -142,7 +153,11 @@ function topicsHealth(topics: readonly TopicDescription[]): HealthItem[] {
           `${countText(behind.length, "partition")} with replicas out of sync`,
           behind,
         )
-      : item("replicas", "ok", "all in sync"),
+      : item(
+          "replicas",
+          "ok",
+          leaderless.length > 0 ? "in sync where there is a leader" : "all in sync",
+        ),
     ...(astray.length > 0
       ? [item("balance", "warning", `${astray.length} not led by the preferred replica`, astray)]
       : []),
@@ -176,22 +191,6 @@ async function directoriesHealth(cluster: Cluster): Promise<HealthItem[]> {
       `${countText(dirs.length, "directory").replace(/ys$/, "ies")} online`,
     ),
   ];
-}
-
-async function quorumHealth(cluster: Cluster): Promise<HealthItem> {
-  const quorum = await optionalResponse(describeMetadataQuorum(cluster));
-  if (quorum === undefined) return item("quorum", "unknown", "not reported by the brokers");
-  const nowMs = cluster.platform.clock.nowMs();
-  const lost = quorum.voters.filter(({ replicaId, lastCaughtUpTimestamp }) => {
-    if (replicaId === quorum.leaderId) return false;
-    return lastCaughtUpTimestamp === null || nowMs - lastCaughtUpTimestamp > FETCH_AGE_MAX_MS;
-  });
-  const voters = countText(quorum.voters.length, "voter");
-  if (lost.length === 0) return item("quorum", "ok", `${voters}, led by ${quorum.leaderId}`);
-  const ids = lost.map(({ replicaId }) => String(replicaId));
-  const status = lost.length * 2 >= quorum.voters.length ? "failed" : "warning";
-  const detail = `${lost.length} of ${voters} behind for more than ${durationText(FETCH_AGE_MAX_MS)}`;
-  return item("quorum", status, detail, ids);
 }
 
 const MARKS = { ok: "✓", warning: "!", failed: "✗", unknown: "?" } as const;

@@ -6,6 +6,9 @@ import type { clusterNodes } from "../../specs/cluster.ts";
 import type { ClusterNodeRow } from "../../shapes/cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
+import { voterStateOf } from "./quorum-health.ts";
+
+const VOTER_TEXTS = { "in-sync": "", behind: "behind", "lost-disk": "new disk, no vote" } as const;
 
 /** `moldau cluster`: each node with its roles, and how far its replicas are behind. */
 export function run(
@@ -14,7 +17,8 @@ export function run(
   options: Options<typeof clusterNodes>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
-    const { nodes } = await describeNodes(cluster);
+    const { nodes, quorum } = await describeNodes(cluster);
+    const voters = new Map(quorum?.voters.map((one) => [one.replicaId, voterStateOf(quorum, one)]));
     const items = nodes.map((node): ClusterNodeRow => ({
       id: node.id,
       roles: [...node.roles],
@@ -28,6 +32,7 @@ export function run(
       outOfSync: node.outOfSync,
       behindBytes: node.behindBytes,
       metadataLag: node.metadataLag,
+      voter: voters.get(node.id) ?? null,
     }));
     await printItems(terminal, options, listing(items));
     return ExitCode.ok;
@@ -57,7 +62,8 @@ function listing(items: readonly ClusterNodeRow[]): Listing<ClusterNodeRow> {
         title: "controller",
         field: "active",
         of: ({ active }) => active,
-        text: ({ active }) => (active ? "active" : ""),
+        text: ({ active, voter }) => (active ? "active" : VOTER_TEXTS[voter ?? "in-sync"]),
+        color: ({ active }) => (active ? undefined : "yellow"),
       },
       {
         title: "state",
@@ -77,6 +83,7 @@ function listing(items: readonly ClusterNodeRow[]): Listing<ClusterNodeRow> {
       },
       { title: "behindBytes", of: ({ behindBytes }) => behindBytes, programsOnly: true },
       { title: "metadataLag", of: ({ metadataLag }) => metadataLag, programsOnly: true },
+      { title: "voter", of: ({ voter }) => voter, programsOnly: true },
     ],
   };
 }

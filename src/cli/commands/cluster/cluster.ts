@@ -10,7 +10,7 @@ import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { activeController } from "../../resources/active-controller.ts";
 import { bytesText, countText, printItems } from "../../output/listing.ts";
-import { optionalResponse } from "../../terminal/problem.ts";
+import { optionalResponse, usageProblem } from "../../terminal/problem.ts";
 import { metadataVersionOfLevel } from "../../../metadata/features.ts";
 import type { ClusterItem } from "../../shapes/cluster.ts";
 import { renderTable, type Column } from "../../output/table.ts";
@@ -28,6 +28,12 @@ export function runDescribe(
   options: Options<typeof clusterDescribe>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
+    if (cluster.isOfControllers) {
+      throw usageProblem(
+        "cluster describe counts topics and groups, which only brokers describe",
+        "use: moldau cluster, or moldau quorum describe",
+      );
+    }
     const describing = describeCluster(cluster);
     const [described, controllerId, topics, groups, sizes] = await Promise.all([
       describing,

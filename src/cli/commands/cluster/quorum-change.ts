@@ -1,9 +1,15 @@
 import {
   addRaftVoter,
   describeMetadataQuorum,
+  latestObserver,
   removeRaftVoter,
+  successorOf,
+  type QuorumDescription,
   type QuorumReplica,
+  type VoterKey,
 } from "../../../client/admin/quorum.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import type { QuorumVoter } from "../../../config/listeners.ts";
 import { ZERO_UUID } from "../../../core/uuid.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -12,12 +18,15 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+import { isSilent } from "./quorum-health.ts";
 
 interface VoterChange extends Change {
   readonly replica: QuorumReplica;
+  /** The entry of the same node with a disk that is lost. */
+  readonly replaced?: QuorumReplica;
 }
 
-/** `moldau quorum add`: controllers that follow the metadata log become voters. */
+/** `moldau quorum add`: controllers that follow the metadata log become voters, also in place of their lost disks. */
 export function runAdd(
   terminal: Terminal,
   args: readonly string[],
@@ -25,28 +34,64 @@ export function runAdd(
 ): Promise<ExitCode> {
   const added = args.map(addressOf);
   return withCluster(terminal, options, async (cluster) => {
-    const { voters, observers } = await describeMetadataQuorum(cluster);
-    // Controllers have a listener of the same name on every node.
-    const name = voters[0]?.endpoints[0]?.name ?? "CONTROLLER";
-    const changes = added.map(({ id, host, port }): VoterChange => {
-      const voter = voters.find(({ replicaId }) => replicaId === id);
-      if (voter !== undefined) return changeOf("add", voter, { result: "unchanged" });
-      const observer = observers.find(({ replicaId }) => replicaId === id);
-      if (observer === undefined) throw notFollowing(id);
-      return changeOf("add", { ...observer, endpoints: [{ name, host, port }] });
-    });
+    const quorum = await describeMetadataQuorum(cluster);
     return carryOut(terminal, options, {
-      changes,
-      apply: (open) =>
-        inTurn(open, ({ replica: { replicaId: voterId, directoryId, endpoints } }) =>
-          addRaftVoter(cluster, { voterId, directoryId: directoryId ?? ZERO_UUID, endpoints }),
-        ),
+      changes: added.map((address) => additionOf(quorum, address)),
+      apply: (open) => inTurn(open, (change) => add(cluster, change)),
     });
   });
 }
 
+function additionOf(quorum: QuorumDescription, { id, host, port }: QuorumVoter): VoterChange {
+  const { voters, observers } = quorum;
+  // Controllers have a listener of the same name on every node.
+  const endpoints = [{ name: voters[0]?.endpoints[0]?.name ?? "CONTROLLER", host, port }];
+  const voter = voters.find(({ replicaId }) => replicaId === id);
+  if (voter === undefined) {
+    const observer = latestObserver(observers, id);
+    if (observer === undefined) throw notFollowing(id);
+    return changeOf("add", { ...observer, endpoints });
+  }
+  const successor = successorOf(quorum, voter);
+  if (successor === undefined) {
+    if (isSilent(quorum, voter)) throw silentVoter(id);
+    return changeOf("add", voter, { result: "unchanged" });
+  }
+  if (successor.lastCaughtUpTimestamp === null) throw stillFetching(id);
+  const change = changeOf("add", { ...successor, endpoints });
+  const directory = difference("directoryId", voter.directoryId, successor.directoryId);
+  return { ...change, differences: [...change.differences, directory], replaced: voter };
+}
+
+/** The entry of a lost disk goes first, because a node has only one. After a failure the same command goes on from there. */
+async function add(cluster: Cluster, { replica, replaced }: VoterChange): Promise<void> {
+  if (replaced !== undefined) await removeRaftVoter(cluster, keyOf(replaced));
+  await addRaftVoter(cluster, { ...keyOf(replica), endpoints: replica.endpoints });
+}
+
+function keyOf({ replicaId, directoryId }: QuorumReplica): VoterKey {
+  return { voterId: replicaId, directoryId: directoryId ?? ZERO_UUID };
+}
+
+function silentVoter(id: number): Problem {
+  return new Problem(
+    "MLD3010",
+    `controller ${id} is a voter, but does not fetch the metadata log`,
+    {
+      exitCode: ExitCode.notFound,
+      remedy: "start it; with a new disk, run this command again when it has started",
+    },
+  );
+}
+
+function stillFetching(id: number): Problem {
+  return new Problem("MLD3010", `controller ${id} does not have the whole metadata log yet`, {
+    remedy: "run this command again when moldau quorum replication shows no lag for it",
+  });
+}
+
 /** Reads `4@four:9093`, as in `controller.quorum.voters`. */
-function addressOf(text: string): { id: number; host: string; port: number } {
+function addressOf(text: string): QuorumVoter {
   const match = /^(\d{1,10})@(.+):(\d{1,5})$/.exec(text);
   const [, id, host = "", port] = match ?? [];
   if (match !== null && Number(port) <= 0xffff) {
@@ -83,10 +128,7 @@ export function runRemove(
     return carryOut(terminal, options, {
       changes,
       question: `Remove ${ids.join(", ")} from the voters of the quorum?`,
-      apply: (open) =>
-        inTurn(open, ({ replica: { replicaId: voterId, directoryId } }) =>
-          removeRaftVoter(cluster, { voterId, directoryId: directoryId ?? ZERO_UUID }),
-        ),
+      apply: (open) => inTurn(open, ({ replica }) => removeRaftVoter(cluster, keyOf(replica))),
     });
   });
 }

@@ -49,16 +49,20 @@ export async function describeNodes(
   cluster: Cluster,
   options: CallOptions = {},
 ): Promise<NodesDescription> {
-  const describing = describeCluster(cluster, { ...options, includeFencedBrokers: true });
+  // Controllers describe neither brokers nor topics.
+  const describing = describeCluster(cluster, { ...options, includeFencedBrokers: true }).then(
+    (described) => (cluster.isOfControllers ? { ...described, brokers: [] } : described),
+  );
   const [{ brokers, controllers }, topics, dirsOf, quorum] = await Promise.all([
     describing,
-    listTopics(cluster, { ...options, includeInternal: true }),
+    cluster.isOfControllers ? [] : listTopics(cluster, { ...options, includeInternal: true }),
     describing.then((described) => logDirsOf(cluster, described.brokers, options)),
     orNull(describeMetadataQuorum(cluster, options)),
   ]);
   const { countsOf, awayFromPreferred } = countReplicas(topics, dirsOf);
+  // A voter with a new disk is an observer too. Its entry as a voter counts, which falls behind.
   const members = new Map(
-    [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map((one) => [one.replicaId, one]),
+    [...(quorum?.observers ?? []), ...(quorum?.voters ?? [])].map((one) => [one.replicaId, one]),
   );
   const voters = quorum?.voters.map(({ replicaId }) => replicaId);
   const controllerIds = controllers?.map(({ id }) => id) ?? voters ?? [];

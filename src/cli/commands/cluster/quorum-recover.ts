@@ -1,0 +1,103 @@
+import type { PartitionFates } from "../../../server/recovered-metadata.ts";
+import { withQuorumRecovery, type RecoveryPlan } from "../../../server/quorum-recovery.ts";
+import { loggerFor } from "../../connection/with-cluster.ts";
+import { countText, readByPeople } from "../../output/listing.ts";
+import type { quorumRecover } from "../../specs/cluster.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import { readNodeConfiguration } from "../../start/node-configuration.ts";
+import { startProblem } from "../../start/start-problem.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
+import { carryOut, difference, type Change } from "../change-plan.ts";
+
+/** Partitions that are named for people; the others are counted. */
+const NAMED_MAX = 10;
+
+/** `moldau quorum recover`: the stopped controller becomes the only voter of its cluster. */
+export async function run(
+  terminal: Terminal,
+  [file]: readonly string[],
+  options: Options<typeof quorumRecover>,
+): Promise<ExitCode> {
+  const { config } = readNodeConfiguration(terminal, file, options).loaded;
+  const { platform } = terminal;
+  const recovery = { platform, config, logger: loggerFor(terminal, {}) };
+  const exitCode = await withQuorumRecovery(recovery, (plan, recover) =>
+    carryOut(terminal, options, {
+      changes: [changeOf(plan, config.nodeId)],
+      question: `Make node ${config.nodeId} the only voter, and give up what only the others have?`,
+      view: (wide) => inWords(plan, config.nodeId, wide),
+      apply: () => recover().then(() => [{}]),
+    }),
+  ).catch((thrown: unknown) => {
+    throw startProblem(thrown, config, platform);
+  });
+  if (exitCode === ExitCode.ok && !options["dry-run"] && readByPeople(terminal, options)) {
+    await write(terminal.stderr, NEXT_STEPS);
+  }
+  return exitCode;
+}
+
+const NEXT_STEPS = `Start this node, then the brokers that are no controllers.
+Start new controllers with controller.quorum.bootstrap.servers, and make them voters with: moldau quorum add
+`;
+
+function changeOf(plan: RecoveryPlan, nodeId: number): Change {
+  const { inSync, behind, withoutReplica } = plan.partitions;
+  return {
+    kind: "quorum",
+    name: plan.clusterId,
+    action: "reset",
+    differences: [
+      difference("voters", plan.voters.join(), nodeId),
+      difference("metadataUpTo", null, new Date(plan.metadataTimestampMs).toISOString()),
+      difference("topics", null, plan.topics),
+      difference("partitionsInSync", null, inSync.length),
+      ...Object.entries({
+        partitionsBehind: behind,
+        partitionsWithoutReplica: withoutReplica,
+        runningControllers: plan.running,
+      }).flatMap(([field, names]) =>
+        names.length > 0 ? difference(field, null, names.join()) : [],
+      ),
+    ],
+  };
+}
+
+function inWords(plan: RecoveryPlan, nodeId: number, wide: boolean): string {
+  const time = new Date(plan.metadataTimestampMs).toISOString();
+  const { lostVoters, running } = plan;
+  const gone =
+    lostVoters.length === 0 ? "" : ` These nodes count as gone: ${lostVoters.join(", ")}.`;
+  const lines = [
+    `Node ${nodeId} becomes the only voter of cluster ${plan.clusterId}.${gone}`,
+    "",
+    "Kept:",
+    `  the metadata up to ${time}, with ${countText(plan.topics, "topic")}`,
+    `  ${countText(plan.partitions.inSync.length, "partition")} with a replica that was in sync then`,
+    "May be lost:",
+    "  later changes of topics, settings, users and ACLs",
+    ...(plan.hadCaughtUp
+      ? []
+      : ["  earlier changes too: this node had not fetched all metadata yet"]),
+    "  records that the remaining replicas have not fetched, or had not written to disk in a power loss",
+    ...lossLines(plan.partitions, wide),
+    ...(running.length === 0 ? [] : ["", `First stop the controllers at ${running.join(", ")}.`]),
+  ];
+  return lines.map((line) => `${line}\n`).join("");
+}
+
+function lossLines({ behind, withoutReplica }: PartitionFates, wide: boolean): string[] {
+  const line = (what: string, names: readonly string[], why: string): string[] => {
+    if (names.length === 0) return [];
+    const named = wide ? names : names.slice(0, NAMED_MAX);
+    const more = names.length > named.length ? ` and ${names.length - named.length} more` : "";
+    return [
+      `  ${what} of ${countText(names.length, "partition")} ${why}: ${named.join(" ")}${more}`,
+    ];
+  };
+  return [
+    ...line("the last records", behind, "whose remaining replicas were behind"),
+    ...line("all records", withoutReplica, "without a remaining replica"),
+  ];
+}

@@ -1,0 +1,88 @@
+import { route, type Route } from "../broker/handlers/route.ts";
+import { alterConfigs } from "../controller/decisions/alter-configs.ts";
+import { incrementalAlterConfigs } from "../controller/decisions/incremental-alter-configs.ts";
+import type { QuorumMember } from "../controller/quorum-member.ts";
+import { EndpointType } from "../protocol/constants.ts";
+import { ErrorCode } from "../protocol/error-code.ts";
+import { alterConfigsRequest, alterConfigsResponse } from "../protocol/messages/alter-configs.ts";
+import {
+  describeClusterRequest,
+  describeClusterResponse,
+  type DescribeClusterRequest,
+  type DescribeClusterResponseInput,
+} from "../protocol/messages/describe-cluster.ts";
+import {
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from "../protocol/messages/incremental-alter-configs.ts";
+import type { VoterEndpoint } from "../raft/voters/voter-set.ts";
+import { CLUSTER_OPERATIONS, OPERATIONS_NOT_ASKED } from "../security/authorized-operations.ts";
+
+/**
+ * The admin APIs that a controller answers otherwise than a broker (KIP-919). The other ones have the broker's handlers,
+ * which pass a request on to the active controller.
+ */
+export function controllerAdminRoutes(quorum: QuorumMember): readonly Route[] {
+  return [
+    route(describeClusterRequest, describeClusterResponse, (body, context, node) => {
+      const refusal = wrongEndpointType(body, context.apiVersion);
+      if (refusal !== undefined) return refusal;
+      const brokers = controllersOf(quorum, context.listenerName);
+      const { leaderId } = quorum.driver;
+      return {
+        errorCode: ErrorCode.NONE,
+        endpointType: EndpointType.CONTROLLER,
+        clusterId: node.clusterId,
+        controllerId: brokers.find(({ brokerId }) => brokerId === leaderId)?.brokerId ?? -1,
+        brokers,
+        clusterAuthorizedOperations: body.includeClusterAuthorizedOperations
+          ? CLUSTER_OPERATIONS
+          : OPERATIONS_NOT_ASKED,
+      };
+    }),
+    // A broker changes only its own settings. A controller changes those of any broker, also of one that cannot start.
+    route(alterConfigsRequest, alterConfigsResponse, (body, context, node) =>
+      node.controller.forward(alterConfigs, body, context),
+    ),
+    route(incrementalAlterConfigsRequest, incrementalAlterConfigsResponse, (body, context, node) =>
+      node.controller.forward(incrementalAlterConfigs, body, context),
+    ),
+  ];
+}
+
+function wrongEndpointType(
+  { endpointType }: DescribeClusterRequest,
+  apiVersion: number,
+): DescribeClusterResponseInput | undefined {
+  if (endpointType === EndpointType.CONTROLLER) return undefined;
+  const [errorCode, errorMessage] =
+    endpointType === EndpointType.BROKER
+      ? [
+          ErrorCode.MISMATCHED_ENDPOINT_TYPE,
+          "the request was sent to an endpoint of type controller, but asks for broker",
+        ]
+      : [ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, `unknown endpoint type ${endpointType}`];
+  // Version 0 has no endpoint types, and its clients do not know their errors.
+  const known = apiVersion === 0 ? ErrorCode.INVALID_REQUEST : errorCode;
+  return { errorCode: known, errorMessage, clusterId: "" };
+}
+
+/** The registered controllers and the voters, with their addresses on one listener. Voters are known without a leader. */
+function controllersOf({ head, driver }: QuorumMember, listenerName: string) {
+  const addresses = new Map<number, VoterEndpoint>();
+  const add = (id: number, endpoints: readonly VoterEndpoint[]): void => {
+    const endpoint = endpoints.find(({ name }) => name.toUpperCase() === listenerName);
+    if (endpoint !== undefined && endpoint.port !== 0) addresses.set(id, endpoint);
+  };
+  const { voters } = driver.voters;
+  for (const { id, endpoints } of voters) add(id, endpoints);
+  for (const { id, endpoints } of head.controllers.values()) add(id, endpoints);
+  add(driver.asVoter.id, driver.asVoter.endpoints);
+  // The addresses of static voters count, whatever the nodes call themselves.
+  if (driver.kraftVersion === 0 && voters.length > 1) {
+    for (const { id, endpoints } of voters) add(id, endpoints);
+  }
+  return Array.from(addresses, ([brokerId, { host, port }]) => {
+    return { brokerId, host, port, rack: null, isFenced: false };
+  }).sort((a, b) => a.brokerId - b.brokerId);
+}

@@ -1,0 +1,144 @@
+import assert from "node:assert/strict";
+import { loadNodeConfig } from "../../src/config/node-config.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
+import type { Platform } from "../../src/platform/platform.ts";
+import { startNode, type RunningNode } from "../../src/server/node.ts";
+import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { SimProcessClock } from "../../src/simulator/sim-clock.ts";
+import { SimDisk } from "../../src/simulator/sim-disk.ts";
+import { simHostPlatform } from "../../src/simulator/sim-host-platform.ts";
+import { SimNetwork } from "../../src/simulator/sim-network.ts";
+import { SimProcess } from "../../src/simulator/sim-platform.ts";
+import { SimProcessLife } from "../../src/simulator/sim-process-life.ts";
+import { SimRandom } from "../../src/simulator/sim-random.ts";
+import { VirtualTime } from "../../src/testing/virtual-time.ts";
+import { jsonLines, moldauHere, type CommandOutcome } from "./moldau.fixture.ts";
+
+const CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw";
+const HOSTS = ["operator", "one", "two", "three", "four"];
+const WAIT_MS_MAX = 60_000;
+
+export const STATIC = "controller.quorum.voters=1@one:9093,2@two:9093,3@three:9093";
+export const DYNAMIC = "controller.quorum.bootstrap.servers=one:9093,two:9093,three:9093";
+
+/** The machines `one` to `four` of docs/operations.md with their disks, and commands that run on them, on virtual time. */
+export class Machines implements Disposable {
+  readonly time = new VirtualTime({ startMs: 1_800_000_000_000, flows: true });
+  /** The errors with which nodes have ended, by node id. */
+  readonly failures = new Map<number, Error>();
+  readonly #random = new SimRandom(1);
+  readonly #network = new SimNetwork({ clock: this.time, random: this.#random.fork("network") });
+  readonly #disks = new Map<number, SimDisk>();
+  readonly #processes = new Map<number, SimProcess>();
+  #started = 0;
+
+  /** The settings of a node; `more` replace the usual ones. */
+  settingsOf(id: number, more: readonly string[]): string[] {
+    const host = HOSTS[id];
+    const roles = more.find((line) => line.startsWith("process.roles=")) ?? "broker,controller";
+    const listeners = [
+      ...(roles.includes("broker") ? [`PLAINTEXT://${host}:9092`] : []),
+      ...(roles.includes("controller") ? [`CONTROLLER://${host}:9093`] : []),
+    ];
+    return [
+      "process.roles=broker,controller",
+      `node.id=${id}`,
+      `listeners=${listeners.join()}`,
+      "controller.listener.names=CONTROLLER",
+      "log.dirs=/data",
+      "default.replication.factor=3",
+      "min.insync.replicas=2",
+      ...more,
+    ];
+  }
+
+  start(id: number, ...more: string[]): Promise<RunningNode> {
+    this.kill(id);
+    const flags = { set: this.settingsOf(id, more) };
+    const { config } = loadNodeConfig({ dataDirectory: "/data", flags });
+    return startNode({
+      platform: this.platformOf(id),
+      config,
+      logger: silentLogger,
+      clusterId: CLUSTER_ID,
+      onFatal: (error) => void this.failures.set(id, error),
+    });
+  }
+
+  async startAll(ids: readonly number[], ...more: string[]): Promise<void> {
+    await Promise.all(ids.map((id) => this.start(id, ...more)));
+  }
+
+  /** Begins a dynamic quorum on `one`, and adds the two others. */
+  async startDynamic(): Promise<void> {
+    await this.start(1, "controller.quorum.bootstrap.servers=one:9093");
+    await this.startAll([2, 3], DYNAMIC);
+    await this.ok("quorum add 2@two:9093 3@three:9093");
+  }
+
+  /** The platform of the process that runs on a machine, or of a new one. */
+  platformOf(id: number): Platform {
+    let process = this.#processes.get(id);
+    if (process === undefined) {
+      const life = new SimProcessLife();
+      process = new SimProcess(life, this.#network.processOn(HOSTS[id]!, life), {
+        clock: new SimProcessClock(this.time, life),
+        disk: this.diskOf(id).forProcess(),
+        random: this.#random.fork(`process ${this.#started++}`),
+      });
+      this.#processes.set(id, process);
+    }
+    return process.platform;
+  }
+
+  diskOf(id: number): SimDisk {
+    const disk =
+      this.#disks.get(id) ??
+      new SimDisk({ clock: this.time, random: this.#random.fork(`disk ${this.#started++}`) });
+    this.#disks.set(id, disk);
+    return disk;
+  }
+
+  kill(...ids: number[]): void {
+    for (const id of ids) {
+      this.#processes.get(id)?.stop(false);
+      if (this.#processes.delete(id)) this.diskOf(id).killProcess();
+    }
+  }
+
+  /** The machines end, and get empty disks. */
+  loseDisks(...ids: number[]): void {
+    this.kill(...ids);
+    for (const id of ids) this.#disks.delete(id);
+  }
+
+  /** Runs `moldau …`, by default on the operator's machine and against the broker `one`. */
+  run(line: string, { on = 0, input = "" } = {}): Promise<CommandOutcome> {
+    const env = { MOLDAU_BOOTSTRAP: "one:9092", XDG_CONFIG_HOME: "/nonexistent" };
+    const platform = simHostPlatform(this.platformOf(on));
+    return moldauHere(line.split(" "), { platform, env, input });
+  }
+
+  async ok(line: string, options: { on?: number; input?: string } = {}): Promise<string> {
+    const { code, stdout, stderr } = await this.run(line, options);
+    assert.equal(code, 0, `moldau ${line}\n${stdout}${stderr}`);
+    return stdout;
+  }
+
+  async lines(line: string): Promise<Record<string, unknown>[]> {
+    return jsonLines(await this.ok(line));
+  }
+
+  until<T>(what: string, ask: () => T | Promise<T>): Promise<NonNullable<T>> {
+    return eventually(this.time, what, ask, { withinMs: WAIT_MS_MAX });
+  }
+
+  pause(durationMs: number): Promise<void> {
+    return pause(this.time, durationMs);
+  }
+
+  [Symbol.dispose](): void {
+    this.kill(...this.#processes.keys());
+    this.time.close();
+  }
+}
