@@ -3,6 +3,7 @@ import { nodeHttpServer } from "./http-server.ts";
 import { nodeHttp } from "./http.ts";
 import { nodePlatform } from "./platform.ts";
 import { nodeProcessMeter } from "./process-meter.ts";
+import { nodeThreads } from "./threads.ts";
 
 /** {@link nodePlatform} with HTTP servers. It is apart from it so that the client library does not contain them. */
 export const nodeHostPlatform: HostPlatform = {
@@ -10,5 +11,6 @@ export const nodeHostPlatform: HostPlatform = {
   http: nodeHttp,
   httpServer: nodeHttpServer,
   processMeter: nodeProcessMeter,
+  threads: nodeThreads,
   rootCertificates: async () => (await import("node:tls")).rootCertificates,
 };
