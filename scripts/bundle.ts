@@ -3,7 +3,7 @@
  * modules of all commands, `broker` the rest.
  */
 import { join } from "node:path";
-import { rolldown, type Plugin } from "rolldown";
+import { rolldown, type InputOptions, type Plugin } from "rolldown";
 import { root } from "./lib.ts";
 
 const cli = join(root, "src", "cli");
@@ -11,6 +11,8 @@ const entry = join(cli, "bin.ts");
 /** Modules that every command loads, and those that start a broker. */
 const everyCommand = [join(cli, "main.ts"), join(cli, "command-line", "parse.ts")];
 const startCommand = join(cli, "commands", "start.ts");
+/** The program of the schema registry's threads, which is a file of its own. */
+const schemaThread = join(root, "src", "registry", "work", "schema-thread.ts");
 /** The oldest Node that runs the package. */
 export const TARGET = "node22.15";
 
@@ -74,8 +76,7 @@ export async function bundleCommandLine({ folder, isMinified }: BundleOptions): 
       }
     },
   };
-  const bundle = await rolldown({
-    input: { bin: entry },
+  const common = {
     platform: "node",
     // Dependencies stay as npm installs them; only our own modules are bundled.
     external: /^[^./]/,
@@ -83,18 +84,22 @@ export async function bundleCommandLine({ folder, isMinified }: BundleOptions): 
     preserveEntrySignatures: false,
     checks: { ineffectiveDynamicImport: false },
     plugins: [readGraph, asciiOnly],
-  });
+  } satisfies InputOptions;
+  const bundle = await rolldown({ ...common, input: { bin: entry } });
+  const thread = await rolldown({ ...common, input: schemaThread });
+  const minify = isMinified ? { compress: true, mangle: false, codegen: true } : false;
   try {
     await bundle.write({
       dir: folder,
       format: "esm",
-      minify: isMinified ? { compress: true, mangle: false, codegen: true } : false,
+      minify,
       codeSplitting: {
         groups: [{ debugName: "start", name: (id) => (files ??= filesOfStart(graph)).get(id) }],
       },
     });
+    await thread.write({ dir: folder, format: "esm", minify, codeSplitting: false });
   } finally {
-    await bundle.close();
+    await Promise.all([bundle.close(), thread.close()]);
   }
   return [...graph.keys()].filter((id) => id.startsWith(root));
 }

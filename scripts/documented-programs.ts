@@ -33,6 +33,12 @@ const programs: readonly Program[] = [
     expected: /pass 1\b/,
   },
   {
+    name: "schemas-and-logins",
+    file: "schemas.test.mjs",
+    command: ["node", "--test"],
+    expected: /pass 1\b/,
+  },
+  {
     name: "vitest",
     file: "vitest.spec.mjs",
     command: [bin("vitest"), "run"],

@@ -16,7 +16,17 @@ export async function withPackagedBroker(
 ): Promise<string> {
   const readyFile = join(folder, "ready.json");
   const bin = join(folder, "node_modules", ".bin", "moldau");
-  const args = ["start", "--port", "0", "--data", "data", "--ready-file", readyFile];
+  const args = [
+    "start",
+    "--port",
+    "0",
+    "--data",
+    "data",
+    "--ready-file",
+    readyFile,
+    "--schema-registry",
+    "0",
+  ];
   fs.rmSync(join(folder, "data"), { recursive: true, force: true });
   const broker = spawn(bin, args, { cwd: folder, env, stdio: ["ignore", "pipe", "pipe"] });
   let log = "";
@@ -26,7 +36,8 @@ export async function withPackagedBroker(
     broker.on("close", (code) => resolve(code ?? -1));
   });
   try {
-    const complaint = await work(await waitForFile(readyFile));
+    const { bootstrap, schemaRegistry } = await waitForFile(readyFile);
+    const complaint = (await registerSchema(schemaRegistry)) || (await work(bootstrap));
     if (complaint !== "") return `${complaint}\n${log}`;
   } catch (thrown) {
     return `${String(thrown)}\n${log}`;
@@ -37,12 +48,24 @@ export async function withPackagedBroker(
   return code === 0 ? "" : `the broker ended with ${code}:\n${log}`;
 }
 
-async function waitForFile(path: string): Promise<string> {
+/** The registry parses it in a thread, whose program is a file of its own in the package. */
+async function registerSchema(registry: string): Promise<string> {
+  const body = JSON.stringify({ schema: '"string"' });
+  const response = await fetch(`${registry}/subjects/s/versions`, { method: "POST", body });
+  const text = await response.text();
+  return response.ok ? "" : `the schema registry refuses a schema: ${text}`;
+}
+
+interface Ready {
+  readonly bootstrap: string;
+  readonly schemaRegistry: string;
+}
+
+async function waitForFile(path: string): Promise<Ready> {
   const until = Date.now() + START_TIMEOUT_MS;
   while (!fs.existsSync(path)) {
     if (Date.now() > until) throw new Error("the broker did not get ready");
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
-  const { bootstrap } = JSON.parse(fs.readFileSync(path, "utf8")) as { bootstrap: string };
-  return bootstrap;
+  return JSON.parse(fs.readFileSync(path, "utf8")) as Ready;
 }

@@ -1,13 +1,19 @@
 import { isWrongLogin } from "../console/sessions/wrong-login.ts";
-import type { HttpServer } from "../platform/http-server.ts";
+import type { HostPlatform } from "../platform/host-platform.ts";
+import type { Disk } from "../platform/disk.ts";
 import { registryServer } from "../registry/registry-server.ts";
+import { SchemaThreads } from "../registry/work/schema-threads.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { ConsoleAccess } from "./console/console-access.ts";
 import { addressText } from "./console/node-addresses.ts";
 
+const ID_FILE = "schema-registry-ids.json";
+
 /** Where a schema registry listens, and how it reaches its cluster. With `logIn` each request needs a login. */
 export interface RegistryHostOptions extends Pick<ConsoleAccess, "connect" | "logIn" | "tls"> {
-  readonly platform: { readonly httpServer: HttpServer };
+  readonly platform: Pick<HostPlatform, "httpServer" | "clock" | "threads">;
+  /** The directory of the node, in which the registry remembers the ids that it has seen. */
+  readonly data?: { readonly disk: Disk; readonly directory: string } | undefined;
   readonly host: string;
   /** 0 for any free port. */
   readonly port: number;
@@ -23,18 +29,26 @@ export interface RegistryHost {
 
 /** Listens for a schema registry. Rejects with `NetworkError` if the port cannot be used. */
 export async function hostRegistry(options: RegistryHostOptions): Promise<RegistryHost> {
-  const { platform, host, port, logger, connect, logIn, tls } = options;
+  const { platform, host, port, logger, connect, logIn, tls, data } = options;
+  const { threads, clock } = platform;
   const needsLogin = logIn !== undefined;
   const certificate = await tls?.();
-  const registry = registryServer(logger, {
-    needsLogin,
-    isWrongLogin,
-    async connect(login) {
-      const kafka = login === undefined ? await connect?.() : (await logIn?.(login))?.kafka;
-      if (kafka === undefined) throw new Error("the registry has no way to connect");
-      return kafka;
+  const registry = registryServer(
+    logger,
+    {
+      needsLogin,
+      isWrongLogin,
+      async connect(login) {
+        const kafka = login === undefined ? await connect?.() : (await logIn?.(login))?.kafka;
+        if (kafka === undefined) throw new Error("the registry has no way to connect");
+        return kafka;
+      },
     },
-  });
+    {
+      runner: threads && new SchemaThreads(threads, clock),
+      idFile: data && { disk: data.disk, path: `${data.directory}/${ID_FILE}` },
+    },
+  );
   const listener = await platform.httpServer.listen({
     host,
     port,

@@ -136,14 +136,16 @@ for (const [mode, more, answer] of [
   ["IMPORT", { id: 7 }, 7],
   ["IMPORT", { id: 0 }, 0],
   ["IMPORT", { id: 1, version: 2 }, /^Overwrite new schema with id 1 is not permitted\.$/],
-  ["FORWARD", {}, /^Subject s in context .* mode$/],
+  ["IMPORT", { id: 7, version: 1 }, /^Version 1 of the subject s has the id 1\./],
+  ["FORWARD", {}, /^Subject s in context \. is not in read-write mode$/],
+  ["FORWARD", { id: 7 }, 7],
 ] as const) {
   const outcome = typeof answer === "number" ? `gets the id ${answer}` : "is refused";
   broker.test(
     `in the mode ${mode} a second version with ${JSON.stringify(more)} ${outcome}`,
     async (registry) => {
       await registry.register("s", A);
-      await registry.prepare(["PUT /mode?force=true", { mode }]);
+      await registry.prepare(["PUT /mode/:.__GLOBAL:?force=true", { mode }]);
       const response = await registry.ask("POST /subjects/s/versions", { schema: B, ...more });
       if (typeof answer === "number") assert.deepEqual(response, { id: answer });
       else assert.match((response as { message: string }).message, answer);
@@ -159,7 +161,7 @@ for (const [mode, more, answer] of [
 broker.test("a schema that is registered already gets its id in every mode", async (registry) => {
   await registry.register("s", A);
   for (const mode of ["READONLY", "IMPORT", "FORWARD"]) {
-    await registry.prepare(["PUT /mode?force=true", { mode }]);
+    await registry.prepare(["PUT /mode/:.__GLOBAL:?force=true", { mode }]);
     assert.equal(await registry.register("s", A), 1, mode);
   }
 });
@@ -200,12 +202,13 @@ broker.test(
     assert.equal(await registry.register("s", A, { id: 70, version: 5, metadata }), 70);
     assert.equal(await registry.register("s", BREAKING, { id: 30, version: 1 }), 30);
     assert.equal(await registry.register("s", BREAKING, { id: 31, version: 2 }), 31);
+    assert.equal(await registry.register("s", BREAKING, { id: 31, version: 3 }), 31);
     assert.equal(await registry.register("other", BREAKING, { id: 30 }), 30);
-    assert.deepEqual(await registry.ask("GET /subjects/s/versions"), [1, 2, 5]);
+    assert.deepEqual(await registry.ask("GET /subjects/s/versions"), [1, 2, 3, 5]);
     assert.deepEqual(await registry.ask("GET /schemas/ids/30"), { schema: BREAKING });
     await registry.prepare("DELETE /mode");
     assert.equal(await registry.register("s", B), 71);
-    assert.deepEqual(await registry.ask("GET /subjects/s/versions"), [1, 2, 5, 6]);
+    assert.deepEqual(await registry.ask("GET /subjects/s/versions"), [1, 2, 3, 5, 6]);
   },
 );
 
@@ -218,7 +221,7 @@ broker.test(
     await registry.prepare(["PUT /mode/copy", { mode: "IMPORT" }]);
     for (const more of [
       { metadata: { properties: { owner: "shop" } } },
-      { ruleSet: { domainRules: [{ name: "n" }] } },
+      { ruleSet: { domainRules: [{ name: "n", type: "CEL" }] } },
       { references: [{ name: "Address", subject: "address", version: 1 }] },
       { schemaType: "JSON" },
     ]) {
@@ -229,5 +232,46 @@ broker.test(
       );
     }
     assert.equal(await registry.register("copy", schema, { id: 1 }), 1);
+  },
+);
+
+broker.test(
+  "a field of a config is removed by null, and refused if it could not take effect",
+  async (registry) => {
+    await registry.prepare(
+      ["PUT /config/", { compatibility: "FULL" }],
+      ["PUT /config/s", { compatibility: "NONE", normalize: true }],
+    );
+    assert.deepEqual(await registry.ask("PUT /config/s", { compatibility: null }), {
+      normalize: true,
+    });
+    assert.deepEqual(await registry.ask("GET /config/s/"), { ...level("FULL"), normalize: true });
+    const codes = [];
+    for (const body of [
+      { normalize: "yes" },
+      { defaultMetadata: "x" },
+      { overrideRuleSet: { domainRules: [{}] } },
+      { compatibilityPolicy: "logical" },
+    ]) {
+      codes.push(await registry.code("PUT /config/s", body));
+    }
+    assert.deepEqual(codes, [422, 422, 42210, 42203]);
+  },
+);
+
+broker.test(
+  "FORWARD is a mode of all contexts, and modes are removed one by one or with their context",
+  async (registry) => {
+    for (const path of ["", "/s", "/:.stage:"]) {
+      assert.equal(await registry.code(`PUT /mode${path}`, { mode: "FORWARD" }), 42204);
+    }
+    const scopes = ["s", "t", ":.stage:s", ":.test:s"];
+    await registry.prepare(
+      ...scopes.map((scope) => [`PUT /mode/${scope}`, { mode: "READONLY" }] as const),
+    );
+    await registry.prepare("DELETE /mode/:.stage:?recursive=true", ["PUT /mode/t", { mode: null }]);
+    const codes = [];
+    for (const scope of scopes) codes.push(await registry.code(`GET /mode/${scope}`));
+    assert.deepEqual(codes, [200, 40409, 40409, 200]);
   },
 );

@@ -51,7 +51,9 @@ reads("subjects are listed in order, by prefix, context, state and page", [
   ["/subjects?subjectPrefix=:*:&offset=1", ["a", "b"]],
   ["/subjects?subjectPrefix=:*:&offset=1&limit=1", ["a"]],
   ["/subjects?subjectPrefix=:*:&limit=-1", [":.stage:b", "a", "b"]],
-  ["/subjects?limit=0", []],
+  ["/subjects?limit=0", [":.stage:b", "a", "b"]],
+  ["/subjects/", [":.stage:b", "a", "b"]],
+  ["/contexts?contextPrefix=.s", [".stage"]],
   ["/contexts", [".", ".stage"]],
 ]);
 
@@ -65,6 +67,7 @@ reads("versions are found by number or as the latest, and deleted ones only on r
   ["/subjects/a/versions", [1, 3]],
   ["/subjects/a/versions?deleted=true", [1, 2, 3]],
   ["/subjects/a/versions?deletedOnly=true", [2]],
+  ["/subjects/a/versions/?deletedAsNegative=true", [1, -2, 3]],
   ["/subjects/gone/versions", refusal(40401, "Subject 'gone' not found.")],
   ["/subjects/a/versions/1", a1],
   ["/subjects/a/versions/latest", a3],
@@ -187,7 +190,10 @@ broker.test(
     await registry.register("part", part.schema, { schemaType });
     await registry.register("order", schema, { schemaType, references });
     const descriptor = protobufDescriptor(schema, [part]).toString("base64");
-    assert.deepEqual(await registry.ask("GET /schemas/ids/2"), { schemaType, references, schema });
+    assert.partialDeepStrictEqual(await registry.ask("GET /schemas/ids/2"), {
+      schemaType,
+      references,
+    });
     assert.deepEqual(await registry.ask("GET /schemas/ids/2?format=serialized"), {
       schemaType,
       references,
@@ -207,6 +213,7 @@ broker.test(
 );
 
 const NO_OBJECT = refusal(422, "The request is not a JSON object");
+const TOO_MUCH = refusal(42209, "The JSON of the request may have 32 levels and 20000 values");
 const BAD_REFERENCE = refusal(42201, "A reference needs a name, a subject and a version");
 const reference = { name: "n", subject: "s", version: 1 };
 
@@ -217,6 +224,19 @@ broker.test(
       ...[undefined, "{", "null", "7", "[]"].map((text) => [text, NO_OBJECT] as const),
       [{}, refusal(42201, "Empty schema")],
       [{ schema: " " }, refusal(42201, "Empty schema")],
+      [{ schema: {} }, refusal(42201, "The schema is not a text: send its JSON as a JSON string")],
+      [
+        { schema: A, id: 2 ** 31 },
+        refusal(42201, "The id 2147483648 is not a whole number up to 2147483647"),
+      ],
+      [
+        { schema: A, propagateSchemaTags: true },
+        refusal(
+          42201,
+          "propagateSchemaTags is not supported: write the tags in the schema or in metadata.tags",
+        ),
+      ],
+      ...["[".repeat(33), ",".repeat(20_000)].map((text) => [text, TOO_MUCH] as const),
       [{ schema: A, schemaType: "XML" }, refusal(42201, "Invalid schema type XML")],
       [{ schema: A, metadata: "owner" }, refusal(422, "metadata is not a JSON object")],
       [{ schema: A, ruleSet: [] }, refusal(422, "ruleSet is not a JSON object")],

@@ -3,7 +3,7 @@ import { MoldauError } from "../core/errors.ts";
 /** An error in a response: codes and messages are those of Confluent's registry, which its clients know. */
 export class RegistryError extends MoldauError {
   override readonly name = "RegistryError";
-  readonly status: 401 | 404 | 405 | 409 | 413 | 422 | 500;
+  readonly status: 400 | 401 | 403 | 404 | 405 | 409 | 413 | 422 | 500;
   readonly errorCode: number;
 
   constructor(status: RegistryError["status"], errorCode: number, message: string) {
@@ -28,6 +28,9 @@ export const schemaNotFound = (name?: number | string): RegistryError =>
 
 export const invalidSchema = (reason: string): RegistryError =>
   new RegistryError(422, 42201, reason);
+
+export const isInvalidSchema = (thrown: unknown): thrown is RegistryError =>
+  thrown instanceof RegistryError && thrown.errorCode === 42201;
 
 export const notPermitted = (reason: string): RegistryError =>
   new RegistryError(422, 42205, reason);

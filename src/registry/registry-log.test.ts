@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { isKafkaErrorCode, kafkaError } from "../client/errors.ts";
+import { silentLogger } from "../logging/logger.ts";
+import { IdGuard } from "./id-guard.ts";
 import { RegistryLog, type Change } from "./registry-log.ts";
-import { SCHEMAS_TOPIC } from "./registry-records.ts";
+import { encodeRecord, SCHEMAS_TOPIC } from "./registry-records.ts";
 import { record, refusal, RegistryBroker } from "./registry.fixture.ts";
 
 /** Keys and error codes of Kafka's protocol. */
@@ -33,7 +35,9 @@ function withLogs(
     await using one = await broker.connect();
     await using other = await broker.connect();
     try {
-      await work(new RegistryLog(one), new RegistryLog(other));
+      const logOf = (kafka: typeof one) =>
+        new RegistryLog(kafka, new IdGuard(silentLogger), silentLogger);
+      await work(logOf(one), logOf(other));
     } finally {
       planned.clear();
     }
@@ -128,7 +132,7 @@ withLogs(
     planned.set(INIT_PRODUCER_ID, (handle) => (writers++, handle()));
     await log.change(() => marking("a"));
     const before = writers;
-    for (const error of [new Error("no"), errorOf("MESSAGE_TOO_LARGE")]) {
+    for (const error of [new Error("no"), errorOf("INVALID_RECORD")]) {
       const change = log.change(() => {
         attempts++;
         throw error;
@@ -161,6 +165,30 @@ withLogs("a read does not wait for the open transaction of another node", async 
   assert.deepEqual(await marked(log, "a"), ["a"]);
   await transaction.commit();
   assert.deepEqual(await marked(log, "a"), ["a"], "the record of another program is ignored");
+});
+
+withLogs("a change waits for the records behind an open transaction", async (log, other) => {
+  await log.change(() => marking("a"));
+  await using kafka = await broker.connect();
+  const transaction = await kafka.transactionalProducer("another").begin();
+  await transaction.sendAll(SCHEMAS_TOPIC, [{ key: "not a key", value: "{}" }]);
+  await kafka.producer().sendAll(SCHEMAS_TOPIC, marking("behind").records.map(encodeRecord));
+  const change = log.change((state) => marking("b", state.mode("behind")));
+  await node.pause(2000);
+  await transaction.abort();
+  assert.deepEqual([await change, await marked(other, "b")], ["READONLY", ["b"]]);
+});
+
+broker.test("a known schema, and a refused one, need no transaction", async (registry) => {
+  await registry.register("s", record("a"));
+  let writers = 0;
+  planned.set(INIT_PRODUCER_ID, (handle) => (writers++, handle()));
+  const other = broker.start();
+  const answers = [];
+  for (const schema of [` ${record("a")}`, record("b"), "{"])
+    answers.push(await other.register("s", schema));
+  planned.clear();
+  assert.deepEqual([answers, writers], [[1, 40901, 42201], 0]);
 });
 
 withLogs("a read sees a change that came after an earlier read began", async (log, other) => {
@@ -211,6 +239,7 @@ broker.test("a user who may not create topics reads the topic that is there", as
   await registry.register("s", record("a"));
   answerOnce(CREATE_TOPICS, refusingTopic(TOPIC_AUTHORIZATION_FAILED));
   assert.deepEqual(await broker.start().ask("GET /subjects"), ["s"]);
+  planned.clear();
 });
 
 broker.test(

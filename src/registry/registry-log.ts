@@ -1,30 +1,58 @@
+import type { TopicDescription } from "../client/admin/describe-topics.ts";
 import { listOffsets, OffsetSpec } from "../client/consumer/positions/list-offsets.ts";
-import type { Consumer } from "../client/consumer/consumer.ts";
-import { KafkaError } from "../client/errors.ts";
+import { KafkaError, kafkaError } from "../client/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
 import type { TransactionalProducer } from "../client/producer/transactional-producer.ts";
+import type { Logger } from "../logging/logger.ts";
+import type { IdGuard } from "./id-guard.ts";
+import { notPermitted, RegistryError } from "./registry-error.ts";
 import {
-  decodeRecord,
   encodeRecord,
+  isRecordOf,
   SCHEMAS_TOPIC,
   type RegistryRecord,
 } from "./registry-records.ts";
-import { RegistryError } from "./registry-error.ts";
-import { RegistryState } from "./registry-state.ts";
+import { raise, RegistryState } from "./registry-state.ts";
+import { describeOrCreate, faultOfTopic, isForbidden } from "./schemas-topic.ts";
+import { contextOf } from "./subjects.ts";
+import { PARTITION, TopicReader } from "./topic-reader.ts";
 
 /** All registries of a cluster write with this id, so that the broker accepts changes of one of them at a time. */
 const TRANSACTIONAL_ID = "moldau-schema-registry";
 const ATTEMPTS_MAX = 20;
 /** The longest pause before another attempt, for each attempt so far. */
 const PAUSE_MS = 20;
-const POLL_MS = 5;
-const TIMEOUT_MS = 30_000;
-const PARTITION = { topic: SCHEMAS_TOPIC, partition: 0 };
+
+const RIGHTS_TO_READ = `The user needs an ACL for read on the topic ${SCHEMAS_TOPIC}, and for create while that topic is missing`;
+const RIGHTS_TO_WRITE = `For a change, such as a new schema, the user needs ACLs for write on the topic ${SCHEMAS_TOPIC} and on the transactional id ${TRANSACTIONAL_ID}`;
 
 /** A change: records to write, and the result for the caller. */
 export interface Change<T> {
   readonly records: readonly RegistryRecord[];
   readonly result: T;
+}
+
+/** What was read of one topic. A topic that is deleted and created again is another one. */
+class Reading {
+  topic: TopicDescription;
+  readonly state = new RegistryState();
+  /**
+   * The highest id of each context in any record. The id of an aborted record is not given again: Confluent's registry
+   * reads such records too, and would keep their schema for the id.
+   */
+  readonly attemptedIds = new Map<string, number>();
+  readonly committed: TopicReader;
+  /** Only changes use it. */
+  readonly attempts: TopicReader;
+
+  constructor(kafka: Kafka, topic: TopicDescription) {
+    this.topic = topic;
+    this.committed = new TopicReader(kafka, "read_committed", (record) => this.state.apply(record));
+    this.attempts = new TopicReader(kafka, "read_uncommitted", (record) => {
+      if (!isRecordOf("SCHEMA", record) || record.value === null) return;
+      raise(this.attemptedIds, contextOf(record.key.subject), record.value.id);
+    });
+  }
 }
 
 /**
@@ -33,32 +61,34 @@ export interface Change<T> {
  */
 export class RegistryLog {
   readonly #kafka: Kafka;
-  #state = new RegistryState();
-  #consumer: Consumer | undefined;
+  readonly #ids: IdGuard;
+  readonly #logger: Logger;
+  #read: Reading | undefined;
   #writer: TransactionalProducer | undefined;
-  #reading: Promise<void> | undefined;
+  #reading: Promise<Reading> | undefined;
   #writing: Promise<unknown> = Promise.resolve();
-  /** The end of this node's last change while it waits to read it. */
-  #committed = 0;
+  /** The offset that a change waits to read, though transactions before it are still open. */
+  #awaited = 0;
 
-  constructor(kafka: Kafka) {
+  constructor(kafka: Kafka, ids: IdGuard, logger: Logger) {
     this.#kafka = kafka;
+    this.#ids = ids;
+    this.#logger = logger;
   }
 
   /** The state as of the last read. */
   get known(): RegistryState {
-    return this.#state;
+    return this.#read?.state ?? new RegistryState();
   }
 
   /** The state with all changes up to now. */
   async current(): Promise<RegistryState> {
-    // A read that has begun may have missed the last change.
-    await this.#reading;
-    this.#reading ??= this.#catchUp().finally(() => {
-      this.#reading = undefined;
-    });
-    await this.#reading;
-    return this.#state;
+    return (await this.#current()).state;
+  }
+
+  /** The id for a new schema in the subject. It is final only within {@link change}. */
+  nextId(subject: string): number {
+    return this.#ids.nextId(this.known, subject, this.#read?.attemptedIds ?? new Map());
   }
 
   /**
@@ -68,27 +98,53 @@ export class RegistryLog {
   change<T>(decide: (state: RegistryState) => Promise<Change<T>> | Change<T>): Promise<T> {
     const done = this.#writing.then(() => this.#write(decide));
     this.#writing = done.catch(() => undefined);
-    return done;
+    return done.catch((thrown: unknown) => {
+      if (!(thrown instanceof KafkaError) || !TOO_LARGE.has(thrown.code))
+        throw denied(thrown, RIGHTS_TO_WRITE);
+      throw new RegistryError(
+        422,
+        42209,
+        `The schema is too large for the topic ${SCHEMAS_TOPIC}: ${thrown.message}`,
+      );
+    });
+  }
+
+  async #current(): Promise<Reading> {
+    try {
+      // A read that has begun may have missed the last change.
+      await this.#reading;
+      this.#reading ??= this.#catchUp().finally(() => {
+        this.#reading = undefined;
+      });
+      return await this.#reading;
+    } catch (thrown) {
+      throw denied(thrown, RIGHTS_TO_READ);
+    }
   }
 
   async #write<T>(decide: (state: RegistryState) => Promise<Change<T>> | Change<T>): Promise<T> {
     const { clock, random } = this.#kafka.cluster.platform;
     for (let attempt = 1; ; attempt++) {
+      const isNew = this.#writer === undefined;
       this.#writer ??= this.#kafka.transactionalProducer(TRANSACTIONAL_ID);
       const writer = this.#writer;
       try {
         const transaction = await writer.begin();
         let result: T;
         try {
-          const change = await decide(await this.current());
-          await transaction.sendAll(SCHEMAS_TOPIC, change.records.map(encodeRecord));
+          const state = await this.#stateToChange(isNew);
+          const change = await decide(state);
+          const records = [...this.#ids.marksFor(state, change.records), ...change.records];
+          await transaction.sendAll(SCHEMAS_TOPIC, records.map(encodeRecord));
           ({ result } = change);
         } catch (thrown) {
           await transaction.abort().catch(() => undefined);
           throw thrown;
         }
         await transaction.commit();
-        await this.#readCommitted();
+        // Coordinators answer a commit before consumers can read the records, so the next request could miss the change.
+        await this.#readTo(await this.#offset(OffsetSpec.latest));
+        await this.#ids.saved();
         return result;
       } catch (thrown) {
         if (writer.fatalError === undefined && !isOvertaken(thrown)) throw thrown;
@@ -102,64 +158,89 @@ export class RegistryLog {
   }
 
   /**
-   * Reads this node's own change. Coordinators answer a commit before consumers can read the records, so a request that
-   * follows the response could miss the change, also at other nodes.
+   * A change is decided on the whole topic. Behind an open transaction may be committed versions, which it would
+   * otherwise replace.
    */
-  async #readCommitted(): Promise<void> {
-    const { cluster } = this.#kafka;
-    const [end] = await listOffsets(cluster, [PARTITION], OffsetSpec.latest);
-    this.#committed = end?.offset ?? 0;
+  async #stateToChange(isNewWriter: boolean): Promise<RegistryState> {
+    let read = await this.#current();
+    const [start, end, fault] = await Promise.all([
+      this.#offset(OffsetSpec.earliest),
+      this.#offset(OffsetSpec.latest),
+      faultOfTopic(this.#kafka.admin, read.topic),
+    ]);
+    if (fault !== undefined) throw notPermitted(fault);
+    if (read.committed.position < end) {
+      // A new writer ends the open transaction of a node that has stopped.
+      if (!isNewWriter)
+        throw kafkaError("another node writes schemas", { code: "PRODUCER_FENCED" });
+      read = await this.#readTo(end);
+    }
+    await read.attempts.readTo(end);
+    this.#ids.checkStart(read.state, start);
+    return read.state;
+  }
+
+  async #readTo(offset: number): Promise<Reading> {
+    this.#awaited = offset;
     try {
-      await this.current();
+      return await this.#current();
     } finally {
-      this.#committed = 0;
+      this.#awaited = 0;
     }
   }
 
-  async #catchUp(): Promise<void> {
-    const consumer = (this.#consumer ??= await this.#open());
+  async #offset(spec: number, readCommitted = false): Promise<number> {
+    const [found] = await listOffsets(this.#kafka.cluster, [PARTITION], spec, { readCommitted });
+    return found?.offset ?? 0;
+  }
+
+  async #catchUp(): Promise<Reading> {
+    const seen = this.#ids.highest;
+    const read = await this.#readingOf(await this.#describe());
+    await read.committed.readTo(
+      Math.max(await this.#offset(OffsetSpec.latest, true), this.#awaited),
+    );
+    this.#ids.check(read.state, seen);
+    return read;
+  }
+
+  async #describe(): Promise<TopicDescription> {
     const { clock } = this.#kafka.cluster.platform;
-    const until = clock.monotonicMs() + TIMEOUT_MS;
-    const { cluster } = this.#kafka;
-    const [end] = await listOffsets(cluster, [PARTITION], OffsetSpec.latest, {
-      readCommitted: true,
-    });
-    while ((consumer.position(PARTITION) ?? 0) < Math.max(end?.offset ?? 0, this.#committed)) {
-      for (const { key, value } of await consumer.poll(POLL_MS)) {
-        const record = decodeRecord(key as Buffer | null, value as Buffer | null);
-        if (record !== undefined) this.#state.apply(record);
-      }
-      if (clock.monotonicMs() > until) {
-        throw new RegistryError(500, 50002, `The topic ${SCHEMAS_TOPIC} cannot be read to its end`);
-      }
+    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+      const topic = await describeOrCreate(this.#kafka.admin);
+      if (topic !== undefined) return topic;
+      await new Promise<void>((resolve) => clock.setTimer(PAUSE_MS * attempt, resolve));
     }
+    throw new RegistryError(500, 50002, `The brokers do not know the topic ${SCHEMAS_TOPIC} yet`);
   }
 
-  /** Creates the topic if it is missing. */
-  async #open(): Promise<Consumer> {
-    const { admin } = this.#kafka;
-    try {
-      await admin.createTopic({
-        name: SCHEMAS_TOPIC,
-        partitions: 1,
-        config: { "cleanup.policy": "compact" },
-      });
-    } catch (thrown) {
-      // Users without the right to create topics may read this one.
-      const isThere = thrown instanceof KafkaError && thrown.code === "TOPIC_ALREADY_EXISTS";
-      if (!isThere && !isForbidden(thrown)) throw thrown;
+  async #readingOf(topic: TopicDescription): Promise<Reading> {
+    const before = this.#read;
+    if (before?.topic.topicId === topic.topicId) {
+      before.topic = topic;
+      return before;
     }
-    this.#state = new RegistryState();
-    const consumer = this.#kafka.consume(SCHEMAS_TOPIC, { from: "earliest" });
-    await consumer.ready();
-    return consumer as unknown as Consumer;
+    const fault = await faultOfTopic(this.#kafka.admin, topic);
+    if (fault !== undefined)
+      this.#logger.error("the schema registry takes no changes", { reason: fault });
+    const read = new Reading(this.#kafka, topic);
+    this.#read = read;
+    await Promise.all([before?.committed.close(), before?.attempts.close()]);
+    return read;
   }
 }
 
-/** Whether the user lacks a right on the topic or the transactional id. */
-export function isForbidden(thrown: unknown): boolean {
-  return thrown instanceof KafkaError && thrown.code.endsWith("AUTHORIZATION_FAILED");
+/** The error 40301 with the rights that are needed, if the broker has denied one. */
+function denied(thrown: unknown, rights: string): unknown {
+  if (!isForbidden(thrown)) return thrown;
+  return new RegistryError(403, 40301, `User is denied: ${thrown.message}. ${rights}.`);
 }
+
+const TOO_LARGE: ReadonlySet<string> = new Set([
+  "MESSAGE_TOO_LARGE",
+  "RECORD_TOO_LARGE",
+  "RECORD_LIST_TOO_LARGE",
+]);
 
 /** Errors of a writer whose transaction another node has ended, or whose id the broker has forgotten. */
 const OVERTAKEN: ReadonlySet<string> = new Set([

@@ -22,6 +22,11 @@ const records: readonly (readonly [key: string, value: string | null])[] = [
   ['{"keytype":"MODE","subject":"b","magic":0}', '{"subject":"b","mode":"READONLY"}'],
   ['{"keytype":"DELETE_SUBJECT","subject":"a","magic":0}', '{"subject":"a","version":2}'],
   ['{"keytype":"SCHEMA","subject":"a","version":2,"magic":1}', null],
+  [
+    '{"keytype":"CONTEXT","tenant":"default","context":".x","magic":0}',
+    '{"tenant":"default","context":".x"}',
+  ],
+  ['{"keytype":"NOOP","subject":"moldau-used-ids:.x","magic":0}', '{"idMax":9}'],
   ["not a key", "{}"],
 ];
 
@@ -40,19 +45,26 @@ test("a topic of Confluent's registry is read, and keys are written in its form"
   );
   assert.equal(state.withId(1).length, 2);
   assert.equal(state.withId(4).length, 0);
-  assert.equal(state.nextId("c"), 5);
+  assert.equal(state.highestIds.get("."), 4);
+  assert.deepEqual([state.contexts(), state.highestIds.get(".x")], [[".", ".x"], 9]);
   assert.equal(state.idOf({ schema: '"int"' }, "c"), 1);
   assert.deepEqual(
-    [state.level("a"), state.modeFor("b"), state.modeFor("a")],
+    [state.configFor("a").compatibilityLevel, state.modeFor("b"), state.modeFor("a")],
     ["FULL", "READONLY", "READWRITE"],
   );
 });
+
+const SCHEMA_KEY = '{"keytype":"SCHEMA","subject":"a","version":1}';
 
 for (const [name, key, value, isRead] of [
   ["no key", null, "{}", false],
   ["a key that is no object", "7", "{}", false],
   ["the key null", "null", "{}", false],
-  ["an unknown type of key", '{"keytype":"CONTEXT"}', "{}", false],
+  ["an unknown type of key", '{"keytype":"toString"}', "{}", false],
+  ["a schema without an id", SCHEMA_KEY, '{"schema":"{}"}', false],
+  ["a schema without a text", SCHEMA_KEY, '{"id":1}', false],
+  ["a damaged reference", SCHEMA_KEY, '{"id":1,"schema":"{}","references":[null]}', false],
+  ["null for its references", SCHEMA_KEY, '{"id":1,"schema":"{}","references":null}', true],
   ["a value that is no JSON", '{"keytype":"MODE"}', "{", false],
   ["a value that is no object", '{"keytype":"MODE"}', "7", false],
   ["the text null as its value", '{"keytype":"MODE"}', "null", false],

@@ -3,9 +3,12 @@ import type { Hono } from "hono";
 import { messageOf } from "../core/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
 import type { Logger } from "../logging/logger.ts";
+import { IdGuard, type IdFile } from "./id-guard.ts";
 import { registryApp } from "./registry-app.ts";
 import { RegistryLog } from "./registry-log.ts";
 import { SchemaRegistry } from "./schema-registry.ts";
+import { sameThread, type JobRunner } from "./work/schema-jobs.ts";
+import { SchemaWork } from "./work/schema-work.ts";
 
 /** A user and password from a request. */
 export interface RegistryLogin {
@@ -20,6 +23,14 @@ export interface RegistryAccess {
   readonly needsLogin: boolean;
   /** Whether the cluster has refused user and password. */
   readonly isWrongLogin: (thrown: unknown) => boolean;
+}
+
+/** What the node gives its registry besides the cluster. */
+export interface RegistryMeans {
+  /** Parses and compares schemas. Default: the caller's thread. */
+  readonly runner?: JobRunner | undefined;
+  /** Without it, the node remembers ids until it stops. */
+  readonly idFile?: IdFile | undefined;
 }
 
 export interface RegistryServer {
@@ -39,7 +50,13 @@ interface Served {
  * Serves the registry of a cluster. The first request connects, so that an unused registry costs nothing. With logins,
  * each user reads and writes the topic with a connection, and so with the rights, of their own.
  */
-export function registryServer(logger: Logger, access: RegistryAccess): RegistryServer {
+export function registryServer(
+  logger: Logger,
+  access: RegistryAccess,
+  means: RegistryMeans = {},
+): RegistryServer {
+  const work = new SchemaWork(means.runner ?? sameThread);
+  const ids = new IdGuard(logger, means.idFile);
   const users = new Map<string, Promise<Served>>();
   const open = async (login: RegistryLogin | undefined): Promise<Served> => {
     const kafka = await access.connect(login);
@@ -47,7 +64,7 @@ export function registryServer(logger: Logger, access: RegistryAccess): Registry
       await kafka.close();
       throw thrown;
     });
-    const registry = new SchemaRegistry(new RegistryLog(kafka));
+    const registry = new SchemaRegistry(new RegistryLog(kafka, ids, logger), work);
     return { kafka, app: registryApp(registry, logger, clusterId ?? "") };
   };
   const closeOne = (served: Promise<Served>): Promise<void> =>
@@ -88,6 +105,7 @@ export function registryServer(logger: Logger, access: RegistryAccess): Registry
     },
     async close() {
       await Promise.all([...users.values()].map(closeOne));
+      await Promise.all([work.close(), ids.saved()]);
     },
   };
 }

@@ -58,13 +58,13 @@ test("an id and its GUID stay until the last version with them is removed, and t
   const seen = () => [
     state.withId(7).length,
     state.idOf(schema, "x"),
-    state.withGuid(guidOf(schema))?.id,
+    state.withGuid(guidOf(schema))[0]?.id,
   ];
   state.apply(remove("b", 1));
   assert.deepEqual(seen(), [1, 7, 7]);
   state.apply(remove("a", 1));
   assert.deepEqual(seen(), [0, undefined, undefined]);
-  assert.deepEqual([[...state.subjects()], state.nextId("x")], [["c"], 8]);
+  assert.deepEqual([[...state.subjects()], state.highestIds.get(".")], [["c"], 7]);
 });
 
 test("a GUID stays while another context, or another id, has its schema", () => {
@@ -78,7 +78,7 @@ test("a GUID stays while another context, or another id, has its schema", () => 
     const removals = ["a", ":.stage:a", "b"]
       .filter((one) => one !== kept)
       .map((one) => remove(one, 1));
-    assert.equal(stateOf(...records, ...removals).withGuid(guidOf(schema))?.subject, kept);
+    assert.equal(stateOf(...records, ...removals).withGuid(guidOf(schema))[0]?.subject, kept);
   }
 });
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { NewTopic } from "../client/admin/topics.ts";
 import { Kafka } from "../client/kafka.ts";
 // Simulated time does not wait for a module that is loaded on first use.
 import "../schemas/compatibility/comparable-avro.ts";
@@ -7,7 +8,12 @@ import "../schemas/compatibility/comparable-protobuf.ts";
 import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 import { silentLogger, type Logger } from "../logging/logger.ts";
 import { SCHEMAS_TOPIC } from "./registry-records.ts";
-import { registryServer, type RegistryAccess, type RegistryServer } from "./registry-server.ts";
+import {
+  registryServer,
+  type RegistryAccess,
+  type RegistryMeans,
+  type RegistryServer,
+} from "./registry-server.ts";
 
 /** An Avro record with fields of the type `int`. One whose name ends with `?` has a default. */
 export function record(fields: string, name = "User"): string {
@@ -29,17 +35,24 @@ export class TestRegistry {
   /** What it has logged as errors. */
   readonly errors: string[] = [];
 
-  constructor(access: Pick<RegistryAccess, "connect"> & Partial<RegistryAccess>) {
+  constructor(
+    access: Pick<RegistryAccess, "connect"> & Partial<RegistryAccess>,
+    means: RegistryMeans = {},
+  ) {
     const logger: Logger = {
       ...silentLogger,
       error: (message, fields) =>
         void this.errors.push(`${message} (${Object.keys(fields ?? {}).join(", ")})`),
     };
-    this.server = registryServer(logger, {
-      needsLogin: false,
-      isWrongLogin: () => false,
-      ...access,
-    });
+    this.server = registryServer(
+      logger,
+      {
+        needsLogin: false,
+        isWrongLogin: () => false,
+        ...access,
+      },
+      means,
+    );
   }
 
   /** Sends `GET /subjects`, or any other method and path. */
@@ -87,6 +100,17 @@ function codeOf(answer: unknown): number {
   return (answer as { error_code?: number }).error_code ?? 200;
 }
 
+export interface RawRecord {
+  readonly key: string;
+  readonly value: string | null;
+}
+
+/** What a compaction leaves in the end: the last record of each key, unless that is a tombstone. */
+export function compacted(records: readonly RawRecord[]): RawRecord[] {
+  const last = new Map(records.map((one) => [one.key, one]));
+  return records.filter((one) => last.get(one.key) === one && one.value !== null);
+}
+
 type NodeOptions = NonNullable<Parameters<typeof SimulatedNode.forFile>[0]>;
 
 /** One simulated broker for the tests of a file. */
@@ -109,8 +133,8 @@ export class RegistryBroker {
   }
 
   /** Another registry of the cluster, which ends with the test. */
-  start(access: Partial<RegistryAccess> = {}): TestRegistry {
-    const registry = new TestRegistry({ connect: () => this.connect(), ...access });
+  start(access: Partial<RegistryAccess> = {}, means: RegistryMeans = {}): TestRegistry {
+    const registry = new TestRegistry({ connect: () => this.connect(), ...access }, means);
     this.#registries.push(registry);
     return registry;
   }
@@ -122,12 +146,40 @@ export class RegistryBroker {
         await work(this.start());
       } finally {
         for (const { server } of this.#registries.splice(0)) await server.close();
-        await this.#deleteTopic();
+        await this.deleteTopic();
       }
     });
   }
 
-  async #deleteTopic(): Promise<void> {
+  /** The keys and values of the topic as text. */
+  async records(
+    isolation: "read_committed" | "read_uncommitted" = "read_committed",
+  ): Promise<RawRecord[]> {
+    await using kafka = await this.connect();
+    const found: RawRecord[] = [];
+    for await (const { key, value } of kafka.consume(SCHEMAS_TOPIC, {
+      from: "earliest",
+      until: "end",
+      isolation,
+    })) {
+      found.push({ key: String(key), value: value?.toString() ?? null });
+    }
+    return found;
+  }
+
+  /** Makes the topic anew with these records, as another registry has written them. */
+  async replaceTopic(
+    records: readonly RawRecord[],
+    more: Omit<NewTopic, "name"> = {},
+  ): Promise<void> {
+    await this.deleteTopic();
+    await using kafka = await this.connect();
+    const config = { "cleanup.policy": "compact" };
+    await kafka.admin.createTopic({ name: SCHEMAS_TOPIC, partitions: 1, config, ...more });
+    await kafka.producer().sendAll(SCHEMAS_TOPIC, records);
+  }
+
+  async deleteTopic(): Promise<void> {
     if (this.node.broker.image.topic(SCHEMAS_TOPIC) === undefined) return;
     this.#admin ??= await this.connect();
     await this.#admin.admin.deleteTopic(SCHEMAS_TOPIC);

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { contractText, guidOf, metadataProperty } from "./schema-identity.ts";
+import { metadataProperty } from "./data-contract.ts";
+import { contractText, guidOf } from "./schema-identity.ts";
 
 const rule = {
   name: "n",
@@ -34,6 +35,13 @@ for (const [name, more, hashed] of [
     "\x01fGDPRPIIa1b2yz",
   ],
   ["a property that is no text", { metadata: { properties: { a: 1, b: null } } }, "\x01a1b"],
+  [
+    "encoding rules and the place where rules run",
+    {
+      ruleSet: { enableAt: "CLIENT", encodingRules: [{ name: "e" }], domainRules: [{ name: "d" }] },
+    },
+    "\x01dTRANSFORMWRITEREADeTRANSFORMWRITEREADCLIENT",
+  ],
   ["empty rules", { ruleSet: {} }, "\x01"],
   [
     "every field of a rule",
@@ -82,6 +90,24 @@ for (const [name, one, other, isSame] of [
     { ruleSet: { migrationRules: [rule] } },
     { ruleSet: { domainRules: [rule] } },
     false,
+  ],
+  [
+    "two encoding rules",
+    { ruleSet: { encodingRules: [rule] } },
+    { ruleSet: { encodingRules: [{ ...rule, params: {} }] } },
+    false,
+  ],
+  [
+    "rules with and without a field of the future",
+    { ruleSet: { domainRules: [{ ...rule, order: 1 }] } },
+    { ruleSet: { domainRules: [rule] } },
+    false,
+  ],
+  [
+    "a rule set with and without fields that are empty",
+    { ruleSet: { other: null, encodingRules: [] } },
+    { ruleSet: {} },
+    true,
   ],
   ["empty metadata and none", { metadata: {} }, {}, false],
 ] as const) {

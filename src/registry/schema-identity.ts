@@ -1,15 +1,44 @@
 import { createHash } from "node:crypto";
+import type { SchemaReference } from "../schemas/schema-format.ts";
+import {
+  isMissing,
+  listOf,
+  objectOf,
+  RULE_LISTS,
+  versionProperty,
+  withoutEmpty,
+  withVersionProperty,
+  type Contract,
+} from "./data-contract.ts";
 import type { StoredSchema } from "./registry-records.ts";
 
-/** What Confluent calls the data contract of a schema. */
-export type Contract = Pick<StoredSchema, "metadata" | "ruleSet">;
+/** The fields of a version that its id stands for. */
+export type SchemaContent = Contract &
+  Pick<StoredSchema, "schema" | "schemaType" | "references" | "md5">;
 
 const guids = new WeakMap<object, string>();
+const MD5_BYTES = 16;
 
 /** The GUID of a schema, which is the same in all registries: the MD5 hash of its text, references, metadata and rules. */
-export function guidOf(schema: Contract & Pick<StoredSchema, "schema" | "references">): string {
-  const known = guids.get(schema);
-  if (known !== undefined) return known;
+export function guidOf(schema: SchemaContent): string {
+  let guid = guids.get(schema);
+  if (guid === undefined) {
+    // Confluent's registry stores the hash where it stores the metadata in another form, such as encrypted.
+    const stored = Buffer.from(typeof schema.md5 === "string" ? schema.md5 : "", "base64");
+    guid = stored.length === MD5_BYTES ? guidText(stored) : hashedGuid(schema);
+    guids.set(schema, guid);
+  }
+  return guid;
+}
+
+/** The GUID that earlier builds gave the schema, if that is another: it left out two fields of rule sets. Records may name it. */
+export function formerGuidOf(schema: SchemaContent): string | undefined {
+  const { encodingRules, enableAt, ...others } = objectOf(schema.ruleSet);
+  if (listOf(encodingRules).length === 0 && isMissing(enableAt)) return undefined;
+  return hashedGuid({ ...schema, ruleSet: others });
+}
+
+function hashedGuid(schema: SchemaContent): string {
   const hash = createHash("md5").update(schema.schema);
   for (const { name, subject, version } of schema.references ?? []) {
     const number = Buffer.alloc(4);
@@ -17,28 +46,81 @@ export function guidOf(schema: Contract & Pick<StoredSchema, "schema" | "referen
     hash.update(name).update(subject).update(number);
   }
   for (const text of contractTexts(schema).flat()) hash.update(text);
-  const guid = hash.digest("hex").replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, "$1-$2-$3-$4-$5");
-  guids.set(schema, guid);
-  return guid;
+  return guidText(hash.digest());
 }
 
-/** The same text for the same metadata and rules. */
+function guidText(bytes: Buffer): string {
+  return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, "$1-$2-$3-$4-$5");
+}
+
+/** The same text for the same metadata and rules. Fields that the GUID does not know count too, so that none is dropped. */
 export function contractText(contract: Contract): string {
-  return JSON.stringify(contractTexts(contract));
+  const { metadata, ruleSet } = contract;
+  const rules = RULE_LISTS.flatMap((list) => listOf(objectOf(ruleSet)[list]));
+  return JSON.stringify([
+    isMissing(metadata),
+    contractTexts(contract),
+    otherFields(metadata, ["tags", "properties", "sensitive"]),
+    otherFields(ruleSet, [...RULE_LISTS, "enableAt"]),
+    rules.map((rule) => otherFields(rule, RULE_FIELDS)),
+  ]);
 }
 
-/** The value of `metadata.properties` with the name. */
-export function metadataProperty({ metadata }: Contract, name: string): unknown {
-  return objectOf(objectOf(metadata)["properties"])[name];
+/** Whether a request with this contract means the version. Only one of the two need name the number of the version. */
+export function hasContract(version: StoredSchema, asked: Contract): boolean {
+  const [own, named] = [versionProperty(version), versionProperty(asked)];
+  if ((own === undefined) === (named === undefined))
+    return contractText(version) === contractText(asked);
+  if (named !== undefined && named !== String(version.version)) return false;
+  const [one, other] = [version, asked].map((each) =>
+    contractText(withVersionProperty(each, undefined)),
+  );
+  return one === other;
+}
+
+/** Whether an id may stand for both. Equal GUIDs do not prove that: they leave out the format, and where a field ends. */
+export function isSameContent(one: SchemaContent, other: SchemaContent): boolean {
+  return (
+    one.schema === other.schema &&
+    (one.schemaType ?? "AVRO") === (other.schemaType ?? "AVRO") &&
+    sameReferences(one.references ?? [], other.references ?? []) &&
+    contractText(one) === contractText(other)
+  );
+}
+
+export function sameReferences(
+  some: readonly SchemaReference[],
+  others: readonly SchemaReference[],
+): boolean {
+  return (
+    some.length === others.length &&
+    some.every(({ name, subject, version }, at) => {
+      const other = others[at];
+      return name === other?.name && subject === other.subject && version === other.version;
+    })
+  );
 }
 
 /** A byte in the hash: before metadata, before rules, and after a disabled rule. */
 const MARK = "\u0001";
+const RULE_FIELDS = [
+  "name",
+  "doc",
+  "kind",
+  "mode",
+  "type",
+  "tags",
+  "params",
+  "expr",
+  "onSuccess",
+  "onFailure",
+  "disabled",
+];
 
 /** The texts in the order of the hash, a list for each field. */
 function contractTexts({ metadata, ruleSet }: Contract): string[][] {
   const { tags, properties, sensitive } = objectOf(metadata);
-  const { migrationRules, domainRules } = objectOf(ruleSet);
+  const rules = objectOf(ruleSet);
   return [
     ...(isMissing(metadata)
       ? []
@@ -47,9 +129,8 @@ function contractTexts({ metadata, ruleSet }: Contract): string[][] {
       ? []
       : [
           [MARK],
-          ...listOf(migrationRules).flatMap(ruleTexts),
-          [],
-          ...listOf(domainRules).flatMap(ruleTexts),
+          ...RULE_LISTS.flatMap((list) => [...listOf(rules[list]).flatMap(ruleTexts), []]),
+          valueTexts(rules["enableAt"]),
         ]),
   ];
 }
@@ -65,6 +146,11 @@ function ruleTexts(rule: unknown): string[][] {
   ];
 }
 
+function otherFields(value: unknown, known: readonly string[]): string[] {
+  const others = Object.entries(objectOf(value)).filter(([name]) => !known.includes(name));
+  return mapTexts(withoutEmpty(Object.fromEntries(others)));
+}
+
 function mapTexts(map: unknown): string[] {
   const entries = objectOf(map);
   return Object.keys(entries)
@@ -75,17 +161,9 @@ function mapTexts(map: unknown): string[] {
     });
 }
 
-const setTexts = (set: unknown): string[] => listOf(set).flatMap(valueTexts).sort();
+const setTexts = (set: unknown): string[] => [...new Set(listOf(set).flatMap(valueTexts))].sort();
 
 function valueTexts(value: unknown): string[] {
   if (isMissing(value)) return [];
   return [typeof value === "string" ? value : JSON.stringify(value)];
-}
-
-const isMissing = (value: unknown): boolean => value === undefined || value === null;
-
-const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
-
-function objectOf(value: unknown): Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null ? { ...value } : {};
 }

@@ -209,7 +209,7 @@ broker.test(
       await lookup({ metadata }),
       await lookup({ ruleSet }),
     ];
-    assert.deepEqual(found, [1, 2, 40403, 40403]);
+    assert.deepEqual(found, [1, 2, 2, 40403]);
   },
 );
 
@@ -379,11 +379,19 @@ broker.test(
   },
 );
 
-broker.test("a reference to version -1 takes the newest version", async (registry) => {
-  await registry.prepare(["PUT /config", { compatibility: "NONE" }]);
-  for (const schema of [A, B, ADDRESS]) await registry.register("address", schema);
-  assert.equal(await registry.register("person", PERSON, toAddress(-1)), 4);
-});
+broker.test(
+  "a reference to version -1 takes the version that is the newest then, and does not move",
+  async (registry) => {
+    await registry.prepare(["PUT /config", { compatibility: "NONE" }]);
+    for (const schema of [A, B, ADDRESS]) await registry.register("address", schema);
+    assert.equal(await registry.register("person", PERSON, toAddress(-1)), 4);
+    assert.equal(await registry.register("person", PERSON, toAddress(-1)), 4);
+    await registry.register("address", record("zip floor?", "Address"));
+    assert.deepEqual(await registry.ask("GET /schemas/ids/4"), { schema: PERSON, ...toAddress(3) });
+    assert.equal(await registry.code("DELETE /subjects/address/versions/3"), 42206);
+    assert.equal(await registry.register("person", PERSON, toAddress(-1)), 6);
+  },
+);
 
 broker.test("references that form a circle, or are too many, are refused", async (registry) => {
   await registry.register("address", ADDRESS);
@@ -398,7 +406,7 @@ broker.test("references that form a circle, or are too many, are refused", async
     subject: "address",
     version: 1,
   }));
-  assert.deepEqual(await attempt(many), endless("n1001"));
+  assert.match(JSON.stringify(await attempt(many)), /42201.*at most 1000 other schemas/);
 });
 
 for (const rest of ["", "/versions/1"]) {
@@ -412,13 +420,8 @@ for (const rest of ["", "/versions/1"]) {
       assert.deepEqual(await registry.ask(`DELETE /subjects/address${rest}`), used);
       await registry.prepare("DELETE /subjects/person", `DELETE /subjects/address${rest}`);
       assert.deepEqual(await registry.ask(`DELETE /subjects/address${rest}?permanent=true`), used);
-      assert.equal(await registry.register("other", PERSON, toAddress()), 2);
-      for (const line of [
-        "other",
-        "other?permanent=true",
-        "person?permanent=true",
-        `address${rest}?permanent=true`,
-      ]) {
+      assert.equal(await registry.register("other", PERSON, toAddress()), 42201);
+      for (const line of ["person?permanent=true", `address${rest}?permanent=true`]) {
         await registry.prepare(`DELETE /subjects/${line}`);
       }
     },
@@ -437,7 +440,7 @@ broker.test(
 );
 
 broker.test(
-  "the topic gets the records that Confluent's registry writes, and no others",
+  "the topic gets the records that Confluent's registry writes, and a mark of the ids of removed schemas",
   async (registry) => {
     await registry.register("s", A);
     await registry.prepare(
@@ -466,6 +469,7 @@ broker.test(
       [key("MODE", null), { mode: "READWRITE" }],
       [schemaKey("t"), { subject: "t", ...first }],
       [key("DELETE_SUBJECT", "s"), { subject: "s", version: 1 }],
+      [key("NOOP", "moldau-used-ids:."), { idMax: 1 }],
       [schemaKey("s"), null],
       [key("CONFIG", "s"), null],
       [key("DELETE_SUBJECT", "t"), { subject: "t", version: 1 }],

@@ -94,7 +94,7 @@ export class TestRegistryHost implements TestRegistry {
       login: { user, mechanism: "PLAIN", isEncrypted: false } as const,
     });
     this.#hosting = hostRegistry({
-      platform: { httpServer: this.#http },
+      platform: { httpServer: this.#http, clock: time },
       host: HOST,
       port: PORT,
       logger,

@@ -1,3 +1,4 @@
+import { metadataLogDirOf } from "../../config/config-checks.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { consoleAccess, type AccessSource } from "../../host/console/console-access.ts";
 import type { RegistryHost } from "../../host/registry-host.ts";
@@ -46,6 +47,7 @@ export async function startRegistry(
   try {
     return await hostRegistry({
       platform: source.platform,
+      data: { disk: source.platform.disk, directory: metadataLogDirOf(source.config) },
       logger,
       ...address,
       ...decision.access,

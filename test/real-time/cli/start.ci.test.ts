@@ -125,6 +125,12 @@ test("a broker serves a schema registry, and does not start if the registry's po
   await using broker = await startBroker([...args, "0"], { folder });
   const { schemaRegistry = "" } = broker.ready;
   assert.deepEqual(await (await fetch(`${schemaRegistry}/subjects`)).json(), []);
+  // A thread parses it, whose program is a file of its own in the bundle.
+  const registered = await fetch(`${schemaRegistry}/subjects/s/versions`, {
+    method: "POST",
+    body: '{"schema":"\\"int\\""}',
+  });
+  assert.deepEqual(await registered.json(), { id: 1 });
   const second = await moldau([...args, new URL(schemaRegistry).port]);
   assert.equal(second.code, 1);
   assert.match(

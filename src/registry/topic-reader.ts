@@ -1,0 +1,80 @@
+import type { Kafka } from "../client/kafka.ts";
+import { RegistryError } from "./registry-error.ts";
+import { decodeRecord, SCHEMAS_TOPIC, type RegistryRecord } from "./registry-records.ts";
+
+export const PARTITION = { topic: SCHEMAS_TOPIC, partition: 0 };
+const POLL_MS = 5;
+/** How long a read waits without progress. */
+const TIMEOUT_MS = 30_000;
+/** After so many bytes the broker that shares the event loop gets its turn. */
+const SLICE_BYTES = 256 * 1024;
+
+type Isolation = "read_committed" | "read_uncommitted";
+
+const open = (kafka: Kafka, isolation: Isolation) =>
+  kafka.consume(SCHEMAS_TOPIC, { from: "earliest", isolation });
+
+/** Passes each record of the topic to a function, once. Only one read may be in progress. */
+export class TopicReader {
+  readonly #kafka: Kafka;
+  readonly #isolation: Isolation;
+  readonly #apply: (record: RegistryRecord) => void;
+  #consumer: ReturnType<typeof open> | undefined;
+  #position = 0;
+
+  constructor(kafka: Kafka, isolation: Isolation, apply: (record: RegistryRecord) => void) {
+    this.#kafka = kafka;
+    this.#isolation = isolation;
+    this.#apply = apply;
+  }
+
+  /** All records before this offset were passed on. */
+  get position(): number {
+    return this.#position;
+  }
+
+  async readTo(end: number): Promise<void> {
+    const { clock } = this.#kafka.cluster.platform;
+    let untilMs = clock.monotonicMs() + TIMEOUT_MS;
+    while (this.#position < end) {
+      const before = this.#position;
+      try {
+        await this.#poll();
+      } catch (thrown) {
+        // A consumer that has failed stays so, also when the user gets the right that was missing.
+        await this.close();
+        throw thrown;
+      }
+      if (this.#position > before) untilMs = clock.monotonicMs() + TIMEOUT_MS;
+      if (clock.monotonicMs() > untilMs) {
+        throw new RegistryError(500, 50002, `The topic ${SCHEMAS_TOPIC} cannot be read to its end`);
+      }
+    }
+  }
+
+  async close(): Promise<void> {
+    const consumer = this.#consumer;
+    this.#consumer = undefined;
+    await consumer?.close().catch(() => undefined);
+  }
+
+  async #poll(): Promise<void> {
+    const { clock } = this.#kafka.cluster.platform;
+    const consumer = (this.#consumer ??= open(this.#kafka, this.#isolation));
+    await consumer.ready();
+    const records = await consumer.poll(POLL_MS);
+    const position = consumer.position(PARTITION) ?? 0;
+    let bytes = 0;
+    for (const { partition, offset, key, value } of records) {
+      if (partition === PARTITION.partition && offset < this.#position) continue;
+      const record = decodeRecord(key, value);
+      if (record !== undefined) this.#apply(record);
+      bytes += value?.length ?? 0;
+      if (bytes < SLICE_BYTES) continue;
+      bytes = 0;
+      await new Promise<void>((resolve) => clock.defer(resolve));
+    }
+    this.#position = Math.max(this.#position, position);
+    if (records.length > 1) await new Promise<void>((resolve) => clock.defer(resolve));
+  }
+}
