@@ -54,8 +54,16 @@ export function describeQuorum(raft: Raft, clock: Clock): QuorumDescription {
     lastCaughtUpTimestampMs: nowMs,
   };
   const leads = state.kind === "leader";
+  // A node that has fetched with another directory since has left this one behind.
+  const lastFetches = new Map<number, number>();
+  for (const { key, lastFetchMs = -Infinity } of leads ? state.progress.values() : []) {
+    lastFetches.set(key.id, Math.max(lastFetchMs, lastFetches.get(key.id) ?? -Infinity));
+  }
   const isObserver = ({ key, lastFetchMs = -Infinity }: Progress): boolean =>
-    !voters.isVoter(key) && key.id >= 0 && lastFetchMs >= monotonicMs - OBSERVER_SILENCE_MS_MAX;
+    !voters.isVoter(key) &&
+    key.id >= 0 &&
+    lastFetchMs === lastFetches.get(key.id) &&
+    lastFetchMs >= monotonicMs - OBSERVER_SILENCE_MS_MAX;
   return {
     leaderId: raft.leaderId ?? -1,
     leaderEpoch: raft.epoch,

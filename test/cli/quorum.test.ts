@@ -62,6 +62,7 @@ test("a voter with a new disk is reported, and one command makes it vote again",
   const results = async () => (await machines.lines("quorum add 3@three:9093"))[0]?.["result"];
   assert.deepEqual([await results(), await results()], ["done", "unchanged"]);
   await machines.ok("cluster health --wait 1m");
+  assert.deepEqual(await rolesOf(machines), ["1 voter", "2 voter", "3 voter"]);
   // The new disk is part of the majority now.
   machines.kill(2);
   await machines.ok("topic create after --replicas 1");
