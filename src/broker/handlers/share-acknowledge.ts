@@ -6,7 +6,7 @@ import {
   type ShareAcknowledgeResponseInput,
 } from "../../protocol/messages/share-acknowledge.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { leaderOf } from "../share/share-leader.ts";
+import { leaderEndpoints, leaderOf } from "../share/share-leader.ts";
 import { acknowledgePartition, checkShareMember } from "../share/share-requests.ts";
 import { FINAL_EPOCH, INITIAL_EPOCH } from "../share/share-sessions.ts";
 import { route, type Uses } from "./route.ts";
@@ -45,7 +45,8 @@ async function handle(
   );
   if (shareSessionEpoch === FINAL_EPOCH) await shareGroups.endSession(session);
   const acquisitionLockTimeoutMs = shareGroups.settings(member.groupId).lockMs;
-  return { errorCode: ErrorCode.NONE, acquisitionLockTimeoutMs, responses, nodeEndpoints: [] };
+  const nodeEndpoints = leaderEndpoints(broker, context.listenerName, responses);
+  return { errorCode: ErrorCode.NONE, acquisitionLockTimeoutMs, responses, nodeEndpoints };
 }
 
 export const shareAcknowledge = route(shareAcknowledgeRequest, shareAcknowledgeResponse, handle);

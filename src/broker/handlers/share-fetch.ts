@@ -8,7 +8,7 @@ import {
 import type { ElementOf } from "../../protocol/schema.ts";
 import { PendingFetch, type FetchSource } from "../fetch/wait.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { leaderOf } from "../share/share-leader.ts";
+import { leaderEndpoints, leaderOf } from "../share/share-leader.ts";
 import { SharePartition, type AcquiredRecords } from "../share/share-partition.ts";
 import {
   acknowledgePartition,
@@ -47,26 +47,51 @@ async function handle(
 ): Promise<ShareFetchResponseInput> {
   const member = checkShareMember(request, context, broker);
   if (typeof member === "number") return refuse(member);
+  const { maxBytes, minBytes, maxRecords, maxWaitMs } = request;
+  if (request.isRenewAck && [maxBytes, minBytes, maxRecords, maxWaitMs].some((one) => one !== 0)) {
+    return refuse(ErrorCode.INVALID_REQUEST);
+  }
   const session = openSession(request, member, broker);
   if (typeof session === "number") return refuse(session);
   const answers = new Answers();
-  await acknowledge(request, member, broker, answers);
+  const acknowledged = acknowledge(request, member, broker, answers);
   if (request.shareSessionEpoch === FINAL_EPOCH) {
+    await acknowledged;
     await broker.shareGroups.endSession(session);
-    return respond(broker, member, answers);
+    return respond(broker, context, member, answers);
   }
+  // Before any wait, during which the connection may close.
   endWithConnection(session, context, broker);
-  // Without a limit above 0 there is nothing to wait for.
-  const wantsRecords = request.maxRecords > 0 && request.maxBytes > 0;
-  if (request.isRenewAck || !wantsRecords) return respond(broker, member, answers);
-  const untilMs = broker.clock.monotonicMs() + Math.min(request.maxWaitMs, WAIT_MS_MAX);
+  const wantsRecords = maxRecords > 0 && maxBytes > 0;
+  if (wantsRecords && minBytes <= 1 && hasAcknowledgements(request)) {
+    // Records that the member releases are not free before that is stored, so it gets others. If it got the same ones
+    // each time, one member that cannot process them would use up their deliveries, and they would be given up.
+    await Promise.all([acknowledged, fetchAll(request, session, member, broker, answers)]);
+    // Members that have been waiting come first.
+    if (!answers.hasRecords) await new Promise<void>((resolve) => broker.clock.defer(resolve));
+  } else await acknowledged;
+  if (!wantsRecords || answers.hasRecords) return respond(broker, context, member, answers);
+  const untilMs = broker.clock.monotonicMs() + Math.min(maxWaitMs, WAIT_MS_MAX);
+  const wait = { untilMs, bytes: Math.min(minBytes, maxBytes) };
+  if (wait.bytes > 1 && !(await untilAvailable(session, member, wait, context, broker))) {
+    return respond(broker, context, member, answers);
+  }
   for (;;) {
     const shared = await fetchAll(request, session, member, broker, answers);
     const isOver = broker.clock.monotonicMs() >= untilMs;
     if (answers.size > 0 || isOver || !broker.shareGroups.sessions.isOpen(session)) break;
-    if (!(await grown(shared, untilMs, context, broker))) break;
+    // Records may have come to one partition while the state of another was read.
+    if (shared.some(({ hasRecords }) => hasRecords)) {
+      await new Promise<void>((resolve) => broker.clock.defer(resolve));
+    } else if (!(await grown(shared, { untilMs, bytes: 1 }, context, broker))) break;
   }
-  return respond(broker, member, answers);
+  return respond(broker, context, member, answers);
+}
+
+function hasAcknowledgements({ topics }: ShareFetchRequest): boolean {
+  return topics.some(({ partitions }) =>
+    partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
+  );
 }
 
 function openSession(
@@ -76,10 +101,7 @@ function openSession(
 ): ShareSession | ErrorCode {
   const { shareSessionEpoch: epoch, topics, forgottenTopicsData } = request;
   const { sessions } = shareGroups;
-  const hasAcks = topics.some(({ partitions }) =>
-    partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
-  );
-  if (epoch === INITIAL_EPOCH && hasAcks) return ErrorCode.INVALID_REQUEST;
+  if (epoch === INITIAL_EPOCH && hasAcknowledgements(request)) return ErrorCode.INVALID_REQUEST;
   const session =
     epoch === INITIAL_EPOCH
       ? sessions.open(groupId, memberId, config.get("group.share.max.share.sessions"))
@@ -111,7 +133,10 @@ async function acknowledge(
       const batches = acknowledgementBatches;
       const done = acknowledgePartition(broker, member, where, batches, request.isRenewAck);
       running.push(
-        done.then((acknowledgeErrorCode) => answers.put(where, { acknowledgeErrorCode })),
+        done.then((acknowledgeErrorCode) => {
+          const currentLeader = leaderOf(broker, where, acknowledgeErrorCode);
+          answers.put(where, { acknowledgeErrorCode, currentLeader });
+        }),
       );
     }
   }
@@ -155,6 +180,7 @@ async function fetchAll(
       answers.put(where, { errorCode: acquired.errorCode });
     if (acquired.ranges.length === 0) continue;
     answers.put(where, recordsOf(acquired));
+    answers.hasRecords = true;
     bytesLeft -= acquired.records.length;
     for (const { firstOffset, lastOffset } of acquired.ranges) {
       recordsLeft -= lastOffset - firstOffset + 1;
@@ -174,23 +200,47 @@ function inTurn(session: ShareSession): [string, SessionPartition][] {
   return [...partitions.slice(first), ...partitions.slice(0, first)];
 }
 
-/** Waits until there may be records, or until the time is over. Resolves with false when the client is gone. */
+/** How many bytes a fetch waits for, and how long. */
+interface Wait {
+  readonly bytes: number;
+  readonly untilMs: number;
+}
+
+/** Waits for `MinBytes`, or until a partition has an error. Resolves with false when the client is gone. */
+async function untilAvailable(
+  session: ShareSession,
+  { mayRead }: ShareMember,
+  { bytes, untilMs }: Wait,
+  context: RequestContext,
+  broker: Parts,
+): Promise<boolean> {
+  const { clock, shareGroups } = broker;
+  while (clock.monotonicMs() < untilMs && shareGroups.sessions.isOpen(session)) {
+    const shared: SharePartition[] = [];
+    for (const [, where] of inTurn(session)) {
+      const found = mayRead(where.topicId) && (await shareGroups.find(session.groupId, where));
+      if (!(found instanceof SharePartition)) return true;
+      shared.push(found);
+    }
+    const missing = shared.reduce((left, { availableBytes }) => left - availableBytes, bytes);
+    if (missing <= 0) break;
+    if (!(await grown(shared, { bytes: missing, untilMs }, context, broker))) return false;
+  }
+  return true;
+}
+
+/** Waits until there may be more records, or until the time is over. Resolves with false when the client is gone. */
 function grown(
   shared: readonly SharePartition[],
-  untilMs: number,
+  { bytes, untilMs }: Wait,
   context: RequestContext,
   { clock, readyFetches }: Parts,
 ): Promise<boolean> {
   return new Promise((resolve) => {
-    // They may have come to one partition while the state of another was read.
-    if (shared.some(({ hasRecords }) => hasRecords)) {
-      clock.defer(() => resolve(true));
-      return;
-    }
     const waiting = new PendingFetch({
       partitions: shared.flatMap((one): FetchSource[] => [one, one.partition]),
       queue: readyFetches,
-      bytesMissing: 1,
+      bytesMissing: bytes,
       finish: () => resolve(true),
     });
     context.onClosed = () => {
@@ -205,6 +255,8 @@ function grown(
 /** The answers for partitions that have something to say. */
 class Answers {
   readonly #topics = new Map<string, Map<number, PartitionAnswer>>();
+
+  hasRecords = false;
 
   get size(): number {
     return this.#topics.size;
@@ -236,15 +288,17 @@ class Answers {
 }
 
 function respond(
-  { shareGroups }: Parts,
+  broker: Parts,
+  { listenerName }: RequestContext,
   { groupId }: ShareMember,
   answers: Answers,
 ): ShareFetchResponseInput {
+  const responses = answers.toResponses();
   return {
     errorCode: ErrorCode.NONE,
-    acquisitionLockTimeoutMs: shareGroups.settings(groupId).lockMs,
-    responses: answers.toResponses(),
-    nodeEndpoints: [],
+    acquisitionLockTimeoutMs: broker.shareGroups.settings(groupId).lockMs,
+    responses,
+    nodeEndpoints: leaderEndpoints(broker, listenerName, responses),
   };
 }
 

@@ -202,14 +202,38 @@ for (const [name, fence] of [
   });
 }
 
-node.test("a partition stays when its coordinator is away for one write", async (t) => {
+for (const [refusal, error, stays] of [
+  ["COORDINATOR_NOT_AVAILABLE", "COORDINATOR_NOT_AVAILABLE", true],
+  ["NOT_COORDINATOR", "COORDINATOR_NOT_AVAILABLE", true],
+  ["COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE", true],
+  ["INVALID_REQUEST", "UNKNOWN_SERVER_ERROR", true],
+  ["FENCED_LEADER_EPOCH", "NOT_LEADER_OR_FOLLOWER", false],
+  ["FENCED_STATE_EPOCH", "NOT_LEADER_OR_FOLLOWER", false],
+  ["GROUP_ID_NOT_FOUND", "GROUP_ID_NOT_FOUND", false],
+  ["UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_OR_PARTITION", false],
+] as const) {
+  const outcome = stays ? "stays" : "is read again";
+  node.test(
+    `a write refused with ${refusal} gives ${error}, and the partition ${outcome}`,
+    async (t) => {
+      const key = await newKey();
+      const shared = await sharedOf(node, key);
+      acquire(shared);
+      const refused = () => Promise.resolve(ErrorCode[refusal]);
+      t.mock.method(node.broker.shareState, "write", refused, { times: 1 });
+      assert.equal(await acknowledge(shared, "0-2 accept"), error);
+      assert.equal((await sharedOf(node, key)) === shared, stays);
+    },
+  );
+}
+
+node.test("a broker that stops leading while it reads the state hands out no records", async () => {
   const key = await newKey();
-  const shared = await sharedOf(node, key);
-  acquire(shared);
-  const away = () => Promise.resolve(ErrorCode.COORDINATOR_NOT_AVAILABLE);
-  t.mock.method(node.broker.shareState, "write", away, { times: 1 });
-  assert.equal(await acknowledge(shared, "0-2 accept"), "COORDINATOR_NOT_AVAILABLE");
-  assert.equal(await sharedOf(node, key), shared);
+  const loading = errorOf(key);
+  const topic = node.broker.metadata.topicName(key.topicId)!;
+  const partition = node.broker.replicas.partitionOf(topic, 0)!;
+  partition.update({ ...partition.state, leader: 2, leaderEpoch: 1 });
+  assert.equal(await loading, "NOT_LEADER_OR_FOLLOWER");
 });
 
 for (const [name, change, isOver] of [

@@ -104,9 +104,7 @@ export class ShareGroups {
       if (known instanceof Promise) continue;
       const { partition, leaderEpoch } = known;
       const isCurrent =
-        image.topicById(partition.topicId) !== undefined &&
-        partition.isLeader &&
-        partition.leaderEpoch === leaderEpoch;
+        image.topicById(partition.topicId) !== undefined && this.#leads(partition, leaderEpoch);
       if (isCurrent) continue;
       known.close();
       this.#partitions.delete(key);
@@ -136,6 +134,11 @@ export class ShareGroups {
     this.#partitions.clear();
   }
 
+  #leads(partition: Partition, leaderEpoch: number): boolean {
+    const present = this.#options.replicas.partitionOf(partition.topic, partition.partition);
+    return present === partition && partition.isLeader && partition.leaderEpoch === leaderEpoch;
+  }
+
   #overrides(groupId: string): GroupOverrides {
     return this.#options.metadata.image.configsOf(ConfigResourceType.GROUP, groupId);
   }
@@ -145,9 +148,14 @@ export class ShareGroups {
     const { leaderEpoch } = partition;
     const key = { groupId, topicId: partition.topicId, partition: partition.partition };
     const read = await state.read(key, leaderEpoch);
-    if (read.errorCode !== ErrorCode.NONE) return loadError(read.errorCode);
+    // The group has not begun to read the partition.
+    if (read.errorCode === ErrorCode.INVALID_REQUEST) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (read.errorCode !== ErrorCode.NONE) return leaderErrorOf(read.errorCode);
     const startOffset =
       read.startOffset >= 0 ? read.startOffset : await this.#firstOffset(groupId, partition);
+    if (startOffset === undefined) return ErrorCode.KAFKA_STORAGE_ERROR;
+    // Another broker may have become the leader meanwhile, and would hand out the same records.
+    if (!this.#leads(partition, leaderEpoch)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     // The state may name offsets that this log does not have, as after an unclean election.
     const batches = batchesWithin(read.batches, startOffset, partition.log.logEndOffset);
     const records = new ShareRecords(startOffset, batches, () =>
@@ -162,11 +170,8 @@ export class ShareGroups {
       settings: () => this.settings(groupId),
       writeDeadLetters: (letters) => this.#deadLetters.write(groupId, partition, letters),
       store: async (change) => {
-        const error = await state.write(key, change);
-        const isFenced =
-          error === ErrorCode.FENCED_LEADER_EPOCH || error === ErrorCode.FENCED_STATE_EPOCH;
-        // Another leader has the partition, or its offsets were changed: the state is read again.
-        if (isFenced)
+        const error = leaderErrorOf(await state.write(key, change));
+        if (outdating.has(error))
           this.#drop(groupPrefix(groupId) + partitionKey(key.topicId, key.partition), loaded);
         return error;
       },
@@ -174,15 +179,15 @@ export class ShareGroups {
     return loaded;
   }
 
-  /** Where a group begins that has never read the partition: `share.auto.offset.reset`. */
-  async #firstOffset(groupId: string, partition: Partition): Promise<number> {
+  /** Where a group begins that has never read the partition: `share.auto.offset.reset`. `undefined` if the log cannot be read. */
+  async #firstOffset(groupId: string, partition: Partition): Promise<number | undefined> {
     const { clock, config } = this.#options;
     const reset = groupValue(config, this.#overrides(groupId), "share.auto.offset.reset");
     if (reset === "earliest") return partition.log.logStartOffset;
     const agoMs = durationMs(reset);
     if (agoMs === undefined) return partition.highWatermark;
-    const { found } = await partition.log.offsetForTimestamp(clock.nowMs() - agoMs);
-    return found?.offset ?? partition.highWatermark;
+    const { errorCode, found } = await partition.log.offsetForTimestamp(clock.nowMs() - agoMs);
+    return errorCode === ErrorCode.NONE ? (found?.offset ?? partition.highWatermark) : undefined;
   }
 }
 
@@ -191,19 +196,31 @@ function groupPrefix(groupId: string): string {
   return `${groupId.length}/${groupId}`;
 }
 
-/** The errors of coordinators in the words of a leader. */
-function loadError(error: ErrorCode): ErrorCode {
+/** The error for a member after an answer of the share coordinator. */
+function leaderErrorOf(error: ErrorCode): ErrorCode {
   switch (error) {
+    case ErrorCode.NONE:
+    case ErrorCode.GROUP_ID_NOT_FOUND:
+    case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+      return error;
     case ErrorCode.FENCED_LEADER_EPOCH:
     case ErrorCode.FENCED_STATE_EPOCH:
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    case ErrorCode.INVALID_REQUEST:
-      // The group has not begun to read the partition.
-      return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-    default:
+    case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
+    case ErrorCode.COORDINATOR_NOT_AVAILABLE:
+    case ErrorCode.NOT_COORDINATOR:
       return ErrorCode.COORDINATOR_NOT_AVAILABLE;
+    default:
+      return ErrorCode.UNKNOWN_SERVER_ERROR;
   }
 }
+
+/** After these the state is read again: another leader has the partition, or its offsets were changed or deleted. */
+const outdating: ReadonlySet<ErrorCode> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.GROUP_ID_NOT_FOUND,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+]);
 
 const PART_MS: Readonly<Record<string, number>> = {
   D: 86_400_000,

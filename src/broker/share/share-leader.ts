@@ -1,5 +1,6 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Uses } from "../handlers/route.ts";
+import type { NodeEndpoint } from "../metadata/metadata-view.ts";
 import type { SessionPartition } from "./share-sessions.ts";
 
 /** The leader that a refusal names; none with other errors. */
@@ -13,4 +14,23 @@ export function leaderOf(
       ? metadata.image.topicById(topicId)?.partitions[partition]
       : undefined;
   return { leaderId: known?.leader ?? -1, leaderEpoch: known?.leaderEpoch ?? -1 };
+}
+
+interface WithLeader {
+  readonly currentLeader?: { readonly leaderId?: number | undefined } | undefined;
+}
+
+/** The addresses of the leaders that the answers name, so that the member need not ask for them. */
+export function leaderEndpoints(
+  { metadata }: Uses<"metadata">,
+  listenerName: string,
+  topics: readonly { readonly partitions?: readonly WithLeader[] | undefined }[],
+): NodeEndpoint[] {
+  const leaders = new Set<number>();
+  for (const { partitions = [] } of topics) {
+    for (const { currentLeader } of partitions) leaders.add(currentLeader?.leaderId ?? -1);
+  }
+  leaders.delete(-1);
+  if (leaders.size === 0) return [];
+  return metadata.endpoints(listenerName).filter(({ nodeId }) => leaders.has(nodeId));
 }

@@ -97,8 +97,12 @@ export class SharePartition {
     this.leaderEpoch = options.leaderEpoch;
     this.#options = options;
     this.#records = options.records;
-    // The leader before has given them up.
-    const archiving = this.#records.archiving();
+    this.#resumeDeadLetters();
+  }
+
+  /** Goes on with the records that the leader before has given up. */
+  #resumeDeadLetters(): void {
+    const archiving = this.#records.takeArchiving();
     if (archiving.length > 0) void this.#writeDeadLetters(archiving);
   }
 
@@ -114,6 +118,13 @@ export class SharePartition {
   /** Whether a member could get records now. */
   get hasRecords(): boolean {
     return this.#available() !== undefined;
+  }
+
+  /** The size of the log from the first record on that a member could get now. */
+  get availableBytes(): number {
+    const available = this.#available();
+    if (available === undefined) return 0;
+    return this.partition.log.bytesBetween(available.fromOffset, available.upToOffset);
   }
 
   /** The range of the log in which the next records are; `undefined` if there are none, or too many are locked. */
@@ -138,7 +149,8 @@ export class SharePartition {
     const { log } = this.partition;
     const { lockMs, locksMax, isCommittedOnly } = this.#options.settings();
     const available = this.#available();
-    if (available === undefined) return NOTHING;
+    // A closed one could not end its locks, and its successor would not know them.
+    if (available === undefined || this.#isClosed) return NOTHING;
     const { fromOffset, upToOffset } = available;
     const { maxBytes, memberId, maxRecords, isStrict } = wanted;
     const read = log.read(fromOffset, { maxBytes, upToOffset, minOneBatch: true });
@@ -171,6 +183,7 @@ export class SharePartition {
       }
       if (togetherMax !== undefined) break;
     }
+    this.#resumeDeadLetters();
     if (count === 0) {
       // Only records that no member gets: what is behind them may be for this one.
       return this.#records.nextOffset() > fromOffset ? this.acquire(wanted) : NOTHING;

@@ -134,7 +134,7 @@ for (const [limit, stored, together] of [
 test("the start of a loaded state moves past the records that are done", () => {
   const stored = batchesOf("0-1 acknowledged, 2-2 archived, 3-3 archiving, 4-4 archived");
   const records = new ShareRecords(0, stored, () => 5);
-  assert.deepEqual([records.startOffset, records.endOffset, records.archiving()], [3, 5, [3]]);
+  assert.deepEqual([records.startOffset, records.endOffset, records.takeArchiving()], [3, 5, [3]]);
 });
 
 test("the start moves past records that are done behind the new start of the log, and never back", () => {
@@ -171,4 +171,34 @@ test("records that are archived behind a gap keep their offsets", () => {
   records.acquire(0, 0, lock, Infinity);
   records.archive(3, 4);
   assert.deepEqual([records.endOffset, records.describe([]).deliveryCompleteCount], [5, 4]);
+});
+
+const FAR = 1_000_000_000_000;
+
+test("a stored range of any length that is done takes no memory, and is skipped", () => {
+  const done = { firstOffset: 1, lastOffset: FAR, deliveryState: ARCHIVED, deliveryCount: 1 };
+  const again = { ...done, firstOffset: FAR + 1, lastOffset: FAR + 1, deliveryState: AVAILABLE };
+  const records = new ShareRecords(0, [done, again], () => 5);
+  assert.equal(records.describe([]).deliveryCompleteCount, FAR);
+  records.acquire(0, 0, lock, Infinity);
+  const accepted = [{ offset: 0, state: ACKNOWLEDGED }];
+  records.begin(accepted);
+  records.end(accepted, true);
+  assert.equal(records.nextOffset(), FAR + 1);
+  assert.deepEqual(records.acquire(FAR, FAR + 1, lock, Infinity), [
+    { firstOffset: FAR + 1, lastOffset: FAR + 1, deliveryCount: 2 },
+  ]);
+});
+
+test("stored states behind a gap of any length count when the window reaches them", () => {
+  const stored = [ACKNOWLEDGED, DeliveryState.ARCHIVING].map((deliveryState, index) => {
+    return { firstOffset: FAR + index, lastOffset: FAR + index, deliveryState, deliveryCount: 1 };
+  });
+  const records = new ShareRecords(0, stored, () => 5);
+  assert.deepEqual([records.nextOffset(), records.takeArchiving()], [0, []]);
+  assert.equal(records.skipGap(FAR, 20_000), true);
+  assert.deepEqual(records.acquire(FAR, FAR + 2, lock, Infinity), [
+    { firstOffset: FAR + 2, lastOffset: FAR + 2, deliveryCount: 1 },
+  ]);
+  assert.deepEqual([records.takeArchiving(), records.takeArchiving()], [[FAR + 1], []]);
 });

@@ -40,7 +40,10 @@ export interface StateChange {
   readonly state: DeliveryState;
 }
 
-function isFinal({ state }: ShareRecord): boolean {
+/** A stored state may span any number of offsets, such as a gap of compaction. This many get memory when it is loaded. */
+const LOADED_AT_ONCE_MAX = 20_000;
+
+function isDone(state: number): boolean {
   return state === DeliveryState.ACKNOWLEDGED || state === DeliveryState.ARCHIVED;
 }
 
@@ -49,23 +52,22 @@ export class ShareRecords {
   #startOffset: number;
   /** By offset minus start. */
   #records: ShareRecord[] = [];
+  /** The stored states of offsets that the window has not reached yet, the last ones first. */
+  readonly #stored: StateBatch[];
+  /** See {@link takeArchiving}. */
+  readonly #archiving: number[] = [];
   readonly #deliveryCountMax: () => number;
 
+  /** `batches` are in the order of their offsets, and do not overlap. */
   constructor(startOffset: number, batches: readonly StateBatch[], deliveryCountMax: () => number) {
     this.#startOffset = startOffset;
     this.#deliveryCountMax = deliveryCountMax;
-    for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
-      // Records that were delivered and never acknowledged are not stored.
-      this.#fillTo(firstOffset, DeliveryState.AVAILABLE);
-      const isGivenUp =
-        deliveryState === DeliveryState.ARCHIVING || deliveryState === DeliveryState.ARCHIVED;
-      const isDone = isGivenUp || deliveryState === DeliveryState.ACKNOWLEDGED;
-      const state = isDone ? deliveryState : DeliveryState.AVAILABLE;
-      for (let offset = firstOffset; offset <= lastOffset; offset++) {
-        this.#records.push({ state, deliveryCount, lock: undefined, isChanging: false });
-      }
-    }
+    this.#stored = batches.toReversed();
     this.#moveStart();
+    const storedEnd = (batches.at(-1)?.lastOffset ?? -1) + 1;
+    const loadedEnd = Math.min(storedEnd, this.#startOffset + LOADED_AT_ONCE_MAX);
+    // Records that were delivered and never acknowledged are not stored.
+    while (this.endOffset < loadedEnd) this.#extend(DeliveryState.AVAILABLE);
   }
 
   get startOffset(): number {
@@ -106,11 +108,8 @@ export class ShareRecords {
     let left = countMax;
     const from = Math.max(firstOffset, this.#startOffset);
     for (let offset = from; offset <= lastOffset && left > 0; offset++) {
-      let record = this.#records[offset - this.#startOffset];
-      if (record === undefined) {
-        record = { state: 0, deliveryCount: 0, lock: undefined, isChanging: false };
-        this.#records.push(record);
-      }
+      const record =
+        this.#records[offset - this.#startOffset] ?? this.#extend(DeliveryState.AVAILABLE);
       if (!isFree(record)) continue;
       record.state = DeliveryState.ACQUIRED;
       record.deliveryCount++;
@@ -154,12 +153,8 @@ export class ShareRecords {
     this.#skipTo(firstOffset);
     for (let offset = Math.max(firstOffset, this.#startOffset); offset <= lastOffset; offset++) {
       const record = this.#records[offset - this.#startOffset];
-      if (record === undefined) {
-        const state = DeliveryState.ARCHIVED;
-        this.#records.push({ state, deliveryCount: 0, lock: undefined, isChanging: false });
-      } else if (isFree(record)) {
-        record.state = DeliveryState.ARCHIVED;
-      }
+      if (record === undefined) this.#extend(DeliveryState.ARCHIVED);
+      else if (isFree(record)) record.state = DeliveryState.ARCHIVED;
     }
     this.#moveStart();
   }
@@ -212,11 +207,9 @@ export class ShareRecords {
     return this.#records[offset - this.#startOffset]?.deliveryCount ?? 0;
   }
 
-  /** The offsets of records that are not in the dead letter queue yet. */
-  archiving(): number[] {
-    return this.#records.flatMap(({ state }, index) =>
-      state === DeliveryState.ARCHIVING ? [this.#startOffset + index] : [],
-    );
+  /** The offsets of records that an earlier leader gave up, and that are not in the dead letter queue yet. Each comes once. */
+  takeArchiving(): number[] {
+    return this.#archiving.splice(0).filter((offset) => offset >= this.#startOffset);
   }
 
   /** Reserves records whose changes will be stored. */
@@ -238,9 +231,13 @@ export class ShareRecords {
     for (const [index, record] of this.#records.entries()) {
       const offset = this.#startOffset + index;
       const state = changed.get(offset) ?? record.state;
-      const isDone = state === DeliveryState.ACKNOWLEDGED || state === DeliveryState.ARCHIVED;
-      if (isDone && startOffset === offset) startOffset++;
-      else if (isDone) deliveryCompleteCount++;
+      if (!isDone(state)) continue;
+      if (startOffset === offset) startOffset++;
+      else deliveryCompleteCount++;
+    }
+    for (const { firstOffset, lastOffset, deliveryState } of this.#stored) {
+      if (!isDone(deliveryState)) continue;
+      deliveryCompleteCount += Math.max(0, lastOffset + 1 - Math.max(firstOffset, this.endOffset));
     }
     const single = [...changed].map(([offset, deliveryState]) => ({
       firstOffset: offset,
@@ -266,21 +263,41 @@ export class ShareRecords {
 
   /** The log has no records before `offset`: those that it never had count as done. */
   #skipTo(offset: number): void {
-    this.#fillTo(offset, DeliveryState.ARCHIVED);
+    while (this.endOffset < offset) this.#extend(DeliveryState.ARCHIVED);
   }
 
-  #fillTo(offset: number, state: DeliveryState): void {
-    while (this.endOffset < offset) {
-      this.#records.push({ state, deliveryCount: 0, lock: undefined, isChanging: false });
-    }
+  /** Adds the next offset to the window. It has the given state, unless the stored one says that it is over. */
+  #extend(otherwise: DeliveryState): ShareRecord {
+    const offset = this.endOffset;
+    const { deliveryState, deliveryCount = 0 } = this.#storedAt(offset) ?? {};
+    const isOver =
+      deliveryState === DeliveryState.ACKNOWLEDGED ||
+      deliveryState === DeliveryState.ARCHIVING ||
+      deliveryState === DeliveryState.ARCHIVED;
+    const state = isOver ? deliveryState : otherwise;
+    if (state === DeliveryState.ARCHIVING) this.#archiving.push(offset);
+    const record: ShareRecord = { state, deliveryCount, lock: undefined, isChanging: false };
+    this.#records.push(record);
+    return record;
+  }
+
+  /** Forgets the stored states before the offset. */
+  #storedAt(offset: number): StateBatch | undefined {
+    while ((this.#stored.at(-1)?.lastOffset ?? offset) < offset) this.#stored.pop();
+    const batch = this.#stored.at(-1);
+    return batch !== undefined && batch.firstOffset <= offset ? batch : undefined;
   }
 
   #moveStart(): void {
     let done = 0;
-    while (done < this.#records.length && isFinal(this.#records[done]!)) done++;
-    if (done === 0) return;
-    this.#records.splice(0, done);
+    while (done < this.#records.length && isDone(this.#records[done]!.state)) done++;
+    if (done > 0) this.#records.splice(0, done);
     this.#startOffset += done;
+    while (this.#records.length === 0) {
+      const stored = this.#storedAt(this.#startOffset);
+      if (stored === undefined || !isDone(stored.deliveryState)) return;
+      this.#startOffset = stored.lastOffset + 1;
+    }
   }
 }
 

@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { errorName } from "../../protocol/error-code.ts";
+import {
+  shareFetchRequest,
+  shareFetchResponse,
+  type ShareFetchRequestInput,
+} from "../../protocol/messages/share-fetch.ts";
+import { pause } from "../../simulator/eventually.fixture.ts";
+import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
+import { batchOf } from "../../storage/storage.fixture.ts";
+import { createJobs, initialize, ONE_STATE_PARTITION } from "../share/share-node.fixture.ts";
+import { AcknowledgeType } from "../share/share-partition.ts";
+
+const node: SimulatedNode = SimulatedNode.forFile({ set: [ONE_STATE_PARTITION] });
+
+/** A member of a new group, whose topic of the same name has three batches of one record. */
+async function memberOf(groupId: string) {
+  const topicId = await createJobs(node, groupId);
+  await initialize(node, { groupId, topicId, partition: 0 });
+  let shareSessionEpoch = 0;
+  /** Releases a record, and returns the first offsets of the ranges that it gets, or the error. */
+  return async (request: ShareFetchRequestInput, released?: number): Promise<string> => {
+    const acknowledgeTypes = [AcknowledgeType.RELEASE];
+    const acknowledgementBatches =
+      released === undefined
+        ? []
+        : [{ firstOffset: released, lastOffset: released, acknowledgeTypes }];
+    const { errorCode, responses } = await node.send(shareFetchRequest, shareFetchResponse, 2, {
+      groupId,
+      memberId: "member",
+      shareSessionEpoch: shareSessionEpoch++,
+      maxBytes: 1_000_000,
+      maxRecords: 1,
+      topics: [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }],
+      ...request,
+    });
+    const ranges = responses[0]?.partitions[0]?.acquiredRecords;
+    return ranges?.map(({ firstOffset }) => firstOffset).join() ?? errorName(errorCode);
+  };
+}
+
+node.test(
+  "a member that releases a record gets another one, and the same only if there is none",
+  async () => {
+    const fetch = await memberOf("releasing");
+    assert.deepEqual([await fetch({}), await fetch({}, 0)], ["0", "1"]);
+    assert.deepEqual([await fetch({}), await fetch({}), await fetch({}, 2)], ["0", "2", "2"]);
+  },
+);
+
+node.test("a fetch waits for its least number of bytes, but no longer than its limit", async () => {
+  const fetch = await memberOf("waiting");
+  const { clock } = node.world;
+  const startMs = clock.monotonicMs();
+  assert.equal(await fetch({ minBytes: 1000, maxWaitMs: 500 }), "0");
+  assert.ok(clock.monotonicMs() - startMs >= 500);
+  const waiting = fetch({ minBytes: 1000, maxWaitMs: 60_000 });
+  await pause(clock, 1000);
+  const options = { origin: "client", nowMs: clock.nowMs(), acks: 1 } as const;
+  node.broker.replicas.partitionOf("waiting", 0)!.appendAsLeader(batchOf(100), options);
+  assert.equal(await waiting, "1");
+  assert.ok(clock.monotonicMs() - startMs < 2000);
+});
+
+node.test("a fetch that renews locks must not ask for records", async () => {
+  const fetch = await memberOf("renewing");
+  await fetch({});
+  assert.equal(await fetch({ isRenewAck: true }), "INVALID_REQUEST");
+});
