@@ -29,9 +29,12 @@ class Setting extends ReplicaHost {
 
   constructor() {
     super();
-    const rate = String(storedBatches(0, RECORDS).length);
+    this.limit(storedBatches(0, RECORDS).length);
+  }
+
+  limit(bytesPerSecond: number): void {
     const name = "replica.alter.log.dirs.io.max.bytes.per.second";
-    this.config.applyDynamic(String(NODE), new Map([[name, rate]]));
+    this.config.applyDynamic(String(NODE), new Map([[name, String(bytesPerSecond)]]));
   }
 
   begin(partition: Partition, path: "/a" | "/b" = "/b"): Promise<void> {
@@ -104,6 +107,24 @@ test("without a limit a move takes no time but that of its syncs", async () => {
   await setting.clock.advance(50);
   assert.deepEqual(setting.moved, ["/b/orders-0"]);
 });
+
+for (const [change, act] of [
+  ["the limit is removed", (it) => it.config.applyDynamic(String(NODE), new Map())],
+  ["the limit is raised", (it) => it.limit(1_000_000)],
+] as const satisfies readonly (readonly [string, (it: Setting) => void])[]) {
+  for (const rate of [0, 1]) {
+    test(`a move at ${rate} bytes a second stays under way, and ends soon after ${change}`, async () => {
+      const setting = new Setting();
+      setting.limit(rate);
+      await setting.begin(setting.first);
+      await setting.finish();
+      assert.deepEqual(setting.underWay, ["orders-0 to /b"]);
+      act(setting);
+      await setting.clock.advance(500);
+      assert.deepEqual(setting.moved, ["/b/orders-0"]);
+    });
+  }
+}
 
 test("replicas are copied one after the other, and each has its folder at once", async () => {
   const setting = new Setting();

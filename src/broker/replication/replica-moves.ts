@@ -9,6 +9,9 @@ import type { Logger } from "../../logging/logger.ts";
 import type { Partition } from "../partition/partition.ts";
 import { copyPart } from "./log-copy.ts";
 
+/** A throttled move reads its limit again after this time. */
+const THROTTLE_STEP_MS = 250;
+
 export interface ReplicaMovesOptions {
   readonly clock: Clock;
   readonly config: BrokerConfig;
@@ -152,7 +155,7 @@ export class ReplicaMoves {
 
   /** Resolves when the copy has nearly everything, or the move has ended. */
   async #copy(partition: Partition, move: Move, future: Log): Promise<void> {
-    const { clock, config } = this.#options;
+    const { clock } = this.#options;
     let isFlushed = false;
     while (!this.#hasEnded(partition, move)) {
       const bytes = copyPart(partition.log, future, clock.nowMs());
@@ -161,10 +164,19 @@ export class ReplicaMoves {
         // So that little of the copy has to be recovered when it is opened again.
         await future.flush({ complete: true });
         isFlushed = true;
-      } else {
-        const bytesPerSecond = config.get("replica.alter.log.dirs.io.max.bytes.per.second");
-        await this.#pause((bytes / bytesPerSecond) * 1000);
-      }
+      } else await this.#throttle(partition, move, bytes);
+    }
+  }
+
+  /** Waits as long as these bytes may take. A new limit counts at once, and so does the end of the move. */
+  async #throttle(partition: Partition, move: Move, bytes: number): Promise<void> {
+    const { config } = this.#options;
+    let left = bytes;
+    while (left > 0 && !this.#hasEnded(partition, move)) {
+      const bytesPerSecond = config.get("replica.alter.log.dirs.io.max.bytes.per.second");
+      const part = Math.min(left, (bytesPerSecond * THROTTLE_STEP_MS) / 1000);
+      await this.#pause(part === 0 ? THROTTLE_STEP_MS : (part / bytesPerSecond) * 1000);
+      left -= part;
     }
   }
 
