@@ -1,5 +1,6 @@
 /** Validates changes to the settings of a running broker (KIP-226). */
 import { type BrokerConfig, listenerSetting } from "./broker-config.ts";
+import { STORE_SETTINGS } from "./security/tls-settings.ts";
 import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import { type ConfigRefusal } from "./config-description.ts";
 import { settingProblems } from "./config-checks.ts";
@@ -8,19 +9,7 @@ import { invalidValue } from "./inherited.ts";
 import { listenerProblems } from "./listeners.ts";
 import { topicSettingsByName } from "./settings/topic-settings.ts";
 
-/** Key and trust stores can only be changed with the prefix of a listener. */
-const PER_LISTENER_ALONE: ReadonlySet<string> = new Set([
-  "ssl.keystore.type",
-  "ssl.keystore.location",
-  "ssl.keystore.password",
-  "ssl.key.password",
-  "ssl.keystore.certificate.chain",
-  "ssl.keystore.key",
-  "ssl.truststore.type",
-  "ssl.truststore.location",
-  "ssl.truststore.password",
-  "ssl.truststore.certificates",
-]);
+const PER_LISTENER_ALONE: ReadonlySet<string> = new Set(STORE_SETTINGS);
 
 /** With the prefix of a listener, only these can be set for all brokers. */
 const CLUSTER_WIDE_OF_LISTENERS: ReadonlySet<string> = new Set([

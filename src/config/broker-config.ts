@@ -86,6 +86,7 @@ export class BrokerConfig {
    * absent.
    */
   applyDynamic(resourceName: string, texts: Texts): void {
+    const former = resourceName === "" ? this.#clusterDefaults : this.#broker;
     if (resourceName === "") this.#clusterDefaults = new Map(texts);
     else if (resourceName === String(this.nodeId)) this.#broker = new Map(texts);
     else return;
@@ -94,6 +95,9 @@ export class BrokerConfig {
     const changed = new Set<string>();
     for (const [name, { text }] of this.#effective) {
       if (before.get(name)?.text !== text) changed.add(name);
+    }
+    for (const name of [...former.keys(), ...texts.keys()]) {
+      if (LISTENER_PREFIX.test(name) && former.get(name) !== texts.get(name)) changed.add(name);
     }
     if (changed.size > 0) for (const listener of this.#listeners) listener(changed);
   }

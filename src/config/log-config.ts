@@ -103,3 +103,10 @@ function topicValue(broker: BrokerConfig, overrides: TopicOverrides, name: strin
 function unlimitedBelowZero(value: number): number {
   return value < 0 ? -1 : value;
 }
+
+export const REMOTE_STORAGE_ENABLE = "remote.storage.enable";
+
+/** Whether a topic is kept in tiered storage (KIP-405). Only Apache Kafka makes such topics. */
+export function isTiered(overrides: TopicOverrides): boolean {
+  return overrides.get(REMOTE_STORAGE_ENABLE)?.trim().toLowerCase() === "true";
+}

@@ -6,7 +6,7 @@ import {
   type DescribeOptions,
 } from "./config-description.ts";
 import { brokerSynonyms, describeResource, effectiveValue, invalidText } from "./inherited.ts";
-import { logConfigOf, type TopicOverrides } from "./log-config.ts";
+import { isTiered, logConfigOf, type TopicOverrides } from "./log-config.ts";
 import { topicSettings, topicSettingsByName } from "./settings/topic-settings.ts";
 
 /** Why a topic cannot have these settings, which are all of its own. */
@@ -27,7 +27,7 @@ function conflict(broker: BrokerConfig, overrides: TopicOverrides): string | und
       `max.compaction.lag.ms (${config.maxCompactionLagMs})`
     );
   }
-  if (overrides.get("remote.storage.enable")?.trim().toLowerCase() === "true") {
+  if (isTiered(overrides)) {
     return "tiered storage is not available on this broker, so no topic can be kept in it";
   }
   return undefined;

@@ -36,14 +36,20 @@ test("a change of a running cluster takes effect or is refused with the setting'
     const [name = "", text = ""] = assignment.split("=");
     return changeWithoutEffect(config, resource, name, text);
   };
-  for (const change of ["max.connections=5", "log.retention.ms=1", "num.io.threads=4"]) {
+  for (const change of [
+    "max.connections=5",
+    "log.retention.ms=1",
+    "num.io.threads=4",
+    "listener.name.internal.ssl.keystore.location=/store",
+    "sasl.kerberos.min.time.before.relogin=58000",
+  ]) {
     assert.equal(refused("broker", change), undefined, change);
   }
   assert.equal(refused("broker", "listener.name.internal.max.connections=5"), undefined);
   for (const change of [
     "num.io.threads=16",
     "listeners=PLAINTEXT://:9999",
-    "listener.name.internal.ssl.keystore.location=/store",
+    "ssl.client.auth=required",
     "listener.name.internal.max.connections.per.ip=5",
   ]) {
     const [name = ""] = change.split("=");

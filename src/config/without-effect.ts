@@ -8,6 +8,7 @@ import { listenerSetting, type BrokerConfig } from "./broker-config.ts";
 import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import type { ConfigProblem } from "./config-error.ts";
 import { groupSettingsByName } from "./settings/group-settings.ts";
+import { TLS_SETTINGS } from "./security/tls-settings.ts";
 import type { Setting } from "./setting.ts";
 import { topicSettingsByName } from "./settings/topic-settings.ts";
 
@@ -31,14 +32,22 @@ const reliedOnOfTopics: ReadonlyMap<string, string> = new Map([
   ["remote.log.delete.on.disable", NO_TIERED_STORAGE],
 ]);
 
-/** Kafka can change the listeners of a running broker; Moldau reads them only at startup. */
-const takesRestart: ReadonlySet<string> = new Set(["listeners", "listener.security.protocol.map"]);
+/** Kafka can add listeners to a running broker; Moldau reads these only at startup. */
+const takesRestart: ReadonlySet<string> = new Set([
+  "listeners",
+  "listener.security.protocol.map",
+  "ssl.client.auth",
+]);
 
 /** Settings of single listeners that can change in a running broker. */
 const ownOfListener: ReadonlySet<string> = new Set([
   "max.connections",
   "max.connection.creation.rate",
+  ...TLS_SETTINGS,
 ]);
+
+/** No listener can have Kerberos. As in Kafka, its settings may be changed for listeners that do not use them. */
+const KERBEROS_PREFIX = "sasl.kerberos.";
 
 /** Refused settings from files, the environment and flags. `explicit` are those that the operator has set. */
 export function reliedOnProblems(
@@ -51,7 +60,10 @@ export function reliedOnProblems(
     const value = config.text(setting) ?? "";
     const usual = brokerSettingsByName.get(setting)?.type.defaultText ?? "";
     if (!explicit.has(setting) || value === "" || value === usual) continue;
-    const remedy = `Leave ${setting} out if you can do without it.`;
+    const remedy =
+      reason === NO_TIERED_STORAGE
+        ? `Leave ${setting} out if no topic has remote.storage.enable=true.`
+        : `Leave ${setting} out if you can do without it.`;
     problems.push({ setting, value, origin: originOf(setting), reason, remedy });
   }
   return problems;
@@ -89,6 +101,7 @@ function brokerChange(config: BrokerConfig, name: string, text: string): string 
   }
   if (isText(declared, text, config.text(name))) return undefined;
   if (takesRestart.has(name)) return refusal(name, "it needs a restart with another configuration");
+  if (declared.name.startsWith(KERBEROS_PREFIX)) return undefined;
   if (name !== declared.name && !ownOfListener.has(declared.name)) {
     return refusal(name, "it has no effect on a single listener yet");
   }

@@ -66,6 +66,8 @@ import { connectionBoundsOf, ConnectionLimits } from "./connections/connection-l
 import { askBrokerOf } from "./broker-questions.ts";
 import { makeDispatcher } from "./dispatch.ts";
 import { tokenVerifierOf } from "./security/listener-tokens.ts";
+import { refusedCertificates, renewOwnConnections } from "./security/certificate-changes.ts";
+import { refuseTieredDirectories, refuseTieredLogs } from "./tiered-topics.ts";
 import { ListenerTls } from "./security/listener-tls.ts";
 import { SaslAuthenticator } from "./security/sasl-authenticator.ts";
 import { nodeSecurityOf, type NodeSecurity } from "./security/node-security.ts";
@@ -177,6 +179,8 @@ class Node implements RunningNode {
   readonly #lines: RepeatedLines;
   readonly #rates: ConnectionRates;
   readonly authorizer: StandardAuthorizer | undefined;
+  /** The certificates of the connections that this node opens. */
+  #ownTls: readonly ListenerTls[] = [];
   #roles: NodeRoles | undefined;
   #broker: Broker | undefined;
   #closing: Promise<void> | undefined;
@@ -202,6 +206,7 @@ class Node implements RunningNode {
     this.#lines = new RepeatedLines(logger.child({ module: "server" }), clock);
     this.authorizer = authorizerOf(config, logger, this.#lines);
     config.onChange(() => this.#logManager.update(storageSettingsOf(config)));
+    refuseTieredDirectories(platform.disk, storageSettingsOf(config));
     this.#logManager = LogManager.open({
       platform,
       logger: logger.child({ module: "storage" }),
@@ -270,6 +275,8 @@ class Node implements RunningNode {
     this.#checkAborted();
     const security = await nodeSecurityOf(this.#options.platform, config);
     this.#checkAborted();
+    const { platform, logger } = this.#options;
+    this.#ownTls = renewOwnConnections(security, { ...platform, config, logger });
     const roles = this.#startRoles(settings, security);
     if (this.authorizer !== undefined) roles.quorum.onMetadata(aclListener(this.authorizer));
     this.#roles = roles;
@@ -317,6 +324,7 @@ class Node implements RunningNode {
   /** Opens the logs of the partitions that the metadata assign to this node. */
   #loadLogs(quorum: NodeRoles["quorum"]): Promise<void> {
     const { config } = this.#options;
+    refuseTieredLogs(this.#options.platform.disk, storageSettingsOf(config), quorum.head);
     const configOf: ConfigLookup = ({ topic, partition, topicId }) => {
       this.#checkAborted();
       const known = quorum.head.topicById(topicId);
@@ -376,6 +384,7 @@ class Node implements RunningNode {
     this.#buffers.close();
     this.#answers.close();
     this.#lines.close();
+    for (const tls of this.#ownTls) tls.close();
     await step(() => this.#broker?.close());
     await step(() => this.#roles?.abandon());
     await step(() => this.#logManager.close({ clean: false }));
@@ -412,6 +421,7 @@ class Node implements RunningNode {
     this.#buffers.close();
     this.#answers.close();
     this.#lines.close();
+    for (const tls of this.#ownTls) tls.close();
     await this.#logManager.close({ brokerEpoch });
   }
 
@@ -530,6 +540,7 @@ class Node implements RunningNode {
       listeners: {
         servedApis: (listenerName) => this.#routesFor(this.#kindOf(listenerName)),
         kindOf: (listenerName) => this.#kindOf(listenerName),
+        refusedCertificates: (proposed) => refusedCertificates(platform.disk, proposed),
       },
       makeGroupCoordinator: (broker) =>
         new GroupCoordinator({

@@ -628,7 +628,7 @@ export class LogManager {
     const { logDirs } = this.#directories;
     const online = logDirs.filter((directory) => !directory.isOffline);
     const counts = new Map(online.map((directory) => [directory, 0]));
-    const ids = id === undefined ? [id] : [id, fullDirectoryId(id)];
+    const ids: (Uuid | undefined)[] = id === undefined ? [id] : [id, fullDirectoryId(id)];
     const named = online.find((directory) => ids.includes(directory.id));
     if (named !== undefined) return [named];
     const wasElsewhere = !isNew || (id !== undefined && !isReservedUuid(id));

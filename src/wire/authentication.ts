@@ -55,7 +55,8 @@ type AuthenticationPlatform = Pick<Platform, "clock" | "random">;
  * The constructor throws {@link WireError} `SASL_OPTIONS`.
  */
 export class ConnectionSecurity {
-  readonly tls: TlsOptions | undefined;
+  /** A node replaces it when its certificates are renewed. */
+  tls: TlsOptions | undefined;
   readonly #login: SaslLogin | undefined;
   readonly #platform: AuthenticationPlatform;
 

@@ -7,6 +7,7 @@ import {
   type AlterConfigsResponseInput,
 } from "../../protocol/messages/alter-configs.ts";
 import { alterOwnConfigs } from "../controller/own-configs.ts";
+import { refusedOwnSettings } from "../controller/own-settings.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
 
@@ -18,13 +19,24 @@ import { route, type Uses } from "./route.ts";
 async function handle(
   request: AlterConfigsRequest,
   context: RequestContext,
-  broker: Uses<"controller" | "settingsWithoutEffect" | "nodeId" | "replicas">,
+  broker: Uses<
+    | "config"
+    | "controller"
+    | "listeners"
+    | "metadata"
+    | "nodeId"
+    | "replicas"
+    | "settingsWithoutEffect"
+  >,
 ): Promise<AlterConfigsResponseInput> {
   for (const { resourceType, configs } of request.resources) {
     if (resourceType === ConfigResourceType.TOPIC) broker.settingsWithoutEffect.changed(configs);
   }
-  const response = await alterOwnConfigs(broker.nodeId, request.resources, (resources) =>
-    broker.controller.forward(alterConfigsApi, { ...request, resources }, context),
+  const response = await alterOwnConfigs(
+    broker.nodeId,
+    request.resources,
+    (resources) => broker.controller.forward(alterConfigsApi, { ...request, resources }, context),
+    (resource) => refusedOwnSettings(broker, context, resource, { replacesAll: true }),
   );
   // The response comes when the logs use the new settings.
   await broker.replicas.settled();

@@ -10,6 +10,7 @@ import type { AnyMessage, InputOf, ValueOf } from "../../protocol/schema.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { SettingsWithoutEffect } from "../controller/settings-without-effect.ts";
+import type { CertificateCheck } from "../controller/own-settings.ts";
 import type { ProducerIds } from "../controller/producer-ids.ts";
 import type { TopicCreator } from "../controller/topic-creator.ts";
 import type { FetchMemory } from "../fetch/memory.ts";
@@ -43,6 +44,7 @@ export type ListenerKind = "broker" | "controller";
 export interface Listeners {
   servedApis(listenerName: string): readonly ServedApi[];
   kindOf(listenerName: string): ListenerKind;
+  readonly refusedCertificates?: CertificateCheck;
 }
 
 /** The parts of a broker that handlers use. A handler names those it needs with {@link Uses}. */

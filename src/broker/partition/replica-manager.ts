@@ -3,7 +3,7 @@ import { topicPartitionName, type TopicPartition } from "../../core/topic-partit
 import { DIRECTORY_UNASSIGNED, type Uuid } from "../../core/uuid.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
-import { logConfigOf, type LogConfig } from "../../config/log-config.ts";
+import { isTiered, logConfigOf, type LogConfig } from "../../config/log-config.ts";
 import { ConfigResourceType, type MetadataImage, type TopicImage } from "../../metadata/image.ts";
 import type { MetadataDelta } from "../../metadata/delta.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -238,6 +238,11 @@ export class ReplicaManager {
         ? (this.#preferredDirectories.get(name) ?? assigned)
         : assigned;
     try {
+      if (isTiered(image.configsOf(ConfigResourceType.TOPIC, topic.name))) {
+        const message =
+          "its topic is in tiered storage, which Moldau lacks; reassign it to Apache Kafka";
+        throw new MoldauError(message, { code: "LOG_DIRECTORY_TIERED" });
+      }
       // The log of a deleted topic of the same name has to go first.
       const namesake = logManager.logOf(topicPartition);
       if (namesake !== undefined && this.#work.drop(namesake)) logManager.deleteLog(namesake);

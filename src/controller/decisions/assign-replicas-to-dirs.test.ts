@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fullDirectoryId } from "../../core/uuid.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import { answerIn, ORDERS_ID, stateWith, type Cluster } from "../cluster-state.fixture.ts";
 import { directoryOf, Machine } from "../machine.fixture.ts";
@@ -74,5 +75,32 @@ for (const [behaviour, cluster, change] of rows) {
     };
     const { records } = await answerIn(stateWith(cluster), assignReplicasToDirs, request);
     assert.deepEqual(records, change === undefined ? [] : [`orders-0 ${change}`]);
+  });
+}
+
+const OWN = directoryOf(1);
+const FULL = fullDirectoryId(OWN);
+const markedFull = { directories: [FULL, directoryOf(2), directoryOf(3)] };
+
+// Broker 1 reports its replica under an id. The last column is the change apart from the directory.
+// prettier-ignore
+const fullRows: readonly [string, Cluster, string, string | undefined][] = [
+  ["a leader in a full directory hands over", { orders: [{}] }, FULL, "isr=[2,3] leader=2"],
+  ["the last leader stays in a full directory", { orders: [{ isr: [1] }] }, FULL, undefined],
+  ["a full replica that has joined again leaves again", { orders: [{ ...markedFull, leader: 2 }] }, FULL, "isr=[2,3]"],
+  ["a full replica that is out of sync changes nothing", { orders: [{ ...markedFull, leader: 2, isr: [2, 3] }] }, FULL, undefined],
+  ["an eligible replica leads when it is reported again", { orders: [{ ...markedFull, ...waiting }] }, OWN, "isr=[1] leader=1 elr=[] lastKnownElr=[]"],
+  ["a replica on a new disk that is full is not eligible", { brokers: newDisk, orders: [waiting] }, fullDirectoryId(directoryOf(7)), "elr=[] lastKnownElr=[]"],
+  ["a replica on a new disk is not eligible after a full one", { brokers: newDisk, orders: [{ ...markedFull, ...waiting }] }, directoryOf(7), "elr=[] lastKnownElr=[]"],
+];
+for (const [behaviour, cluster, id, change] of fullRows) {
+  test(`AssignReplicasToDirs: ${behaviour}`, async () => {
+    const topics = [{ topicId: ORDERS_ID, partitions: [{ partitionIndex: 0 }] }];
+    const request = { brokerId: 1, brokerEpoch: 100, directories: [{ id, topics }] };
+    const { records } = await answerIn(stateWith(cluster), assignReplicasToDirs, request);
+    assert.deepEqual(
+      records.map((record) => record.replace(/ directories=\S+/, "")),
+      change === undefined ? [] : [`orders-0 ${change}`],
+    );
   });
 }

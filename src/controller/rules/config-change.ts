@@ -59,6 +59,22 @@ export function changeConfigs(
   return judged(state, resource, values, records, isNew);
 }
 
+/** The configs of a resource after changes; `undefined` if one of their operations is invalid. */
+export function valuesAfter(
+  resource: ConfigResource,
+  before: ReadonlyMap<string, string>,
+  changes: readonly ConfigChange[],
+): Map<string, string> | undefined {
+  const values = new Map(before);
+  for (const change of changes) {
+    const target = targetValue(resource, change, values.get(change.name) ?? null);
+    if (target === null) values.delete(change.name);
+    else if (typeof target === "string") values.set(change.name, target);
+    else return undefined;
+  }
+  return values;
+}
+
 /** The records that replace all configs of a resource. */
 export function replaceConfigs(
   state: ControllerState,

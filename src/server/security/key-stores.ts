@@ -1,4 +1,5 @@
 /** Reads certificates and keys from the files that Kafka's settings name: PEM, PKCS12 and JKS. */
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Disk } from "../../platform/disk.ts";
@@ -43,6 +44,22 @@ export async function certificatesOf(source: StoreSource): Promise<Certificates>
     // Keys in a store come out decrypted.
     ...(passphrase === null || !(own?.key ?? "").includes("ENCRYPTED") ? {} : { passphrase }),
   };
+}
+
+/**
+ * Checks certificates that are to replace those in use.
+ * @throws MoldauError LISTENER_CERTIFICATES if the private key is not that of the first certificate
+ */
+export function checkKeyPair(listener: string, { cert, key, passphrase }: Certificates): void {
+  if (cert === undefined || key === undefined) return;
+  let reason = "the private key does not belong to the certificate";
+  try {
+    const privateKey = createPrivateKey({ key: Buffer.from(key), passphrase });
+    if (new X509Certificate(cert).checkPrivateKey(privateKey)) return;
+  } catch (thrown) {
+    reason = messageOf(thrown);
+  }
+  throw refused({ listener }, "its key store", reason, keyStore.location);
 }
 
 /** The files whose change means new certificates. */
@@ -104,7 +121,7 @@ async function readStore(
 }
 
 function refused(
-  { listener }: StoreSource,
+  { listener }: Pick<StoreSource, "listener">,
   path: string,
   reason: string,
   setting: string,
