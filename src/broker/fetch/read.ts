@@ -15,11 +15,20 @@ import type { FetchSource } from "./wait.ts";
 export type TopicAnswer = NonNullable<FetchResponseInput["responses"]>[number];
 export type PartitionAnswer = NonNullable<TopicAnswer["partitions"]>[number];
 
+/** From here clients know KAFKA_STORAGE_ERROR (KIP-112). */
+const STORAGE_ERROR_VERSION = 6;
 /** From here clients are known to read zstd (KIP-110). */
 const ZSTD_VERSION = 10;
 /** From here an error names the leader (KIP-951). */
 const LEADER_VERSION = 16;
 const READ_COMMITTED = 1;
+
+/** A partition that a fetch has looked at, and the offset up to which it could be read then. */
+interface SeenPartition {
+  readonly partition: Partition;
+  readonly leaderEpoch: number;
+  readonly endOffset: number;
+}
 
 /** What was read for one fetch. */
 export interface Reading {
@@ -27,9 +36,7 @@ export interface Reading {
   readonly answers: Map<string, PartitionAnswer>;
   /** What can bring the fetch more records. */
   readonly waitFor: FetchSource[];
-  /** The partitions that were looked at, and the offset up to which each could be read then. */
-  readonly partitions: Partition[];
-  readonly endOffsets: number[];
+  readonly seen: SeenPartition[];
   readonly releases: (() => void)[];
   /** To call when the response is sent. */
   readonly prefetches: (() => void)[];
@@ -62,8 +69,7 @@ export function* readAll(
   const reading: Reading = {
     answers: new Map(),
     waitFor: [],
-    partitions: [],
-    endOffsets: [],
+    seen: [],
     releases: [],
     prefetches: [],
     memoryBytes: broker.fetchMemory.allowanceBytes,
@@ -75,7 +81,10 @@ export function* readAll(
   };
   try {
     for (const [key, wanted] of plan.partitions) {
-      const answer = readPartition(plan, apiVersion, wanted, reading, broker);
+      const answer = inVersion(
+        readPartition(plan, apiVersion, wanted, reading, broker),
+        apiVersion,
+      );
       // A topic that is unknown or denied does not end the wait: its client would fetch again without a pause.
       const errorCode = answer.errorCode ?? ErrorCode.NONE;
       const failed = errorCode !== ErrorCode.NONE && !isWithoutPartition(errorCode);
@@ -92,16 +101,29 @@ export function* readAll(
 }
 
 /**
- * Whether a partition has got records after it was looked at. Other events run between the steps of a long fetch, and a
- * follower's offset in one partition can end a write of a coordinator, which then writes to another one.
+ * The bytes that the partitions have got after they were looked at; infinitely many if one has another leader epoch.
+ * Other events run between the steps of a long fetch, and a follower's offset in one partition can end a write of a
+ * coordinator, which then writes to another one.
  */
-export function hasGrown(plan: FetchPlan, { partitions, endOffsets }: Reading): boolean {
-  return partitions.some((partition, index) => endFor(plan, partition) > endOffsets[index]!);
+export function grownBytes(plan: FetchPlan, { seen }: Reading): number {
+  let bytes = 0;
+  for (const { partition, endOffset, leaderEpoch } of seen) {
+    if (partition.leaderEpoch !== leaderEpoch) return Infinity;
+    bytes += partition.log.bytesBetween(endOffset, endFor(plan, partition));
+  }
+  return bytes;
 }
 
 /** Releases the memory of records that were sent, or will not be. */
 export function releaseRecords(reading: Reading): void {
   for (const release of reading.releases) release();
+}
+
+/** Older clients would not retry after a storage error. */
+function inVersion(answer: PartitionAnswer, apiVersion: number): PartitionAnswer {
+  const isUnknown =
+    apiVersion < STORAGE_ERROR_VERSION && answer.errorCode === ErrorCode.KAFKA_STORAGE_ERROR;
+  return isUnknown ? { ...answer, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER } : answer;
 }
 
 /** The errors of partitions that are not looked at. */
@@ -130,7 +152,10 @@ function readPartition(
   }
   const partition = replicas.partitionOf(wanted.topic, wanted.partition);
   if (partition === undefined) {
-    return refuse(wanted, replicas.missingReplicaError(wanted.topic, wanted.partition));
+    const state = metadata.image.partition(wanted.topic, wanted.partition);
+    const errorCode = replicas.missingReplicaError(wanted.topic, wanted.partition);
+    if (state === undefined) return refuse(wanted, errorCode);
+    return refuseAsLeader(apiVersion, { state }, wanted, errorCode);
   }
   if (usesTopicIds && partition.topicId !== wanted.topicId) {
     return refuse(wanted, ErrorCode.INCONSISTENT_TOPIC_ID);
@@ -182,7 +207,7 @@ function refusalOfFollower(
 /** An error that names the leader, to a client whose metadata are out of date. */
 function refuseAsLeader(
   apiVersion: number,
-  partition: Partition,
+  partition: Pick<Partition, "state">,
   wanted: FetchPartition,
   errorCode: ErrorCode,
 ): PartitionAnswer {
@@ -214,8 +239,7 @@ function readRecords(
     partition.followerFetched(brokerId, fetchOffset, brokerEpoch, logStartOffset);
   }
   const upToOffset = endFor(plan, partition);
-  reading.partitions.push(partition);
-  reading.endOffsets.push(upToOffset);
+  reading.seen.push({ partition, leaderEpoch: partition.leaderEpoch, endOffset: upToOffset });
   const isThrottled = follower !== undefined && quota.isThrottled(partition);
   const answer = offsetsOf(partition);
   if (isThrottled && quota.isExceeded && !partition.state.isr.includes(follower.brokerId)) {

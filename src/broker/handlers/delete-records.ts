@@ -6,10 +6,12 @@ import {
   type DeleteRecordsResponseInput,
 } from "../../protocol/messages/delete-records.ts";
 import { isInternalTopic } from "../metadata/internal-topics.ts";
+import { deleteOnAllReplicas } from "../partition/replicated-deletion.ts";
+import type { Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
 
-type Parts = Uses<"replicas">;
+type Parts = Uses<"clock" | "replicas">;
 
 type Wanted = DeleteRecordsRequest["topics"][number]["partitions"][number];
 type TopicAnswer = NonNullable<DeleteRecordsResponseInput["topics"]>[number];
@@ -19,7 +21,7 @@ type PartitionAnswer = NonNullable<TopicAnswer["partitions"]>[number];
 const HIGH_WATERMARK = -1;
 
 /**
- * DeleteRecords, versions 0 to 2 (KIP-107). Raises the log start offset.
+ * DeleteRecords, versions 0 to 2 (KIP-107). Raises the log start offset, and answers when the followers have too.
  *
  * v2 flexible.
  */
@@ -27,18 +29,26 @@ function handle(
   request: DeleteRecordsRequest,
   _context: RequestContext,
   broker: Parts,
-): DeleteRecordsResponseInput {
-  return {
-    topics: request.topics.map((topic) => ({
-      name: topic.name,
-      partitions: topic.partitions.map((wanted) =>
-        deletePartitionRecords(broker, topic.name, wanted),
-      ),
-    })),
-  };
+): Answer<DeleteRecordsResponseInput> {
+  const waits: Promise<unknown>[] = [];
+  const topics = request.topics.map(({ name, partitions }) => {
+    const answers: PartitionAnswer[] = [];
+    for (const [index, wanted] of partitions.entries()) {
+      const answer = deletePartitionRecords(broker, name, wanted, request.timeoutMs);
+      if (answer instanceof Promise) waits.push(answer.then((done) => (answers[index] = done)));
+      else answers[index] = answer;
+    }
+    return { name, partitions: answers };
+  });
+  return waits.length === 0 ? { topics } : Promise.all(waits).then(() => ({ topics }));
 }
 
-function deletePartitionRecords(broker: Parts, topic: string, wanted: Wanted): PartitionAnswer {
+function deletePartitionRecords(
+  broker: Parts,
+  topic: string,
+  wanted: Wanted,
+  timeoutMs: number,
+): PartitionAnswer | Promise<PartitionAnswer> {
   const partition = broker.replicas.partitionOf(topic, wanted.partitionIndex);
   if (partition === undefined) {
     return refuse(wanted, broker.replicas.missingReplicaError(topic, wanted.partitionIndex));
@@ -52,12 +62,12 @@ function deletePartitionRecords(broker: Parts, topic: string, wanted: Wanted): P
   if (offset < 0 || offset > partition.highWatermark) {
     return refuse(wanted, ErrorCode.OFFSET_OUT_OF_RANGE);
   }
-  log.advanceLogStartOffset(offset);
-  return {
-    partitionIndex: wanted.partitionIndex,
-    errorCode: ErrorCode.NONE,
-    lowWatermark: log.logStartOffset,
-  };
+  const answer = (errorCode: ErrorCode): PartitionAnswer =>
+    errorCode === ErrorCode.NONE
+      ? { partitionIndex: wanted.partitionIndex, errorCode, lowWatermark: partition.lowWatermark }
+      : refuse(wanted, errorCode);
+  const done = deleteOnAllReplicas(partition, offset, { clock: broker.clock, timeoutMs });
+  return done instanceof Promise ? done.then(answer) : answer(done);
 }
 
 function refuse(wanted: Wanted, errorCode: number): PartitionAnswer {

@@ -121,7 +121,7 @@ test("a fetch does not wait for more bytes than it takes", async () => {
   });
 });
 
-test("a fetch does not wait longer than its limit while its partitions grow", async () => {
+test("a fetch that waits for many bytes does not read again and again while its partitions grow", async () => {
   await SimulatedNode.run(async (node) => {
     const topicId = await node.createTopic("orders", { partitions: 200 });
     const { clock, replicas } = node.broker;
@@ -133,7 +133,7 @@ test("a fetch does not wait longer than its limit while its partitions grow", as
       monotonicMs: () => clock.monotonicMs() + (spentMs += 10),
       setTimer: (delayMs, fire) => clock.setTimer(delayMs, fire),
       defer: (fire) => {
-        assert.ok(spentMs < 5000, "the fetch reads again and again");
+        assert.ok(spentMs < 500, "the fetch reads again and again");
         growing.appendAsLeader(newBatch(), { origin: "client", nowMs: 0, acks: 1 });
         clock.defer(fire);
       },
@@ -146,7 +146,7 @@ test("a fetch does not wait longer than its limit while its partitions grow", as
       maxBytes: 10_000_000,
       topics: [{ topicId, partitions }],
       minBytes: 1_000_000,
-      maxWaitMs: 500,
+      maxWaitMs: 60_000,
     });
     assert.equal(responses[0]?.partitions.length, 200);
   });

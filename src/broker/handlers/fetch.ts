@@ -5,7 +5,7 @@ import {
   type FetchResponseInput,
 } from "../../protocol/messages/fetch.ts";
 import { planFetch, type FetchPlan } from "../fetch/plan.ts";
-import { hasGrown, readAll, releaseRecords, type Reading } from "../fetch/read.ts";
+import { grownBytes, readAll, releaseRecords, type Reading } from "../fetch/read.ts";
 import { respond } from "../fetch/respond.ts";
 import { PendingFetch } from "../fetch/wait.ts";
 import { PendingResponse, settled, type Answer } from "../request/answer.ts";
@@ -55,6 +55,7 @@ function* fetchInSteps(
   context: RequestContext,
   broker: Parts,
 ): Steps<FetchResponseInput | PendingResponse<FetchResponseInput>> {
+  const untilMs = broker.clock.monotonicMs() + Math.min(request.maxWaitMs, WAIT_MS_MAX);
   const planned = yield* planFetch(request, context, broker);
   if (typeof planned === "number") return { errorCode: planned };
   const plan = withinQuota(planned, context, broker);
@@ -63,14 +64,9 @@ function* fetchInSteps(
     const isEnough = bytes >= minBytes || isFull;
     return !failed && (!isEnough || lacksMemory) && request.maxWaitMs > 0 && waitFor.length > 0;
   };
-  const untilMs = broker.clock.monotonicMs() + Math.min(request.maxWaitMs, WAIT_MS_MAX);
-  let first = yield* readAll(plan, context.apiVersion, broker);
-  // What a partition got before the fetch waits for it would not wake it.
-  while (mustWait(first) && hasGrown(plan, first) && broker.clock.monotonicMs() < untilMs) {
-    releaseRecords(first);
-    first = yield* readAll(plan, context.apiVersion, broker, { isRepeated: true });
-  }
-  if (!mustWait(first)) return yield* respond(plan, first, context, broker);
+  const first = yield* readAll(plan, context.apiVersion, broker);
+  const isOver = broker.clock.monotonicMs() >= untilMs;
+  if (!mustWait(first) || isOver) return yield* respond(plan, first, context, broker);
   releaseRecords(first);
   const pending = new PendingResponse<FetchResponseInput>();
   park(plan, { first, minBytes, untilMs, pending }, context, broker);
@@ -111,6 +107,8 @@ function park(plan: FetchPlan, wait: Wait, context: RequestContext, broker: Part
   });
   context.onClosed = () => waiting.cancel();
   waiting.park(clock.setTimer(untilMs - clock.monotonicMs(), () => waiting.expire()));
+  // Nothing has woken the fetch for what happened while it read its partitions.
+  waiting.grown(grownBytes(plan, first));
 }
 
 /** Answers a fetch that has waited, or lets it wait on for memory. */

@@ -94,10 +94,11 @@ function listOffset(
       ? partition.checkReplica(wanted.currentLeaderEpoch)
       : partition.checkLeader(wanted.currentLeaderEpoch);
   if (check !== ErrorCode.NONE) return refuse(wanted, check);
+  const { log, leaderEpoch } = partition;
   const isConsumer = request.replicaId === -1;
   const committed = request.isolationLevel === READ_COMMITTED;
   const end = !isConsumer
-    ? partition.log.logEndOffset
+    ? log.logEndOffset
     : committed
       ? partition.lastStableOffset
       : partition.highWatermark;
@@ -117,11 +118,14 @@ function listOffset(
   });
   const lookedUp = ({ errorCode, found }: TimestampLookup): PartitionAnswer => {
     if (errorCode !== ErrorCode.NONE) return refuse(wanted, errorCode);
-    const isBeyond = timestamp >= 0 && found !== undefined && found.offset >= end;
+    // A search that has taken several turns may have read a log that was cut meanwhile.
+    if (partition.leaderEpoch !== leaderEpoch) {
+      return refuse(wanted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    }
+    const isBeyond = found === undefined || found.offset >= end;
     if (isBeyond && isEndUnknown) return refuse(wanted, unavailable);
     return answer(isBeyond ? undefined : found);
   };
-  const { log } = partition;
   if (timestamp === Special.LATEST && isEndUnknown) return refuse(wanted, unavailable);
   if (timestamp < 0 && timestamp !== Special.MAX_TIMESTAMP) {
     return answer(findPlace(partition, timestamp, end));

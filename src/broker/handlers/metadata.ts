@@ -10,7 +10,7 @@ import { MetadataRights } from "../authorization/metadata-rights.ts";
 import type { Answer } from "../request/answer.ts";
 import { isInternalTopic } from "../metadata/internal-topics.ts";
 import { inTurns, mapInSteps, type Steps } from "../turns/turns.ts";
-import type { TopicImage } from "../../metadata/image.ts";
+import type { PartitionImage, TopicImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { invalidTopicName } from "../../controller/rules/topic-names.ts";
@@ -27,6 +27,10 @@ type PartitionAnswer = NonNullable<TopicAnswer["partitions"]>[number];
 const STEP_TOPICS = 32;
 /** Up to this version an empty list asks for all topics, later null does. */
 const EMPTY_MEANS_ALL_VERSION = 0;
+/** Up to this version only replicas on brokers that the client can reach are named. */
+const REACHABLE_REPLICAS_VERSION = 0;
+/** From here a leader without the client's listener has an error of its own. */
+const LISTENER_ERROR_VERSION = 6;
 /** From here a client can forbid that topics are created. */
 const AUTO_CREATION_FLAG_VERSION = 4;
 /** From here a request may name topics by id alone (KIP-516). */
@@ -61,11 +65,18 @@ function* metadataInSteps(
   if (missing.length > 0) yield broker.topicCreator.create(missing, context);
   const settled = broker.brokerWatches?.settled();
   if (settled !== undefined) yield settled;
+  const brokers = broker.metadata.endpoints(context.listenerName);
+  const describing: Describing = {
+    broker,
+    rights,
+    apiVersion: context.apiVersion,
+    reachable: new Set(brokers.map(({ nodeId }) => nodeId)),
+  };
   return {
-    brokers: broker.metadata.endpoints(context.listenerName),
+    brokers,
     clusterId: broker.clusterId,
     controllerId: broker.nodeId,
-    topics: yield* describeTopics(broker, context, request, rights),
+    topics: yield* describeTopics(broker, context, request, describing),
     clusterAuthorizedOperations: rights.clusterOperations,
   };
 }
@@ -118,13 +129,14 @@ function* describeTopics(
   broker: Parts,
   context: RequestContext,
   request: MetadataRequest,
-  rights: MetadataRights,
+  describing: Describing,
 ): Steps<TopicAnswer[]> {
+  const { rights } = describing;
   const { topics } = request;
   const { image } = broker.metadata;
   if (topics === null || wantsAll(context, request)) {
     const described = yield* mapInSteps(broker.metadata.topics(), STEP_TOPICS, (topic) =>
-      rights.mayDescribe(topic.name) ? [describeTopic(broker, topic, rights)] : [],
+      rights.mayDescribe(topic.name) ? [describeTopic(topic, describing)] : [],
     );
     return described.flat();
   }
@@ -137,7 +149,7 @@ function* describeTopics(
         return { errorCode: ErrorCode.UNKNOWN_TOPIC_ID, name: null, topicId };
       }
       return rights.mayDescribe(topic.name)
-        ? describeTopic(broker, topic, rights)
+        ? describeTopic(topic, describing)
         : { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, name: null, topicId };
     });
   }
@@ -150,7 +162,7 @@ function* describeTopics(
     const topic = image.topic(name);
     return topic === undefined
       ? refuse(name, rights.topicOperations(name))
-      : describeTopic(broker, topic, rights);
+      : describeTopic(topic, describing);
   });
 }
 
@@ -181,28 +193,52 @@ function refuse(name: string, topicAuthorizedOperations: number): TopicAnswer {
   return { errorCode, name, topicAuthorizedOperations };
 }
 
-function describeTopic(broker: Parts, topic: TopicImage, rights: MetadataRights): TopicAnswer {
+/** What the answers of one request have in common. */
+interface Describing {
+  readonly broker: Parts;
+  readonly rights: MetadataRights;
+  readonly apiVersion: number;
+  /** The brokers that the client can connect to: those that are not fenced, and have its listener. */
+  readonly reachable: ReadonlySet<number>;
+}
+
+function describeTopic(topic: TopicImage, describing: Describing): TopicAnswer {
   return {
     errorCode: ErrorCode.NONE,
     name: topic.name,
     topicId: topic.id,
     isInternal: isInternalTopic(topic.name),
-    partitions: topic.partitions.map((partition, index) => {
-      // librdkafka asks at once when a leader ends. If it is told the same leader again, it waits a second or two.
-      const hasEnded = broker.brokerWatches?.hasJustEnded(partition.leader) === true;
-      const leaderId = hasEnded ? NO_LEADER : partition.leader;
-      const answer: PartitionAnswer = {
-        errorCode: leaderId < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE,
-        partitionIndex: index,
-        leaderId,
-        leaderEpoch: partition.leaderEpoch,
-        replicaNodes: partition.replicas,
-        isrNodes: partition.isr,
-        offlineReplicas: broker.metadata.offlineReplicas(partition),
-      };
-      return answer;
-    }),
-    topicAuthorizedOperations: rights.topicOperations(topic.name),
+    partitions: topic.partitions.map((state, index) => describePartition(state, index, describing)),
+    topicAuthorizedOperations: describing.rights.topicOperations(topic.name),
+  };
+}
+
+function describePartition(
+  state: PartitionImage,
+  partitionIndex: number,
+  { broker, apiVersion, reachable }: Describing,
+): PartitionAnswer {
+  const { leaderEpoch, replicas, isr } = state;
+  const view = broker.metadata;
+  // librdkafka asks at once when a leader ends. If it is told the same leader again, it waits a second or two.
+  const hasEnded = broker.brokerWatches?.hasJustEnded(state.leader) === true;
+  const leader = hasEnded ? NO_LEADER : state.leader;
+  const named = (ids: readonly number[]): readonly number[] =>
+    apiVersion <= REACHABLE_REPLICAS_VERSION ? ids.filter((id) => reachable.has(id)) : ids;
+  const replicaNodes = named(replicas);
+  let errorCode: ErrorCode = ErrorCode.NONE;
+  if (!reachable.has(leader)) {
+    const lacksListener = view.image.brokers.has(leader) && apiVersion >= LISTENER_ERROR_VERSION;
+    errorCode = lacksListener ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE;
+  } else if (replicaNodes.length < replicas.length) errorCode = ErrorCode.REPLICA_NOT_AVAILABLE;
+  return {
+    errorCode,
+    partitionIndex,
+    leaderId: reachable.has(leader) ? leader : NO_LEADER,
+    leaderEpoch,
+    replicaNodes,
+    isrNodes: named(isr),
+    offlineReplicas: view.offlineReplicas(state),
   };
 }
 

@@ -327,15 +327,17 @@ class Appends {
       return refuse(index, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     }
     const partition = replicas.partitionOf(topic, index);
-    if (partition === undefined) return refuse(index, replicas.missingReplicaError(topic, index));
-    if (usesTopicIds && partition.topicId !== topicId) {
+    if (usesTopicIds && partition !== undefined && partition.topicId !== topicId) {
       return refuse(index, ErrorCode.UNKNOWN_TOPIC_ID);
     }
-    const errorCode = partition.checkLeader(-1);
-    if (errorCode === ErrorCode.NONE) return partition;
+    const errorCode = partition?.checkLeader(-1) ?? replicas.missingReplicaError(topic, index);
+    if (partition !== undefined && errorCode === ErrorCode.NONE) return partition;
     const answer = refuse(index, errorCode);
-    if (apiVersion < LEADER_VERSION) return answer;
-    const { leader, leaderEpoch } = partition.state;
+    const state = partition?.state ?? metadata.image.partition(topic, index);
+    const namesLeader =
+      apiVersion >= LEADER_VERSION && errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (!namesLeader || state === undefined) return answer;
+    const { leader, leaderEpoch } = state;
     return { ...answer, currentLeader: { leaderId: leader, leaderEpoch } };
   }
 

@@ -54,6 +54,13 @@ export class FollowerProgress {
     return this.#followers.get(brokerId)?.endOffset ?? NOT_REPLICATED;
   }
 
+  /** The start of a follower's log, or {@link NOT_REPLICATED}. */
+  startOffsetOf(brokerId: number): number {
+    const follower = this.#followers.get(brokerId);
+    const hasFetched = follower !== undefined && follower.endOffset !== NOT_REPLICATED;
+    return hasFetched ? follower.startOffset : NOT_REPLICATED;
+  }
+
   /** Whether a follower has the records from an offset on. */
   hasOffset(brokerId: number, offset: number): boolean {
     const follower = this.#followers.get(brokerId);
