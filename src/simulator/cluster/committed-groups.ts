@@ -98,8 +98,9 @@ export class CommittedGroups {
 
   #emit(machine: GroupMachine, groupId: string): void {
     const group = machine.group(groupId);
-    if (group?.type !== "consumer" && group?.type !== "streams") return;
-    this.#history.emit({ kind: "group committed", group: viewOf(group, this.#image) });
+    if (group?.type === "consumer" || group?.type === "streams") {
+      this.#history.emit({ kind: "group committed", group: viewOf(group, this.#image) });
+    } else if (group?.type === "classic") this.#history.emit({ kind: "group is classic", groupId });
   }
 
   #compare(machine: GroupMachine, { groups, image }: Broker): void {

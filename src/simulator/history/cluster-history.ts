@@ -83,6 +83,8 @@ export type ClusterEvent =
       readonly digest: string;
     }
   | { readonly kind: "group committed"; readonly group: CommittedGroup }
+  /** After a batch of committed records a group uses the classic protocol. */
+  | { readonly kind: "group is classic"; readonly groupId: string }
   /** A coordinator describes a group as `live`; the committed records give it as `replayed`. */
   | {
       readonly kind: "group replayed";

@@ -43,3 +43,16 @@ test("tasks need their internal topics, and an instance id has one member", () =
   assert.ok(!isValid({ missingTopics: ["app-changelog"] }));
   assert.ok(!isValid({ members: [one, two].map((member) => ({ ...member, instanceId: "a" })) }));
 });
+
+test("a group that was classic meanwhile may begin with a lower epoch", () => {
+  for (const [groupId, broken] of [
+    ["app", undefined],
+    ["other", "one-owner"],
+  ] as const) {
+    const run = new TestRun();
+    run.emit({ kind: "group committed", group: { ...stable, epoch: 4 } });
+    run.emit({ kind: "group is classic", groupId });
+    run.emit({ kind: "group committed", group: stable });
+    assert.equal(run.broken, broken);
+  }
+});

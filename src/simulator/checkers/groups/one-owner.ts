@@ -16,6 +16,8 @@ export class OneOwner implements Checker {
   }
 
   on(event: HistoryEvent): void {
+    // As in Kafka, a consumer group that replaces an empty classic group begins with the first epoch.
+    if (event.kind === "group is classic") this.#groups.delete(event.groupId);
     if (event.kind !== "group committed") return;
     const { group } = event;
     const { groupId } = group;
