@@ -81,7 +81,7 @@ test("the overview has the traffic, the clients and the processes of all brokers
   const samples = await console_.events<OverviewSample>(
     "/api/live",
     "overview",
-    ({ outBytes = 0, inBytes }) => {
+    ({ outBytes = 0, inBytes = 0 }) => {
       isWritten ||= inBytes > 0;
       isRead ||= outBytes > 0;
       return isWritten && isRead;

@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { parseProperties } from "../../config/properties.ts";
 import { parseJaas } from "../../config/security/jaas.ts";
 import type { Random } from "../../platform/random.ts";
@@ -120,7 +121,6 @@ if __name__ == "__main__":
     `// Client of ${user}. Run it in a project with the package moldau: node ${user}.mjs
 import { readFileSync } from "node:fs";
 import { connect } from "moldau/client";
-import { join } from "node:path";
 
 const kafka = await connect(${JSON.stringify(bootstrap)}, {
   tls: { ca: readFileSync(new URL("./authority.pem", import.meta.url), "utf8") },

@@ -5,6 +5,7 @@ import { apiPath, call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { AsCode } from "../code/code.tsx";
 import { resetSnippets } from "../code/change-snippets.ts";
+import { Figure } from "../common/figure.tsx";
 import { Dialog } from "../common/dialog.tsx";
 import { showToast, showProblem } from "../common/toast.tsx";
 
@@ -146,8 +147,12 @@ export function ResetDialog({
                   <td class="cell-name">
                     {row.topic}-{row.partition}
                   </td>
-                  <td class="num">{format.count(row.startOffset)}</td>
-                  <td class="num">{format.count(row.endOffset)}</td>
+                  <td class="num">
+                    <Figure of={row.startOffset} as={format.count} />
+                  </td>
+                  <td class="num">
+                    <Figure of={row.endOffset} as={format.count} />
+                  </td>
                   <td>
                     <input
                       class="input"
