@@ -97,7 +97,9 @@ test("a partition whose directory is offline is refused in every version", async
       assert.equal(await setting.produce(version), KAFKA_STORAGE_ERROR, `Produce v${version}`);
     }
     for (const version of versionsOf(ApiKey.FETCH)) {
-      assert.equal(await setting.fetch(version), KAFKA_STORAGE_ERROR, `Fetch v${version}`);
+      // Older consumers do not know the error, and would not retry.
+      const expected = version < 6 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : KAFKA_STORAGE_ERROR;
+      assert.equal(await setting.fetch(version), expected, `Fetch v${version}`);
     }
     for (const version of versionsOf(ApiKey.LIST_OFFSETS)) {
       const { errorCode } = await setting.listOffsets(version);

@@ -107,3 +107,14 @@ for (let seed = 1; seed <= SEEDS; seed++) {
     });
   });
 }
+
+test("a broker whose last log directory fails hands over, also if its metadata are elsewhere", async () => {
+  await Orders.run({ set: ["metadata.log.dir=/metadata"] }, async (orders) => {
+    const { cluster } = orders;
+    orders.replicaOn(1)!.log.directory.fail(new Error("the device has failed"));
+    await cluster.until("the others go on", () => orders.isr.join() === "2,3");
+    assert.deepEqual(cluster.errors.splice(0), [
+      "1: log directory /data is offline: the device has failed",
+    ]);
+  });
+});

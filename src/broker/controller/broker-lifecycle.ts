@@ -305,8 +305,7 @@ export class BrokerLifecycle {
       brokerId: nodeId,
       brokerEpoch: this.#brokerEpoch,
       currentMetadataOffset: metadata().provenance.offset,
-      // A broker that cannot store the metadata would lead and answer by outdated ones.
-      wantFence: this.#timer !== undefined && this.#options.logManager.isMetadataSpaceUsedUp,
+      wantFence: this.#timer !== undefined && this.#isUnfit,
       wantShutDown: false,
       offlineLogDirs: this.#logDirs(true),
       cordonedLogDirs: this.#options.heartbeats === undefined ? null : this.#cordonedLogDirs(),
@@ -319,6 +318,13 @@ export class BrokerLifecycle {
     const { controller, metadata } = this.#options;
     const version = controller.versions?.get(ApiKey.BROKER_HEARTBEAT)?.[1] ?? CORDONED_VERSION;
     return version >= CORDONED_VERSION && has(metadata(), "cordonedLogDirs") ? [] : null;
+  }
+
+  /** Whether other brokers must take over: this one cannot store the metadata any more, or has no log directory left. */
+  get #isUnfit(): boolean {
+    const { logManager } = this.#options;
+    const areAllOffline = logManager.directories().every(({ isOffline }) => isOffline);
+    return areAllOffline || logManager.isMetadataSpaceUsedUp;
   }
 
   /** Ids of the log directories that are offline, or of those that are not. */

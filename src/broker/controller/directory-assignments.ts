@@ -63,11 +63,13 @@ export class DirectoryAssignments {
 
   /** A replica was opened or moved, the metadata of its partition have changed, or the space of its directory was checked. */
   update(partition: Partition): void {
-    const { id, isFull } = partition.log.directory;
+    const { id, isFull, isOffline } = partition.log.directory;
     const state = this.#stateOf(partition);
-    if (state === undefined || id === undefined || partition.isOffline) {
+    // A replica in a failed directory is reported too, or the controller would leave it in sync.
+    const isDeleted = partition.isOffline && !isOffline;
+    if (state === undefined || id === undefined || isDeleted) {
       this.remove(partition);
-    } else if (isFull && this.#hasOtherLeader(state)) {
+    } else if (isFull && !isOffline && this.#hasOtherLeader(state)) {
       this.#withdrawn.add(partition);
       this.#withdraw(partition, state, id);
     } else if (this.#assignedIn(state) !== id) {

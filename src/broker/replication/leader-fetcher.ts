@@ -273,10 +273,13 @@ export class LeaderFetcher {
     timer?.cancel();
   }
 
-  async #fetch(due: ReadonlyMap<string, Followed>): Promise<void> {
+  async #fetch(due: Map<string, Followed>): Promise<void> {
     const { config, clock, nodeId, brokerEpochOf } = this.#options;
     try {
       const connection = await this.#connect();
+      // Another fetcher may have had a partition meanwhile, and may have appended records that are not flushed.
+      for (const [key, followed] of due) if (this.#followed.get(key) !== followed) due.delete(key);
+      if (due.size === 0) return;
       const partitions = new Map(Array.from(due, ([key, { partition }]) => [key, partition]));
       this.#asked = due;
       const response = await connection.request(

@@ -52,7 +52,7 @@ export function loseLogDirs(
 ): ClusterRecord[] {
   if (!supports(metadataVersionOf(state.image), "directoryAssignment")) return [];
   const logDirs = broker.logDirs.filter((dir) => !offline.includes(dir));
-  // A broker without any directory left stops by itself.
+  // A broker without any directory left stops, or asks to be fenced.
   if (logDirs.length === 0 || logDirs.length === broker.logDirs.length) return [];
   const failedDirectory = { brokerId: broker.id, online: logDirs };
   const changes = partitionChangesFor(state, { failedDirectory });
