@@ -12,11 +12,10 @@ export function joinNotice(config: BrokerConfig, { driver, image }: QuorumMember
       "; this node has no metadata yet, so it votes for one that has only when all voters run";
     return withoutLeader(config) + (hasLostVote ? note : "");
   }
-  if (!hasReachedLeader) {
-    const addresses = leaderEndpoints.map(addressText).join(", ") || "an unknown address";
-    return `waiting for controller ${leaderId}, which has not answered at ${addresses}`;
-  }
-  const waiting = `waiting until controller ${leaderId} accepts this broker`;
+  const address = leaderEndpoints.map(addressText).join(", ") || "an unknown address";
+  if (!hasReachedLeader)
+    return `waiting for controller ${leaderId}, which has not answered at ${address}`;
+  const waiting = `waiting until controller ${leaderId} at ${address} accepts this broker`;
   const registered = image.brokers.get(config.nodeId);
   if (registered === undefined || registered.fenced) return waiting;
   const addresses = registered.endpoints.map(addressText).join(", ");

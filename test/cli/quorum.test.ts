@@ -135,7 +135,7 @@ test("a node with data refuses a quorum that was formed anew, and a recovery sur
   const outcomes = new Set<string>();
   for (let changes = 1; !(await recoversWithin(machines, changes)); changes++) {
     const [change] = jsonLines((await recover(machines, "--dry-run", STATIC)).stdout);
-    const [voters, , topics] = change?.["differences"] as { before: string; after: string }[];
+    const [voters, , topics] = change!["differences"] as { before: string; after: string }[];
     outcomes.add(`voters ${voters?.before}, ${topics?.after} topic`);
   }
   assert.deepEqual([...outcomes], ["voters 1,2,3, 1 topic", "voters 1, 1 topic"]);
@@ -172,6 +172,35 @@ async function recoversWithin(machines: Machines, changes: number): Promise<bool
   });
   return Promise.race([failed.promise, done]);
 }
+
+test("old voters that have formed a quorum again end when they reach the recovered one", async () => {
+  using machines = new Machines();
+  await machines.startAll([1, 2, 3], STATIC);
+  await withRecords(machines);
+  machines.kill(1, 2, 3);
+  assert.equal((await recover(machines, "--yes", STATIC)).code, 0);
+  await machines.startAll([2, 3], STATIC);
+  await machines.start(1, STATIC);
+  await machines.until("both end", () => machines.failures.size === 2);
+  for (const id of [2, 3])
+    assert.match(machines.failures.get(id)?.message ?? "", /formed the quorum anew/);
+  assert.deepEqual([await rolesOf(machines), await recordsOf(machines)], [["1 voter"], "abc"]);
+});
+
+test("a static voter with a new disk, and one whose metadata were moved away, vote again by themselves", async () => {
+  using machines = new Machines();
+  await machines.startAll([1, 2, 3], STATIC);
+  await withRecords(machines);
+  machines.loseDisks(3);
+  await machines.start(3, STATIC);
+  await machines.ok("cluster health --wait 1m");
+  machines.kill(2);
+  machines.platformOf(2).disk.rename(METADATA, "/old-metadata");
+  await machines.start(2, STATIC);
+  await machines.ok("cluster health --wait 1m");
+  machines.kill(1);
+  await machines.ok("topic create after --replicas 1 -b two:9092");
+});
 
 test("brokers keep their records when the quorum of dedicated controllers is recovered", async () => {
   using machines = new Machines();
