@@ -1,7 +1,7 @@
 export interface ThreadOptions {
   /** The module that the thread runs. */
   readonly entry: URL;
-  /** The thread ends when its objects need more memory. */
+  /** The thread ends when its heap grows by more than this between a message to it and its answer. */
   readonly heapMbMax: number;
   readonly onMessage: (message: unknown) => void;
   /** Called once, if the thread ends without {@link Thread.stop}. */

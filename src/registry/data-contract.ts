@@ -14,9 +14,9 @@ export const isMissing = (value: unknown): boolean => value === undefined || val
 
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
-export function objectOf(value: unknown): Fields {
-  return typeof value === "object" && value !== null ? { ...value } : {};
-}
+const hasFields = (value: unknown): value is Fields => typeof value === "object" && value !== null;
+
+export const objectOf = (value: unknown): Fields => (hasFields(value) ? value : {});
 
 /** The value of `metadata.properties` with the name, as text. */
 export function metadataProperty({ metadata }: Contract, name: string): string | undefined {

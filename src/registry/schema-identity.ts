@@ -16,20 +16,14 @@ import type { StoredSchema } from "./registry-records.ts";
 export type SchemaContent = Contract &
   Pick<StoredSchema, "schema" | "schemaType" | "references" | "md5">;
 
-const guids = new WeakMap<object, string>();
 const MD5_BYTES = 16;
 
 /** The GUID of a schema, which is the same in all registries: the MD5 hash of its text, references, metadata and rules. */
-export function guidOf(schema: SchemaContent): string {
-  let guid = guids.get(schema);
-  if (guid === undefined) {
-    // Confluent's registry stores the hash where it stores the metadata in another form, such as encrypted.
-    const stored = Buffer.from(typeof schema.md5 === "string" ? schema.md5 : "", "base64");
-    guid = stored.length === MD5_BYTES ? guidText(stored) : hashedGuid(schema);
-    guids.set(schema, guid);
-  }
-  return guid;
-}
+export const guidOf = remembered((schema: SchemaContent): string => {
+  // Confluent's registry stores the hash where it stores the metadata in another form, such as encrypted.
+  const stored = Buffer.from(typeof schema.md5 === "string" ? schema.md5 : "", "base64");
+  return stored.length === MD5_BYTES ? guidText(stored) : hashedGuid(schema);
+});
 
 /** The GUID that earlier builds gave the schema, if that is another: it left out two fields of rule sets. Records may name it. */
 export function formerGuidOf(schema: SchemaContent): string | undefined {
@@ -54,7 +48,7 @@ function guidText(bytes: Buffer): string {
 }
 
 /** The same text for the same metadata and rules. Fields that the GUID does not know count too, so that none is dropped. */
-export function contractText(contract: Contract): string {
+export const contractText = remembered((contract: Contract): string => {
   const { metadata, ruleSet } = contract;
   const rules = RULE_LISTS.flatMap((list) => listOf(objectOf(ruleSet)[list]));
   return JSON.stringify([
@@ -64,7 +58,11 @@ export function contractText(contract: Contract): string {
     otherFields(ruleSet, [...RULE_LISTS, "enableAt"]),
     rules.map((rule) => otherFields(rule, RULE_FIELDS)),
   ]);
-}
+});
+
+const textWithoutVersion = remembered((contract: Contract): string =>
+  contractText(withVersionProperty(contract, undefined)),
+);
 
 /** Whether a request with this contract means the version. Only one of the two need name the number of the version. */
 export function hasContract(version: StoredSchema, asked: Contract): boolean {
@@ -72,10 +70,26 @@ export function hasContract(version: StoredSchema, asked: Contract): boolean {
   if ((own === undefined) === (named === undefined))
     return contractText(version) === contractText(asked);
   if (named !== undefined && named !== String(version.version)) return false;
-  const [one, other] = [version, asked].map((each) =>
-    contractText(withVersionProperty(each, undefined)),
-  );
-  return one === other;
+  return textWithoutVersion(version) === textWithoutVersion(asked);
+}
+
+/** The hash of the text of a schema, which stands for it in the keys of jobs. */
+export const textHashOf = remembered(({ schema }: { readonly schema: string }): string =>
+  hashOf(schema),
+);
+
+export function hashOf(text: string): string {
+  return createHash("sha256").update(text).digest("base64");
+}
+
+/** Computes a text once for each object. A request is compared with all versions, on the broker's thread. */
+function remembered<T extends object>(compute: (of: T) => string): (of: T) => string {
+  const texts = new WeakMap<T, string>();
+  return (of) => {
+    const text = texts.get(of) ?? compute(of);
+    texts.set(of, text);
+    return text;
+  };
 }
 
 /** Whether an id may stand for both. Equal GUIDs do not prove that: they leave out the format, and where a field ends. */

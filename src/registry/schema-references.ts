@@ -2,6 +2,7 @@ import type { ReferencedSchema, SchemaReference, SchemaText } from "../schemas/s
 import { invalidSchema, type RegistryError } from "./registry-error.ts";
 import { LATEST, type StoredSchema } from "./registry-records.ts";
 import type { RegistryState } from "./registry-state.ts";
+import { hashOf, textHashOf } from "./schema-identity.ts";
 import { contextOf, subjectIn } from "./subjects.ts";
 import type { SchemaSource } from "./work/schema-jobs.ts";
 
@@ -39,7 +40,13 @@ export function textOf(state: RegistryState, stored: StoredSchema): SchemaText {
 }
 
 /** A schema of the subject with the texts of its references and of theirs, each before those that use it. */
-export function sourceOf(state: RegistryState, subject: string, text: SchemaText): SchemaSource {
+export function sourceOf(
+  state: RegistryState,
+  subject: string,
+  text: SchemaText,
+  textHash = textHashOf(text),
+): SchemaSource {
+  const hashes = [text.schemaType, textHash];
   const found = new Map<string, ReferencedSchema>();
   const begun = new Set<string>();
   let length = 0;
@@ -54,13 +61,15 @@ export function sourceOf(state: RegistryState, subject: string, text: SchemaText
     if (begun.add(name).size > REFERENCES_MAX || length > REFERENCED_LENGTH_MAX) throw tooMany();
     for (const inner of state.referencesOf(target)) visit(inner, contextOf(target.subject));
     found.set(name, { name, schema: target.schema });
+    hashes.push(name, textHashOf(target));
   };
   for (const reference of text.references) visit(reference, contextOf(subject));
-  return { schemaType: text.schemaType, schema: text.schema, references: [...found.values()] };
+  const key = hashOf(JSON.stringify(hashes));
+  return { key, schemaType: text.schemaType, schema: text.schema, references: [...found.values()] };
 }
 
 export function storedSource(state: RegistryState, stored: StoredSchema): SchemaSource {
-  return sourceOf(state, stored.subject, textOf(state, stored));
+  return sourceOf(state, stored.subject, textOf(state, stored), textHashOf(stored));
 }
 
 function missing({ subject, version }: SchemaReference): RegistryError {

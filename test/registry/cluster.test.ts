@@ -68,7 +68,31 @@ test("a transaction that is open on another topic neither delays a schema nor ta
   assert.deepEqual(await (await broker.schemaRegistry.fetch("/subjects")).json(), ["A"]);
 });
 
-test("two registries on three brokers agree on every id, also when the leader of their topic is killed", async (t) => {
+test("the broker's compaction loses no id, and is not taken for a loss", async () => {
+  const settings = { "log.cleaner.backoff.ms": 1000, "transaction.state.log.num.partitions": 1 };
+  await using broker = await testBroker({ clock: "virtual", schemaRegistry: true, settings });
+  const config = {
+    "cleanup.policy": "compact",
+    "segment.ms": 1000,
+    "delete.retention.ms": 1,
+    "min.cleanable.dirty.ratio": 0,
+  };
+  const schemas = await broker.topic("_schemas").create({ partitions: 1, config });
+  const { schemaRegistry: first } = broker;
+  await first.register("A", schemaOf("A"));
+  for (const query of ["", "?permanent=true"])
+    await first.fetch(`/subjects/A${query}`, { method: "DELETE" });
+  while ((await schemas.records()).some(({ key }) => String(key).includes('"SCHEMA"'))) {
+    await broker.clock.advance(2000);
+    await first.fetch("/config", { method: "PUT", body: "{}" });
+  }
+  const second = await startTestRegistry(broker.bootstrap, commandPlatform(broker.platform()));
+  const answer = await second.call("POST", "/subjects/B/versions", { schema: schemaOf("B") });
+  await second.close();
+  assert.deepEqual(answer, [200, { id: 2 }]);
+});
+
+test("two registries on three brokers agree on every id, also when the leader of their topic is killed", async () => {
   const settings = { "default.replication.factor": 1, "transaction.state.log.num.partitions": 1 };
   await using broker = await testBroker({ clock: "virtual", brokers: 3, settings, seed: 1 });
   const registries = await Promise.all(
@@ -76,7 +100,10 @@ test("two registries on three brokers agree on every id, also when the leader of
       startTestRegistry(broker.bootstrap, commandPlatform(broker.platform(name))),
     ),
   );
-  t.after(() => Promise.all(registries.map((registry) => registry.close())));
+  await using _closing = {
+    [Symbol.asyncDispose]: async () =>
+      void (await Promise.all(registries.map((one) => one.close()))),
+  };
   const register = async (at: number): Promise<readonly [id: number, schema: string]> => {
     const schema = schemaOf(`R${at}`);
     const [status, body] = await registries[at % 2]!.call("POST", `/subjects/s${at}/versions`, {
@@ -105,5 +132,4 @@ test("two registries on three brokers agree on every id, also when the leader of
     const { id, schema } = JSON.parse(String(value)) as { id: number; schema: string };
     assert.equal(schema, ids.get(id) ?? schema);
   }
-  await Promise.all(registries.map((registry) => registry.close()));
 });

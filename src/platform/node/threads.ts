@@ -1,23 +1,44 @@
 import process from "node:process";
+import type { HeapInfo } from "node:v8";
+import type { Worker } from "node:worker_threads";
+import type { Timer } from "../clock.ts";
 import type { Threads } from "../threads.ts";
+import { nodeClock } from "./clock.ts";
+
+const MB = 1024 * 1024;
+/**
+ * A thread is ended long before V8's own limit of its heap, which is this many times as high. A large allocation at
+ * that limit, such as a growing map makes, aborts the whole process.
+ */
+const HEADROOM = 6;
+const LOOK_MS = 10;
 
 /** Node's worker threads. */
 export const nodeThreads: Threads = {
   start({ entry, heapMbMax, onMessage, onEnd }) {
     // Loaded here, because most processes start no thread.
-    const { Worker } = process.getBuiltinModule("node:worker_threads");
-    const worker = new Worker(entry, {
+    const threads = process.getBuiltinModule("node:worker_threads");
+    // Node 22.15 cannot look at the heap of a thread, so there V8's limit is the only one.
+    const canWatch = "getHeapStatistics" in threads.Worker.prototype;
+    const worker = new threads.Worker(entry, {
       // Options such as --inspect and --import are meant for the main thread.
       execArgv: [],
-      resourceLimits: { maxOldGenerationSizeMb: heapMbMax },
+      resourceLimits: { maxOldGenerationSizeMb: heapMbMax * HEADROOM },
     });
     let isOver = false;
+    let watch: Timer | undefined;
+    const stop = async (): Promise<void> => {
+      isOver = true;
+      watch?.cancel();
+      await worker.terminate();
+    };
     const end = (reason: "out-of-memory" | Error): void => {
       if (isOver) return;
-      isOver = true;
+      void stop();
       onEnd(reason);
     };
     worker.on("message", (message) => {
+      watch?.cancel();
       if (!isOver) onMessage(message);
     });
     worker.on("error", (error: NodeJS.ErrnoException) =>
@@ -25,11 +46,38 @@ export const nodeThreads: Threads = {
     );
     worker.on("exit", (code) => end(new Error(`the thread has ended with the code ${code}`)));
     return {
-      post: (message) => worker.postMessage(message, []),
-      async stop() {
-        isOver = true;
-        await worker.terminate();
+      post(message) {
+        watch?.cancel();
+        if (canWatch) watch = watchHeap(worker, heapMbMax * MB, () => end("out-of-memory"));
+        worker.postMessage(message, []);
       },
+      stop,
     };
   },
 };
+
+/** Calls `onBeyond` when the heap has grown by more than `bytesMax`. The garbage of earlier work does not count. */
+function watchHeap(worker: Worker, bytesMax: number, onBeyond: () => void): Timer {
+  let lowest = Infinity;
+  let isCancelled = false;
+  let timer: Timer | undefined;
+  const isBeyond = ({ used_heap_size: used, heap_size_limit: limit }: HeapInfo): boolean => {
+    lowest = Math.min(lowest, used);
+    // Node's option --max-old-space-size replaces the limit of V8 that the thread was started with.
+    return used - lowest > Math.min(bytesMax, limit / HEADROOM);
+  };
+  const look = async (): Promise<void> => {
+    // It interrupts a thread that computes, and rejects while the thread is still starting.
+    const heap = await worker.getHeapStatistics().catch(() => undefined);
+    if (isCancelled) return;
+    if (heap !== undefined && isBeyond(heap)) onBeyond();
+    else timer = nodeClock.setTimer(LOOK_MS, () => void look());
+  };
+  void look();
+  return {
+    cancel() {
+      isCancelled = true;
+      timer?.cancel();
+    },
+  };
+}

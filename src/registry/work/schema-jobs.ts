@@ -1,5 +1,4 @@
 /** The work on schemas whose cost a client chooses. Jobs and their results are plain data, so that a thread can do them. */
-import { createHash } from "node:crypto";
 import { messageOf } from "../../core/errors.ts";
 import { comparableSchema, levelIncompatibilities } from "../../schemas/compare-schemas.ts";
 import type { Incompatibility } from "../../schemas/compatibility/incompatibility.ts";
@@ -7,12 +6,19 @@ import type { CompatibilityLevel } from "../../schemas/registry-client.ts";
 import type { ReferencedSchema, SchemaType } from "../../schemas/schema-format.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { listOf, objectOf } from "../data-contract.ts";
+import { hashOf } from "../schema-identity.ts";
 
 /** A schema with the texts of all schemas that it uses. */
-export interface SchemaSource {
+interface SchemaTexts {
   readonly schemaType: SchemaType;
   readonly schema: string;
   readonly references: readonly ReferencedSchema[];
+}
+
+/** The schema of a job. */
+export interface SchemaSource extends SchemaTexts {
+  /** A hash of all the other fields. */
+  readonly key: string;
 }
 
 /** What the registry keeps of a parsed schema. Identities are hashes. */
@@ -128,10 +134,6 @@ function leniently({
   schemaType,
   schema,
   references,
-}: SchemaSource): ReturnType<typeof comparableSchema> {
+}: SchemaTexts): ReturnType<typeof comparableSchema> {
   return comparableSchema(schemaType, schema, references, { isNew: false });
-}
-
-function hashOf(text: string): string {
-  return createHash("sha256").update(text).digest("base64");
 }

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { invalidSchema } from "../registry-error.ts";
 import type { JobKind, JobOutcome, JobResult, JobRunner, SchemaJob } from "./schema-jobs.ts";
 
@@ -28,7 +27,7 @@ export class SchemaWork {
   /** Rejects with the error 42201 if the schema is invalid or beyond the limits. */
   run<K extends JobKind>(job: SchemaJob<K> & { readonly kind: K }): Promise<JobResult<K>>;
   async run(job: SchemaJob): Promise<JobResult> {
-    const key = createHash("sha256").update(JSON.stringify(job)).digest("base64");
+    const key = keyOf(job);
     const kept = this.#kept.get(key) ?? this.#start(key, job);
     this.#kept.delete(key);
     this.#kept.set(key, kept);
@@ -66,4 +65,9 @@ export class SchemaWork {
       this.#keptLength -= length;
     }
   }
+}
+
+function keyOf(job: SchemaJob): string {
+  const previous = job.kind === "compare" ? job.previous.key : undefined;
+  return JSON.stringify({ ...job, source: job.source.key, previous });
 }

@@ -22,7 +22,7 @@ function start(t: TestContext, heapMb: number) {
   const work = new SchemaWork(new SchemaThreads(threads, clock, { timeMs: 5000, heapMb }));
   t.after(() => work.close());
   const parse = async (schema: string, references: { name: string; schema: string }[] = []) => {
-    const source = { schemaType: "AVRO", schema, references } as const;
+    const source = { key: schema, schemaType: "AVRO", schema, references } as const;
     return (await work.run({ kind: "parse", source, isNew: true, normalize: false })).text;
   };
   return { clock, counts, parse };
@@ -61,6 +61,21 @@ test("a job past its memory is refused, and the next one is done", async (t) => 
   });
   assert.equal(await parse('"int"'), '"int"');
 });
+
+for (const way of ["map", "list", "text"]) {
+  test(`a thread whose ${way} grows in large steps ends, and the process does not`, async () => {
+    const ended = Promise.withResolvers<unknown>();
+    const thread = nodeThreads.start({
+      entry: new URL("growing-thread.fixture.ts", import.meta.url),
+      heapMbMax: 64,
+      onMessage: ended.reject,
+      onEnd: ended.resolve,
+    });
+    thread.post(way);
+    assert.equal(await ended.promise, "out-of-memory");
+    await thread.stop();
+  });
+}
 
 test("the registry of a test broker has a port for programs that connect by themselves", async () => {
   await using broker = await testBroker({ network: "tcp", schemaRegistry: true });
