@@ -23,7 +23,7 @@ const LATE_MS = 25_000;
 const GAPS_MS_MAX = [0, 0, 3000, 3000, 30_000, 30_000] as const;
 const LONGEST_GAP_MS = RUNNING_REPLICA_WAIT_MS + 30_000;
 const LONGEST_GAP_PROBABILITY = 0.01;
-const LOOK_MS = 100;
+const LAG_MS_MAX = 1000;
 
 /** Ends nodes of a cluster, and starts them again after a while. */
 export class Outages {
@@ -36,6 +36,8 @@ export class Outages {
   #isRecovering = false;
   /** A node is about to lose it. */
   #isLosing = false;
+  /** Where the metadata log ended on the last disk that was lost. */
+  #lostMetadataEnd = 0;
   /** A sync has failed there: the page cache says that the data is clean, and the disk does not have it. */
   readonly #needReboot = new Set<NodeUnderTest>();
 
@@ -71,6 +73,7 @@ export class Outages {
     const random = this.#random;
     const { cluster, world } = this.#scene;
     if (random.chance(0.5)) await this.#targets.nextAcknowledgement();
+    if (this.#plan.hasLongGaps && this.#gaps.chance(0.5)) await this.#letOneLag();
     const running = cluster.nodes.filter(({ state }) => state === "up" || state === "starting");
     if (running.length < 2 || !this.#allows("kill")) return;
     const { isStrict, powerLosses, hasLongGaps } = this.#plan;
@@ -92,40 +95,39 @@ export class Outages {
       if (node === first && losesDisk) this.#wipe(node);
       else endNow(node, mayLose ? "power loss" : "kill");
     }
-    if (hasLongGaps) return this.#comeBackInAnyOrder(running, losesDisk ? first : undefined);
+    if (hasLongGaps) return this.#comeBackInAnyOrder(running);
     const late = !losesUnsynced && !losesDisk && random.chance(0.3) ? first : undefined;
     await Promise.all(
       running.map(async (node) => {
         if (node === late) await this.#scene.sleep(LATE_MS);
-        if (node === first && losesDisk) await this.#untilMissed(node);
         await this.#comeBack(node);
       }),
     );
   }
 
-  /** `emptied` has a new disk. */
-  async #comeBackInAnyOrder(
-    nodes: readonly NodeUnderTest[],
-    emptied: NodeUnderTest | undefined,
-  ): Promise<void> {
+  async #comeBackInAnyOrder(nodes: readonly NodeUnderTest[]): Promise<void> {
     const gaps = this.#gaps;
-    const voters = nodes.filter((node) => node.address.isVoter && node !== emptied);
-    // If the other voters have the same metadata, the vote of an empty one cannot choose a log that lacks any.
-    const mayVote = new Set(voters.map(({ host }) => metadataEndOnDisk(host.disk))).size === 1;
-    const comingBack: Promise<void>[] = [];
     await this.#scene.sleep(REBOOT_MS_MIN);
-    for (const left = [...nodes]; left.length > 0;) {
+    for (const left = [...nodes]; ;) {
       const node = left.splice(gaps.below(left.length), 1)[0]!;
-      if (node === emptied && !mayVote) {
-        comingBack.push(this.#untilMissed(node).then(() => this.#comeBack(node)));
-      } else if (node.state === "down") this.#start(node);
-      if (left.length === 0) break;
+      if (node.state === "down") this.#start(node);
+      if (left.length === 0) return;
       const isLongest = left.length === 1 && gaps.chance(LONGEST_GAP_PROBABILITY);
       await this.#scene.sleep(
         isLongest ? LONGEST_GAP_MS : gaps.fraction() * gaps.pick(GAPS_MS_MAX),
       );
     }
-    await Promise.all(comingBack);
+  }
+
+  /** One node receives nothing for a moment, so that it lacks the last records and metadata of the others. */
+  async #letOneLag(): Promise<void> {
+    const { cluster, world } = this.#scene;
+    const { name } = this.#gaps.pick(cluster.nodes).host;
+    world.trace.milestone("fault", "lagging node", name);
+    const ends = world.network.connections().filter(({ localAddress }) => localAddress === name);
+    const releases = ends.map((end) => end.hold());
+    await this.#scene.sleep(this.#gaps.fraction() * LAG_MS_MAX);
+    for (const release of releases) release();
   }
 
   /** An only controller has the only log of the metadata. */
@@ -140,38 +142,26 @@ export class Outages {
       this.#scene.cluster.nodes.filter((one) => this.#mayLoseDisk(one)),
     );
     this.#wipe(node);
-    await this.#untilMissed(node);
     await this.#comeBack(node);
   }
 
-  /** All replicas are in sync, so that two others have each record. */
+  /** All replicas are in sync, so that two others have each record, and the last new disk has its metadata again. */
   #allowsLostDisk(): boolean {
-    return whyNotWhole(this.#scene.cluster) === undefined && this.#allows("power loss");
+    const { cluster } = this.#scene;
+    const hasMetadata = ({ host }: NodeUnderTest): boolean =>
+      metadataEndOnDisk(host.disk) >= this.#lostMetadataEnd;
+    return (
+      whyNotWhole(cluster) === undefined &&
+      cluster.nodes.every(hasMetadata) &&
+      this.#allows("power loss")
+    );
   }
 
   #wipe(node: NodeUnderTest): void {
     this.#scene.world.trace.milestone("fault", "lost disk", node.host.name);
     this.#scene.world.trace.reached("lost disks");
+    this.#lostMetadataEnd = metadataEndOnDisk(node.host.disk);
     node.loseDisk();
-  }
-
-  /**
-   * A static voter with a new disk has forgotten which metadata it had, and would vote for a node that lacks them. So it
-   * returns when all others have a record from after its end.
-   */
-  async #untilMissed(lost: NodeUnderTest): Promise<void> {
-    const { cluster, history } = this.#scene;
-    const { id, isBroker, isVoter } = lost.address;
-    if (!isVoter) return;
-    const end = Math.max(...cluster.nodes.map(({ host }) => metadataEndOnDisk(host.disk)));
-    const knows = (other: NodeUnderTest): boolean => {
-      const image = other.node?.broker.image;
-      if (other === lost || image === undefined) return other === lost;
-      return isBroker ? image.brokers.get(id)?.fenced === true : image.provenance.offset >= end;
-    };
-    while (history.violation === undefined && !cluster.nodes.every(knows)) {
-      await this.#scene.sleep(LOOK_MS);
-    }
   }
 
   /** Starts all nodes that are down. */

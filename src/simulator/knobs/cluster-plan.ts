@@ -76,6 +76,11 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
   const random = new SimRandom(seed, "cluster plan");
   const { isStrict } = base;
   const clusterFaults = planClusterFaults(new SimRandom(seed, "cluster faults"));
+  const hasLongGaps = new SimRandom(seed, "long gaps").chance(0.4);
+  if (hasLongGaps && clusterFaults.has("crash of all nodes")) {
+    // A run has only a few faults, and the orders in which nodes can return are many.
+    clusterFaults.set("crash of all nodes", 3 * clusterFaults.size);
+  }
   const replicationFactor = Math.min(REPLICATION_FACTOR, nodeCount);
   const streamers = new SimRandom(seed, "streamers").pick([0, 0, 0, 0, 0, 2, 3]);
   const linkFaults = planLinkFaults(new SimRandom(seed, "link faults"));
@@ -115,7 +120,7 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
     clusterFaults,
     linkFaults,
     hasEligibleReplicas: !new SimRandom(seed, "eligible replicas").chance(0.15),
-    hasLongGaps: new SimRandom(seed, "long gaps").chance(0.4),
+    hasLongGaps,
     // Longer than with one node: leaders change within seconds.
     thinkMsMax: random.pick([200, 500, 1000]),
     faultsAtOnce: random.pick([1, 1, 2, 3]),
