@@ -34,8 +34,8 @@ export interface NodeListeners {
   /** The addresses in responses to clients. */
   readonly advertised: readonly Listener[];
   /**
-   * The addresses of `controllers` for other nodes. A first listener without a host has the address of this node in
-   * `controller.quorum.voters`, as in Kafka. The host is empty if no setting names one.
+   * The addresses of `controllers` for other nodes, in the order of `controllerNames`. A first listener without a host has
+   * the address of this node in `controller.quorum.voters`, as in Kafka. The host is empty if no setting names one.
    */
   readonly advertisedControllers: readonly Listener[];
   /** Name of the listener between brokers; on a broker it is one of `advertised`. */
@@ -155,12 +155,13 @@ function readListeners(config: BrokerConfig, report: Report): NodeListeners {
           readAddresses("advertised.listeners", addresses, report),
         );
   const isController = (listener: Listener): boolean => controllerNames.includes(listener.name);
+  const inOrderOfNames = controllerNames.flatMap((name) => all.filter((one) => one.name === name));
   const byName = config.get("inter.broker.listener.name");
   return {
     brokers: all.filter((listener) => !isController(listener)),
     controllers: all.filter(isController),
     advertised: advertised.filter((listener) => !isController(listener)),
-    advertisedControllers: all.filter(isController).map((listener) => {
+    advertisedControllers: inOrderOfNames.map((listener) => {
       const address = advertised.find(({ name }) => name === listener.name) ?? listener;
       if (!EVERY_INTERFACE.has(address.host)) return address;
       const isFirst = listener.name === controllerNames[0];

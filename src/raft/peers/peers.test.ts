@@ -90,9 +90,16 @@ for (const [request, expected] of exchanges) {
     assert.deepEqual([await send(request), received], [expected, [request]]);
   });
 
-  test(`a ${request.kind} request of another cluster gets no answer`, async () => {
+  test(`a ${request.kind} request of another cluster gets no answer, and the log says so once`, async () => {
     const { received, lines, send } = await connected("another");
-    assert.deepEqual([await send(request), received, lines], [undefined, [], []]);
+    assert.deepEqual(
+      [await send(request), await send(request), received],
+      [undefined, undefined, []],
+    );
+    assert.match(
+      lines.join("\n"),
+      /^warn the controller at controller-2:9093 belongs to another cluster[^\n]*$/,
+    );
   });
 }
 

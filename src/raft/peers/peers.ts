@@ -1,5 +1,6 @@
 import { messageOf } from "../../core/errors.ts";
 import { ApiKey } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   beginQuorumEpochRequest,
   beginQuorumEpochResponse,
@@ -14,9 +15,11 @@ import {
 } from "../../protocol/messages/fetch-snapshot.ts";
 import { fetchRequest, fetchResponse } from "../../protocol/messages/fetch.ts";
 import { voteRequest, voteResponse } from "../../protocol/messages/vote.ts";
+import type { Fields, InputOf, Message, ValueOf } from "../../protocol/schema.ts";
 import { ProtocolError } from "../../protocol/protocol-error.ts";
 import type { Logger } from "../../logging/logger.ts";
-import { apiCall } from "../../wire/api-call.ts";
+import { addressText } from "../../wire/address.ts";
+import { apiCall, type ApiCall } from "../../wire/api-call.ts";
 import type { ProcessWatch, WatchProcess } from "../../wire/process-watch.ts";
 import type { OutboundRequest, RaftResponse, VoteRequest } from "../messages.ts";
 import type { PeerConnections } from "./peer-connections.ts";
@@ -80,6 +83,7 @@ export class Peers {
   /** Requests that are not part of the consensus. */
   readonly voters: VoterRequests;
   readonly #options: PeersOptions;
+  readonly #ofOtherClusters = new Set<string>();
   #leaderWatch: ProcessWatch | undefined;
 
   constructor(options: PeersOptions) {
@@ -132,40 +136,64 @@ export class Peers {
     return endpoints.find(({ name }) => name === listenerName) ?? endpoints[0];
   }
 
+  /** Warns once about a controller of another cluster, which would otherwise look like one that is down. */
+  async #request<Req extends Fields, Res extends Fields>(
+    endpoint: VoterEndpoint,
+    call: ApiCall<Req, Res>,
+    body: InputOf<Message<Req>>,
+  ): Promise<ValueOf<Message<Res>>> {
+    const { connections, clusterId, logger } = this.#options;
+    const response = await connections.request(endpoint, call, body);
+    const address = addressText(endpoint);
+    if (!isOfOtherCluster(response)) this.#ofOtherClusters.delete(address);
+    else if (!this.#ofOtherClusters.has(address)) {
+      this.#ofOtherClusters.add(address);
+      logger.warn(
+        `the controller at ${address} belongs to another cluster than ${clusterId}, the one of this node`,
+      );
+    }
+    return response;
+  }
+
   async #exchange(
     endpoint: VoterEndpoint,
     { request }: OutboundRequest,
   ): Promise<PeerAnswer | undefined> {
-    const { connections, clusterId, listenerName, fetchTimeoutMs } = this.#options;
+    const { clusterId, listenerName, fetchTimeoutMs } = this.#options;
     switch (request.kind) {
       case "vote": {
-        const body = await connections.request(endpoint, vote, voteBody(request, clusterId));
+        const body = await this.#request(endpoint, vote, voteBody(request, clusterId));
         return withoutBytes(readVoteResponse(body, listenerName));
       }
       case "begin-quorum-epoch": {
         const asked = beginQuorumEpochBody(request, clusterId);
-        const body = await connections.request(endpoint, beginQuorumEpoch, asked);
+        const body = await this.#request(endpoint, beginQuorumEpoch, asked);
         return withoutBytes(readQuorumEpochResponse(request.kind, body, listenerName));
       }
       case "end-quorum-epoch": {
         const asked = endQuorumEpochBody(request, clusterId);
-        const body = await connections.request(endpoint, endQuorumEpoch, asked);
+        const body = await this.#request(endpoint, endQuorumEpoch, asked);
         return withoutBytes(readQuorumEpochResponse(request.kind, body, listenerName));
       }
       case "fetch": {
         const asked = fetchBody(request, clusterId, fetchTimeoutMs);
-        const body = await connections.request(endpoint, fetch, asked);
+        const body = await this.#request(endpoint, fetch, asked);
         const fetched = readFetchResponse(request, body, listenerName);
         return fetched && { response: fetched.answer, bytes: fetched.batches };
       }
       case "fetch-snapshot": {
         const asked = fetchSnapshotBody(request, clusterId);
-        const body = await connections.request(endpoint, fetchSnapshot, asked);
+        const body = await this.#request(endpoint, fetchSnapshot, asked);
         const fetched = readFetchSnapshotResponse(body, listenerName);
         return fetched && { response: fetched.answer, bytes: fetched.bytes };
       }
     }
   }
+}
+
+function isOfOtherCluster(response: unknown): boolean {
+  if (typeof response !== "object" || response === null || !("errorCode" in response)) return false;
+  return response.errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID;
 }
 
 function withoutBytes(response: RaftResponse | undefined): PeerAnswer | undefined {

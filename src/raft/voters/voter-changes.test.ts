@@ -313,3 +313,16 @@ test("an upgrade needs the descriptions of all voters from the present epoch", a
   raft.appended(22);
   assert.deepEqual(await node.replicate().after(0, upgrade(node.changes)), missing("2, 3"));
 });
+
+test("a voter needs an address on the listener of the leader", async () => {
+  const { changes, appended } = new Changing(nodes.leader()).replicate();
+  const endpoints = [{ name: "OTHER", host: "elsewhere", port: 9093 }];
+  const results = [
+    await changes.add(voter(4, { endpoints })),
+    await changes.update(voter(2, { endpoints })),
+  ];
+  const refusals = [4, 2].map((id) =>
+    invalid(`controller ${id} has no address on the listener CONTROLLER`),
+  );
+  assert.deepEqual([results, appended], [refusals, []]);
+});

@@ -82,7 +82,7 @@ export class VoterChanges {
     if (voter.directoryId === ZERO_UUID) {
       return { error: "INVALID_REQUEST", message: `controller ${voter.id} has no directory id` };
     }
-    const refusal = this.#refusal() ?? this.#duplicate(voter);
+    const refusal = this.#withoutListener(voter) ?? this.#refusal() ?? this.#duplicate(voter);
     if (refusal !== undefined) return refusal;
     const range = await this.#ask(voter);
     if (range === undefined) {
@@ -130,6 +130,8 @@ export class VoterChanges {
     }
     const range = { min: voter.kraftVersionMin, max: voter.kraftVersionMax };
     if (!supports(range, kraftVersion)) return unsupported(voter, kraftVersion);
+    const unreachable = this.#withoutListener(voter);
+    if (unreachable !== undefined) return unreachable;
     if (isStatic) {
       this.#describedNow().set(voter.id, voter);
       return done;
@@ -229,6 +231,20 @@ export class VoterChanges {
       return timedOut("the last change of the voters is not committed yet");
     }
     return undefined;
+  }
+
+  /** Controllers of Apache Kafka reach a voter only on the listener that they use themselves. */
+  #withoutListener({
+    id,
+    endpoints,
+  }: Pick<Voter, "id" | "endpoints">): VoterChangeResult | undefined {
+    const used = this.#options.self().endpoints[0]?.name;
+    if (used === undefined || endpoints.some(({ name }) => name.toUpperCase() === used))
+      return undefined;
+    return {
+      error: "INVALID_REQUEST",
+      message: `controller ${id} has no address on the listener ${used}`,
+    };
   }
 
   #duplicate({ id }: ReplicaKey): VoterChangeResult | undefined {
