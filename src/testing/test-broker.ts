@@ -420,11 +420,11 @@ export class TestBroker implements AsyncDisposable {
     const { time, users } = parts;
     if (users !== undefined) {
       await time.passDuring(async () => {
-        await using kafka = await this.#connect(
+        const kafka = await this.#connect(
           { clientId: OBSERVER_CLIENT_ID, sasl: users.ownLogin },
           true,
         );
-        await users.create(kafka.admin);
+        await users.create(kafka.admin).finally(() => kafka.close());
       });
       // Each broker has to know the users before the first client logs in.
       await time.settle();

@@ -6,7 +6,7 @@ const SCHEMAS_TOPIC = "_schemas";
 const LOSSES: ReadonlyMap<string, string> = new Map([
   [
     SCHEMAS_TOPIC,
-    "holds all schemas of the schema registry. Without them no record that was written with a schema can be read, and new schemas get the ids of the old ones.",
+    "holds all schemas of the schema registry. Without them no record that was written with a schema can be read, and a registry that does not notice the loss gives their ids to new schemas.",
   ],
   [
     "__consumer_offsets",
