@@ -31,6 +31,7 @@ const settings = {
   "offsets.topic.replication.factor": "2",
   "transaction.state.log.num.partitions": "2",
   "transaction.state.log.replication.factor": "2",
+  "transaction.state.log.min.isr": "1",
   "group.initial.rebalance.delay.ms": "0",
   "log.cleaner.dedupe.buffer.size": "16777216",
   "initial.broker.registration.timeout.ms": "300000",
