@@ -59,10 +59,10 @@ function writeProperties(options: BrokerOptions, port: number, controllerPort: n
 /** Formats an empty folder as `kafka-storage format` does; a formatted one is left alone. */
 async function formatKafka(
   properties: string,
-  { dataDir, formatArgs = [], jvm = QUICK_JVM }: KafkaOptions,
+  { dataDir, formatArgs = [], jvm = QUICK_JVM, classPath: own }: KafkaOptions,
 ): Promise<void> {
   if (existsSync(join(dataDir, "meta.properties"))) return;
-  const classPath = await javaClassPath();
+  const classPath = own ?? (await javaClassPath());
   const args = [
     "kafka.tools.StorageTool",
     "format",

@@ -36,8 +36,8 @@ export interface MixedNodesOptions {
   readonly ofProduct?: Partial<Record<Product, Settings>>;
   /** The first node is the only voter, and the others join it (KIP-853). Default: all are voters from the start. */
   readonly votersJoin?: boolean;
-  /** The nodes of Apache Kafka and the metadata.version are of this release. Default: 4.4. */
-  readonly olderKafka?: { readonly version: string; readonly classPath: string };
+  /** The class path of an earlier release for the nodes of Apache Kafka, which formats their directories itself. */
+  readonly olderKafka?: string;
 }
 
 /** A cluster with nodes of Apache Kafka and of Moldau. */
@@ -92,9 +92,9 @@ export class MixedNodes {
     const logPath = join(this.#folder, `node-${id}.${this.#starts}.${product}.log`);
     const settings = { ...this.#settingsOf(node), ...this.#options.ofProduct?.[product] };
     const quorum = this.#quorumOf(node);
-    const { olderKafka } = this.#options;
+    const isCurrentKafka = product === "kafka" && this.#options.olderKafka === undefined;
     // Moldau formats an empty directory itself, but only as a voter.
-    if (product === "kafka" || quorum.kind !== "static") format(node, quorum, olderKafka?.version);
+    if (isCurrentKafka || quorum.kind !== "static") format(node, quorum);
     const common = { dataDir: node.dataDir, port: node.port, logPath, settings };
     const command =
       product === "kafka"
@@ -125,7 +125,7 @@ export class MixedNodes {
     const { olderKafka } = this.#options;
     if (olderKafka === undefined) return { jvm: [...SMALL_HEAP, ...(await quickKafkaJvm())] };
     const logging = "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn";
-    return { jvm: [...SMALL_HEAP, ...QUICK_JVM, logging], classPath: olderKafka.classPath };
+    return { jvm: [...SMALL_HEAP, ...QUICK_JVM, logging], classPath: olderKafka };
   }
 
   #node(id: number): MixedNode {
@@ -177,13 +177,8 @@ export class MixedNodes {
 }
 
 /** Formats the directory of a node as `kafka-storage format` does, without a JVM. */
-function format(
-  { id, roles, dataDir }: MixedNode,
-  quorum: InitialQuorum,
-  releaseVersion: string | undefined,
-): void {
+function format({ id, roles, dataDir }: MixedNode, quorum: InitialQuorum): void {
   formatStorage({
-    ...(releaseVersion === undefined ? {} : { releaseVersion }),
     platform: nodePlatform,
     logDirs: [dataDir],
     metadataLogDir: dataDir,

@@ -163,6 +163,13 @@ export class BrokerLifecycle {
       await this.#pause();
     }
     while (this.#options.metadata().provenance.offset < this.#brokerEpoch) await this.#pause();
+    if (!this.#options.metadata().isEmpty) return;
+    // Such metadata are not published, so the broker would be unfenced without any of its replicas.
+    throw new MoldauError("the metadata log of the controllers has no metadata.version", {
+      code: "BROKER_REGISTRATION_REFUSED",
+      remedy:
+        "Format a controller of Apache Kafka before 4.4 with its own kafka-storage, not with moldau format.",
+    });
   }
 
   /** Ends heartbeats and {@link join}. */

@@ -24,7 +24,7 @@ const assignments = [
 ];
 /** Of transactions and groups. Their hashes are even and odd, so each node coordinates one. */
 const IDS = ["a", "b"];
-const waiting = { withinMs: 120_000 };
+const waiting = { withinMs: 60_000 };
 
 const settings = {
   "offsets.topic.num.partitions": "2",
@@ -127,7 +127,7 @@ async function leaveAndReturn(pair: Pair): Promise<void> {
 async function runWith(version: string, { report, scratch }: PartContext): Promise<void> {
   const folder = join(scratch, version);
   mkdirSync(folder);
-  const olderKafka = { version, classPath: await olderKafkaClassPath(version) };
+  const olderKafka = await olderKafkaClassPath(version);
   const nodes = new MixedNodes(folder, settings, { olderKafka });
   const [theirs, ours] = [await nodes.add(1, "broker,controller"), await nodes.add(2, "broker")];
   const test = (what: string, body: () => Promise<void>) =>
