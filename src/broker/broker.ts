@@ -31,7 +31,11 @@ import {
 import { MetadataView, type ClusterMetadata } from "./metadata/metadata-view.ts";
 import { ClientSoftware, Observer } from "./observer/observer.ts";
 import { InternalTopicLog } from "./partition/coordinator-log.ts";
-import { ReplicaManager, type LeadershipChanges } from "./partition/replica-manager.ts";
+import {
+  ReplicaManager,
+  type LeadershipChanges,
+  type ReplicaDirectories,
+} from "./partition/replica-manager.ts";
 import { BrokerReplication } from "./replication/broker-replication.ts";
 import { ReplicaMoves } from "./replication/replica-moves.ts";
 import { ReplicationQuota } from "./partition/replication-quota.ts";
@@ -137,17 +141,7 @@ export class Broker implements BrokerParts {
     this.replicas = new ReplicaManager({
       ...options,
       replication: this.#replication,
-      directories: {
-        refused: (replica, directory) => this.#directories.refused(replica, directory),
-        update: (partition) => {
-          this.#directories.update(partition);
-          this.replicaMoves.resume(partition);
-        },
-        remove: (partition) => {
-          this.#directories.remove(partition);
-          this.replicaMoves.remove(partition);
-        },
-      },
+      directories: this.#replicaDirectories(),
       onLeadership: (changes) => this.#coordinate(changes),
     });
     for (const directory of this.logManager.directories()) {
@@ -239,6 +233,21 @@ export class Broker implements BrokerParts {
     this.config.applyDynamic("", image.configsOf(BROKER, ""));
     const own = String(this.nodeId);
     this.config.applyDynamic(own, image.configsOf(BROKER, own));
+  }
+
+  /** Passes changes of replicas on to the parts that follow their directories. */
+  #replicaDirectories(): ReplicaDirectories {
+    return {
+      refused: (replica, directory) => this.#directories.refused(replica, directory),
+      update: (partition) => {
+        this.#directories.update(partition);
+        this.replicaMoves.resume(partition);
+      },
+      remove: (partition) => {
+        this.#directories.remove(partition);
+        this.replicaMoves.remove(partition);
+      },
+    };
   }
 
   #reportReplicasIn(directory: LogDirectory): void {

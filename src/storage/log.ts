@@ -43,6 +43,7 @@ import {
   type TimestampSearch,
 } from "./reading/log-timestamps.ts";
 import type { LogProducers } from "./producers/log-producers.ts";
+import { HELD_BACK } from "./producers/unwritten-batches.ts";
 import { expiredSegments } from "./retention.ts";
 import { FlushRefusedError, OfflineDirectoryError } from "./storage-error.ts";
 import type { ActiveProducer, ProducerState } from "./producers/producer-state.ts";
@@ -254,34 +255,21 @@ export class Log implements TopicPartition {
     const prepared = this.#validator.prepare(batches, options);
     if (!Buffer.isBuffer(prepared)) return prepared;
     const answer = this.#producers.check(prepared, options.origin);
-    const isClient = options.origin === "client";
-    if (isClient && this.#waitsForDisk(prepared, answer)) {
-      const message = `cannot append to ${this.name}: the disk has refused an earlier batch`;
-      return refused(ErrorCode.KAFKA_STORAGE_ERROR, message);
-    }
+    const unwritten = options.origin === "client" ? this.#producers.unwritten : undefined;
+    const { clock } = this.#environment;
+    if (unwritten?.holdsBack(prepared, answer, this.directory, clock) === true) return HELD_BACK;
     if (answer !== undefined) return answer;
     const firstOffset = this.#logEndOffset;
     const facts = stampAll(prepared, firstOffset, leaderEpoch);
     const refusal = this.#write(prepared, facts, options.nowMs);
-    if (isClient && refusal?.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
-      this.#producers.unwritten.refused(prepared, this.#environment.clock);
-    }
+    unwritten?.note(prepared, refusal, clock);
     if (refusal !== undefined) return refusal;
-    if (isClient) this.#producers.unwritten.written(prepared);
     if (this.#epochs.latestEpoch !== leaderEpoch) {
       this.#guard(undefined, () => this.#epochs.assign(leaderEpoch, firstOffset));
     }
     const isAppendTime =
       options.origin !== "raft" && this.#config.messageTimestampType === "LogAppendTime";
     return accepted(facts, isAppendTime ? options.nowMs : -1, this.#afterAppend(facts));
-  }
-
-  /** Whether a client's batch may follow one that the disk has refused. `answer` is that of the producer state. */
-  #waitsForDisk(batch: Buffer, answer: AppendResult | undefined): boolean {
-    const isAhead = answer?.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
-    if (isAhead && this.directory.isFull) return true;
-    if (answer !== undefined && !isAhead) return false;
-    return this.#producers.unwritten.holdsBack(batch, this.#environment.clock);
   }
 
   /**

@@ -5,6 +5,14 @@ import {
   producerEpochAt,
   producerIdAt,
 } from "../../records/record-batch.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import { refused, type AppendResult, type RefusedAppend } from "../append.ts";
+
+/** The answer for a batch that is held back. */
+export const HELD_BACK = refused(
+  ErrorCode.KAFKA_STORAGE_ERROR,
+  "the disk has refused an earlier batch",
+);
 
 /** A producer that has not sent its batch again within this time has given it up. */
 const REMEMBERED_MS = 30_000;
@@ -28,8 +36,13 @@ export class UnwrittenBatches {
   /** By producer id, the oldest first. */
   readonly #batches = new Map<number, UnwrittenBatch>();
 
-  /** The disk has refused a batch that {@link holdsBack} has let through. */
-  refused(batch: Buffer, clock: Clock): void {
+  /** Notes how the write of a batch has ended that {@link holdsBack} has let through. */
+  note(batch: Buffer, refusal: RefusedAppend | undefined, clock: Clock): void {
+    if (refusal?.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) this.#remember(batch, clock);
+    else if (this.#batches.size > 0) this.#batches.delete(producerIdAt(batch, 0));
+  }
+
+  #remember(batch: Buffer, clock: Clock): void {
     const producerId = producerIdAt(batch, 0);
     if (producerId <= NO_PRODUCER_ID) return;
     this.#batches.delete(producerId);
@@ -42,13 +55,16 @@ export class UnwrittenBatches {
     if (this.#batches.size > PRODUCERS_MAX && oldest !== undefined) this.#batches.delete(oldest);
   }
 
-  written(batch: Buffer): void {
-    if (this.#batches.size > 0) this.#batches.delete(producerIdAt(batch, 0));
-  }
-
-  /** Whether an earlier batch of the same producer has yet to be written. */
-  holdsBack(batch: Buffer, clock: Clock): boolean {
-    if (this.#batches.size === 0) return false;
+  /** Whether an earlier batch of the same producer has yet to be written. `answer` is that of the producer state. */
+  holdsBack(
+    batch: Buffer,
+    answer: AppendResult | undefined,
+    directory: { readonly isFull: boolean },
+    clock: Clock,
+  ): boolean {
+    const isAhead = answer?.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    if (isAhead && directory.isFull) return true;
+    if (this.#batches.size === 0 || (answer !== undefined && !isAhead)) return false;
     const first = this.#batches.get(producerIdAt(batch, 0));
     if (first?.producerEpoch !== producerEpochAt(batch, 0)) return false;
     const distance = (baseSequenceAt(batch, 0) - first.baseSequence + SEQUENCES) % SEQUENCES;
