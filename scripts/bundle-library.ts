@@ -24,6 +24,16 @@ const linkOnOldNode: Plugin = {
     }),
 };
 
+/** A bundler accepts a package that is not installed only in an `import()` whose failure is handled. */
+const importOptionalPeers: Plugin = {
+  name: "import-optional-peers",
+  renderChunk: (code) =>
+    code.replaceAll(
+      /Promise\.resolve\(\)\.then\(\(\) => [^(]*\(require\(("@opentelemetry\/api"|"aws-msk-iam-sasl-signer-js")\), 1\)\)/g,
+      "import($1)",
+    ),
+};
+
 export async function bundleLibrary(): Promise<void> {
   const bundle = await rolldown({
     input: Object.fromEntries(entries.map((name) => [name, join(root, "src", `${name}.ts`)])),
@@ -36,7 +46,14 @@ export async function bundleLibrary(): Promise<void> {
   const names = { entryFileNames: "[name].js", chunkFileNames: "modules/[name]-[hash].js" };
   try {
     await bundle.write({ ...names, dir: dist, format: "esm", plugins: [linkOnOldNode] });
-    await bundle.write({ ...names, dir: join(dist, "cjs"), format: "cjs" });
+    // Jest refuses import() in CommonJS, so libraries that are loaded on first use are required.
+    const cjs = { format: "cjs", dynamicImportInCjs: false } as const;
+    await bundle.write({
+      ...names,
+      ...cjs,
+      dir: join(dist, "cjs"),
+      plugins: [importOptionalPeers],
+    });
   } finally {
     await bundle.close();
   }
