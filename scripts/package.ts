@@ -1,11 +1,13 @@
 /**
  * `npm run package [-- VERSION…]`: packs the package, installs it into an empty folder and tries it there, on the oldest
- * supported Node, the pinned one and the newest.
+ * supported Node, the pinned one and the newest. It tries the client under Bun and Deno and as a bundle too.
  */
 import * as fs from "node:fs";
+import { tmpdir } from "node:os";
 import { basename, delimiter, dirname, join } from "node:path";
 import { programPackages, runDocumentedPrograms } from "./documented-programs.ts";
 import { binary, printResult, programStep, root, run, runSteps, type Step } from "./lib.ts";
+import { runOtherRuntimes, runtimePackages } from "./other-runtimes.ts";
 import { withPackagedBroker } from "./packaged-broker.ts";
 
 const cache = join(root, ".cache", "package");
@@ -121,6 +123,21 @@ async function documentedPrograms(version: string): Promise<string> {
   );
 }
 
+/** A project outside the clone, so that the programs find none of its packages. */
+async function otherRuntimes(): Promise<string> {
+  const folder = fs.mkdtempSync(join(tmpdir(), "moldau-runtimes-"));
+  try {
+    fs.writeFileSync(join(folder, "package.json"), '{"private":true}\n');
+    const zod = programPackages.filter((name) => name.startsWith("zod@"));
+    const args = ["install", "--ignore-scripts", tarball, ...zod, ...runtimePackages];
+    const outcome = await runNpm(process.execPath, args, folder);
+    if (outcome.code !== 0) return outcome.output;
+    return await runOtherRuntimes(folder, environmentOf(process.execPath));
+  } finally {
+    fs.rmSync(folder, { recursive: true, force: true });
+  }
+}
+
 /** On a Node that is too old, command and library must fail with one sentence that names the version they need. */
 async function tooOld(): Promise<string> {
   const node = await fetchNode(oldNodeVersion);
@@ -169,6 +186,7 @@ const steps: readonly Step[] = [
     run: () => documentedPrograms(version),
   })),
   { name: `node ${oldNodeVersion}`, run: tooOld },
+  { name: "bun, deno and bundles", run: otherRuntimes },
 ];
 const failed = await runSteps(steps, 1);
 printResult(steps.length - failed, failed);

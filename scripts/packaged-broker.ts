@@ -7,15 +7,17 @@ const START_TIMEOUT_MS = 20_000;
 
 /**
  * Starts a broker from the package in `folder`, calls `work` with its address, and stops it. Resolves with the problem
- * that `work` or the broker had, or with an empty text.
+ * that `work` or the broker had, or with an empty text. `flags` are added to `moldau start`.
  */
 export async function withPackagedBroker(
   folder: string,
   env: NodeJS.ProcessEnv,
   work: (bootstrap: string) => Promise<string>,
+  flags: readonly string[] = [],
 ): Promise<string> {
   const readyFile = join(folder, "ready.json");
   const bin = join(folder, "node_modules", ".bin", "moldau");
+<<<<<<< Updated upstream
   const args = [
     "start",
     "--port",
@@ -27,6 +29,10 @@ export async function withPackagedBroker(
     "--schema-registry",
     "0",
   ];
+=======
+  const args = ["start", "--port", "0", "--data", "data", "--ready-file", readyFile, ...flags];
+  fs.rmSync(readyFile, { force: true });
+>>>>>>> Stashed changes
   fs.rmSync(join(folder, "data"), { recursive: true, force: true });
   const broker = spawn(bin, args, { cwd: folder, env, stdio: ["ignore", "pipe", "pipe"] });
   let log = "";

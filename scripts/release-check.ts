@@ -49,7 +49,8 @@ const parts: ReadonlyMap<string, Part> = new Map(
       commands: () => [["scenarios"]],
     },
     package: {
-      about: "the packed package on the oldest, the pinned and the newest Node",
+      about:
+        "the packed package on the oldest, the pinned and the newest Node, under Bun and Deno, and bundled",
       commands: () => [["package"]],
     },
   }),

@@ -9,7 +9,6 @@ test("the share group in docs/client.md runs", async () => {
   await using target = await startTarget();
   const kafka = await target.connect();
   const [orders, group] = [uniqueName("documented-orders"), uniqueName("documented-mail")];
-  // The block sets the same config; setting it earlier gives the brokers time to learn of it on a busy machine.
   await configureShareGroup(kafka, group);
   await kafka.close();
   const program = `

@@ -37,7 +37,46 @@ async function answerTo(path: string): Promise<{ schema: string; guid: string }>
 
 const user = (...fields: object[]) => ({ type: "record", name: "User", fields });
 
-// READER
+test("records of every version are read with the program's schema", async () => {
+  const proto = (fields: string): string => `syntax = "proto3"; message P { ${fields} }`;
+  const open = { type: "object", properties: { id: { type: "integer" } } };
+  const cases = [
+    {
+      codec: avro,
+      before: user({ name: "name", type: "string" }),
+      now: user({ name: "fullName", aliases: ["name"], type: "string" }, { name: "currency", type: "string", default: "EUR" }),
+      written: { name: "ada" },
+      read: { fullName: "ada", currency: "EUR" },
+    },
+    {
+      codec: protobuf,
+      before: proto("int32 amount = 1;"),
+      now: proto("int32 amount_cents = 1; repeated string tags = 2;"),
+      written: { amount: 5 },
+      read: { amount_cents: 5, tags: [] },
+    },
+    {
+      codec: jsonSchema as typeof avro,
+      before: open,
+      now: { ...open, properties: { ...open.properties, currency: { default: "EUR" } } },
+      written: { id: 1 },
+      read: { id: 1, currency: "EUR" },
+    },
+  ];
+  for (const { codec, before: old, now, written, read } of cases) {
+    const declared = (schema: string | object) => topic(codec.name, { value: codec({ registry, schema }) });
+    await (await scene.broker.topic(declared(old)).create()).produce({ value: written });
+    assert.deepEqual(structuredClone(await valuesOf(declared(now))), [read]);
+  }
+});
+
+test("timestamps are read as dates if the codec says so", async () => {
+  const schema = { type: "long", logicalType: "timestamp-millis" };
+  const declared = (dates: boolean) => topic("dates", { value: avro({ registry, schema, dates }) });
+  await (await scene.broker.topic(declared(false)).create()).produce({ value: 1_000 });
+  assert.deepEqual(await valuesOf(declared(true)), [new Date(1_000)]);
+  assert.deepEqual(await valuesOf(declared(false)), [1_000]);
+});
 
 test("a program's own invalid schema ends the loop, and no record is skipped for it", async () => {
   const valid = topic("own", { value: avro({ registry, schema: '"int"' }) });

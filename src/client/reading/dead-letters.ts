@@ -32,7 +32,7 @@ export class DeadLetterTopic {
 
   /** `facts` become headers, after those of the origin. */
   async sendRecord(record: ConsumerRecord, facts: Readonly<Record<string, string>>): Promise<void> {
-    this.#producer ??= new Producer(this.#cluster);
+    const producer = (this.#producer ??= new Producer(this.#cluster));
     const headers: (readonly [name: string, value: HeaderValue])[] = [];
     for (const { key, value } of record.headers) headers.push([key, value]);
     const origin = {
@@ -45,11 +45,14 @@ export class DeadLetterTopic {
     for (const [name, text] of Object.entries(origin)) {
       headers.push([`${DEAD_LETTER_PREFIX}${name}`, text.slice(0, FACT_LENGTH_MAX)]);
     }
-    await this.#producer.send(this.#topic, {
-      key: record.keyBytes,
-      value: record.valueBytes,
-      headers,
-    });
+    try {
+      await producer.send(this.#topic, { key: record.keyBytes, value: record.valueBytes, headers });
+    } catch (thrown) {
+      // A producer that was refused its id stays unusable, even after the user has got the right to write.
+      if (this.#producer === producer) this.#producer = undefined;
+      void producer.close().catch(() => undefined);
+      throw thrown;
+    }
   }
 
   async close(options?: CloseOptions): Promise<void> {

@@ -30,6 +30,9 @@ export const shareAcknowledgeCall = apiCall(
 /** Since version 2 locks can be renewed (KIP-1222), and the number of records limited (KIP-1206). */
 export const RENEW_VERSION = 2;
 
+/** The bytes that a request allows for each record that it asks for. */
+const BYTES_PER_RECORD = 64 * 1024;
+
 const acquireModes: Readonly<Record<ResolvedShareOptions["acquireMode"], number>> = {
   batch_optimized: 0,
   record_limit: 1,
@@ -64,7 +67,7 @@ export function shareFetchOf(
     shareSessionEpoch: session.epoch,
     maxWaitMs,
     minBytes: options.fetchMinBytes,
-    maxBytes: options.fetchMaxBytes,
+    maxBytes: maxBytesFor(maxRecords, options),
     maxRecords,
     batchSize: maxRecords,
     shareAcquireMode: acquireModes[options.acquireMode],
@@ -76,6 +79,13 @@ export function shareFetchOf(
       }),
     ),
   };
+}
+
+/** A broker reads as many bytes as it may send, however few records it acquires. It always sends one whole batch. */
+function maxBytesFor(maxRecords: number, options: ResolvedShareOptions): number {
+  const { acquireMode, fetchMinBytes, fetchMaxBytes } = options;
+  if (acquireMode === "batch_optimized") return fetchMaxBytes;
+  return Math.min(Math.max(maxRecords * BYTES_PER_RECORD, fetchMinBytes), fetchMaxBytes);
 }
 
 /** Creates a ShareAcknowledge. */

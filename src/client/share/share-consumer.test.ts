@@ -356,6 +356,24 @@ test("renew() is an error on brokers without it, and other calls succeed", () =>
     assert.equal(share.record("t", 0, 0)?.state, "acknowledged");
   }));
 
+test("on brokers that hand out whole batches and renew no locks, no job runs twice", () =>
+  inWorld(async ({ model, share, log, consumer, clock }) => {
+    for (const broker of model.brokers.values()) broker.limit(ApiKey.SHARE_ACKNOWLEDGE, [1, 1]);
+    for (const broker of model.brokers.values()) broker.limit(ApiKey.SHARE_FETCH, [1, 1]);
+    for (const batch of ["ab", "cd", "efghij"]) log.append(batch.split(""));
+    const one = consumer({ acquireMode: "record_limit" });
+    const seen: string[] = [];
+    for await (const record of one) {
+      seen.push(...textsOf([record]));
+      await pause(clock, 1_200);
+      await record.accept();
+      if (String(record.value) === "j") break;
+    }
+    // Only a batch that takes longer than a lock costs its last records a delivery.
+    assert.deepEqual(seen, ["a 1", "b 1", "c 1", "d 1", "e 1", "f 1", "g 1", "h 2", "i 2", "j 2"]);
+    assert.ok(share.fetches.every(({ maxRecords }) => maxRecords === 1));
+  }));
+
 test("a signal ends the loop after the current body returns", () =>
   inWorld(async ({ share, log, consumer, clock }) => {
     log.append(["a", "b"]);

@@ -1,3 +1,4 @@
+import { messageOf } from "../../core/errors.ts";
 import { RecordTaker, type LoopOwner } from "../reading/record-taker.ts";
 import { callerLocation } from "../reading/call-stack.ts";
 import { CompletionSignal } from "../reading/completion-signal.ts";
@@ -98,8 +99,13 @@ export class ShareForEach implements RecordLoop<AcquiredChunk> {
       await callInSpan(core, this.#work, record);
       done?.(record);
     } catch (thrown) {
+      const { isAcknowledged, topic, partition, offset } = record;
       left?.(record, thrown ?? String(thrown));
       if (this.#core.failedJobs === undefined) this.#fail(thrown);
+      else if (isAcknowledged) {
+        const facts = { topic, partition, offset, reason: messageOf(thrown) };
+        core.cluster.logger.warn("a job failed after its acknowledgement", facts);
+      }
     }
     this.#atWork--;
     if (core.watchesProgress) core.progressed();

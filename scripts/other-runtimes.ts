@@ -1,0 +1,84 @@
+/** Runs the client of the installed package under Bun and Deno, and as a bundle of esbuild, for `npm run package`. */
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { makeAuthority } from "../src/platform/node/certificates.fixture.ts";
+import { reservePort } from "../test/real-time/ports.fixture.ts";
+import { root, run } from "./lib.ts";
+import { markedBlock } from "./marked-blocks.ts";
+import { withPackagedBroker } from "./packaged-broker.ts";
+
+/** The packages of their makers. */
+export const runtimePackages = ["bun@1.5.0", "deno@2.9.6", "esbuild@0.28.2"];
+
+const PROGRAM = join(root, "scripts", "fixtures", "other-runtimes", "program.mjs");
+/** Neither runtime reports to its maker or looks for an update. */
+const OFFLINE = { DO_NOT_TRACK: "1", DENO_NO_UPDATE_CHECK: "1", AWS_EC2_METADATA_DISABLED: "true" };
+
+/** The program in the package for this platform. Install scripts, which would link it, need not have run. */
+function programOf(folder: string, pattern: string): string {
+  const [found = pattern] = fs
+    .globSync(pattern, { cwd: join(folder, "node_modules") })
+    .sort((a, b) => a.length - b.length);
+  return join(folder, "node_modules", found);
+}
+
+/** Writes the bundles with the commands of docs/client.md, into a folder from which no `node_modules` is found. */
+async function bundle(folder: string, away: string, env: NodeJS.ProcessEnv): Promise<string> {
+  const commands = markedBlock("bundling").replaceAll("=dist/", `=${away}/`);
+  const { code, output } = await run("sh", ["-ec", commands], { cwd: folder, env });
+  return code === 0 && !/warning/i.test(output) ? "" : output;
+}
+
+/** `folder` has the package, zod and {@link runtimePackages}. Returns the complaints, or nothing. */
+export async function runOtherRuntimes(folder: string, given: NodeJS.ProcessEnv): Promise<string> {
+  const away = fs.mkdtempSync(join(tmpdir(), "moldau-bundles-"));
+  const env = { ...given, ...OFFLINE, DENO_DIR: join(away, "deno") };
+  const port = await reservePort(3);
+  const [bootstrap, secured, registry] = [0, 1, 2].map((next) => `127.0.0.1:${port + next}`);
+  const authority = makeAuthority("authority");
+  const { cert, key } = authority.issue({ commonName: "broker", names: ["127.0.0.1"] });
+  fs.writeFileSync(join(away, "broker.pem"), `${key}${cert}`);
+  const settings = [
+    `listeners=PLAINTEXT://${bootstrap},SASL_SSL://${secured}`,
+    "sasl.enabled.mechanisms=SCRAM-SHA-512",
+    "ssl.keystore.type=PEM",
+    `ssl.keystore.location=${join(away, "broker.pem")}`,
+    "group.share.assignment.interval.ms=0",
+  ];
+  const flags = ["--schema-registry", `${registry}`, ...settings.flatMap((one) => ["--set", one])];
+  const commands: Readonly<Record<string, readonly string[]>> = {
+    bun: [programOf(folder, "@oven/*/bin/bun"), "--no-install", "app.mjs"],
+    deno: [
+      programOf(folder, "@deno/*/deno"),
+      "run",
+      "--allow-net",
+      "--allow-env",
+      "--allow-read",
+      "app.mjs",
+    ],
+    commonjs: [process.execPath, join(away, "app.cjs")],
+    module: [process.execPath, join(away, "app.mjs")],
+  };
+  const tryAll = async (): Promise<string> => {
+    let complaints = await bundle(folder, away, env);
+    for (const [name, [file = "", ...args]] of Object.entries(commands)) {
+      const facts = {
+        bootstrap,
+        secured,
+        registry: `http://${registry}`,
+        ca: authority.cert,
+        name,
+      };
+      const { output } = await run(file, [...args, JSON.stringify(facts)], { cwd: folder, env });
+      if (output !== "ok\n") complaints += `${name}:\n${output}\n`;
+    }
+    return complaints;
+  };
+  try {
+    fs.copyFileSync(PROGRAM, join(folder, "app.mjs"));
+    return await withPackagedBroker(folder, env, tryAll, flags);
+  } finally {
+    fs.rmSync(away, { recursive: true, force: true });
+  }
+}
