@@ -6,6 +6,8 @@ import type { ProcessWatch, WatchProcess } from "../wire/process-watch.ts";
 export const DOUBT_MS_MAX = 100;
 /** How long after its end a broker is expected to be fenced. If it is not, the controller knows better. */
 export const JUST_ENDED_MS = 1000;
+/** How long a broker that has ended counts as just fenced. Clients that lost it have asked for metadata by then. */
+export const JUST_FENCED_MS = 2000;
 
 export interface BrokerWatchesOptions {
   /** The broker of this process is not watched. */
@@ -33,6 +35,8 @@ export class BrokerWatches {
   /** The brokers that have just closed their connections. */
   readonly #doubts = new Map<number, Timer>();
   readonly #waiting: (() => void)[] = [];
+  /** When brokers that had ended were fenced. */
+  readonly #fencedMs = new Map<number, number>();
   #brokers: MetadataImage["brokers"] | undefined;
   #isClosed = false;
 
@@ -46,7 +50,12 @@ export class BrokerWatches {
     this.#brokers = brokers;
     for (const [id, { epoch }] of this.#watches) {
       const broker = brokers.get(id);
-      if (broker?.epoch !== epoch || broker.fenced) this.#unwatch(id);
+      if (broker?.epoch === epoch && !broker.fenced) continue;
+      const hasEnded = this.#doubts.has(id) || this.hasJustEnded(id);
+      if (hasEnded && broker?.inControlledShutdown === false) {
+        this.#fencedMs.set(id, this.#options.clock.monotonicMs());
+      }
+      this.#unwatch(id);
     }
     for (const broker of brokers.values()) {
       if (!broker.fenced && broker.id !== this.#options.nodeId) this.#watch(broker);
@@ -57,6 +66,18 @@ export class BrokerWatches {
   hasJustEnded(brokerId: number): boolean {
     const endedMs = this.#watches.get(brokerId)?.endedMs ?? -Infinity;
     return endedMs !== -Infinity && this.#options.clock.monotonicMs() - endedMs < JUST_ENDED_MS;
+  }
+
+  /** The brokers that were fenced a moment ago because their processes had ended. */
+  justFenced(): BrokerImage[] {
+    const found: BrokerImage[] = [];
+    for (const [id, fencedMs] of this.#fencedMs) {
+      const broker = this.#brokers?.get(id);
+      const isRecent = this.#options.clock.monotonicMs() - fencedMs < JUST_FENCED_MS;
+      if (isRecent && broker?.fenced === true) found.push(broker);
+      else this.#fencedMs.delete(id);
+    }
+    return found;
   }
 
   /** While a broker may be ending: resolves when {@link hasJustEnded} knows, at most {@link DOUBT_MS_MAX} after its close. */

@@ -129,15 +129,20 @@ test("a proxy that restarts again and again gets a broker fenced only once, and 
   }));
 
 for (const victim of ["the active controller", "another node"]) {
-  test(`after kill -9 of ${victim} no client is sent to it, and its partition has a leader within half a second`, () =>
+  test(`after kill -9 of ${victim} no client is sent to it, its partition has a leader within half a second, and only then it leaves the list of brokers`, () =>
     run(async ({ cluster, active, others }) => {
       const killed = victim === "another node" ? others[0]! : active;
       const client = await cluster.connect(others[1]!);
       const index = partitionsOf(killed).findIndex(({ leader }) => leader === killed.nodeId);
       const ask = async () => {
         const request = { topics: [{ name: "orders" }] };
-        const { topics } = await client.send(metadataRequest, metadataResponse, 12, request);
-        return topics[0]!.partitions[index]!;
+        const { topics, brokers } = await client.send(
+          metadataRequest,
+          metadataResponse,
+          12,
+          request,
+        );
+        return { ...topics[0]!.partitions[index]!, brokers: brokers.length };
       };
       cluster.kill(killed);
       // The end of the connections has reached all by then.
@@ -145,8 +150,10 @@ for (const victim of ["the active controller", "another node"]) {
       const first = await ask();
       assert.deepEqual([first.errorCode, first.leaderId], [ErrorCode.LEADER_NOT_AVAILABLE, -1]);
       await cluster.pause(450);
-      const { leaderId } = await ask();
+      const { leaderId, brokers } = await ask();
       assert.ok(cluster.running.some(({ nodeId }) => nodeId === leaderId));
+      await cluster.pause(2000);
+      assert.deepEqual([brokers, (await ask()).brokers], [3, 2]);
       client.close();
     }));
 }

@@ -9,6 +9,7 @@ import {
 import { MetadataRights } from "../authorization/metadata-rights.ts";
 import type { Answer } from "../request/answer.ts";
 import { isInternalTopic } from "../metadata/internal-topics.ts";
+import type { NodeEndpoint } from "../metadata/metadata-view.ts";
 import { inTurns, mapInSteps, type Steps } from "../turns/turns.ts";
 import type { PartitionImage, TopicImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
@@ -65,7 +66,7 @@ function* metadataInSteps(
   if (missing.length > 0) yield broker.topicCreator.create(missing, context);
   const settled = broker.brokerWatches?.settled();
   if (settled !== undefined) yield settled;
-  const brokers = broker.metadata.endpoints(context.listenerName);
+  const brokers = describeBrokers(broker, context.listenerName);
   const describing: Describing = {
     broker,
     rights,
@@ -79,6 +80,23 @@ function* metadataInSteps(
     topics: yield* describeTopics(broker, context, request, describing),
     clusterAuthorizedOperations: rights.clusterOperations,
   };
+}
+
+/**
+ * The unfenced brokers, and for a moment one that has ended. If librdkafka learns from one response that a partition has a new
+ * leader and that the old one is gone, it forgets the new leader for up to a second.
+ */
+function describeBrokers(
+  { metadata: view, brokerWatches }: Parts,
+  listenerName: string,
+): readonly NodeEndpoint[] {
+  const unfenced = view.endpoints(listenerName);
+  const ended = (brokerWatches?.justFenced() ?? []).flatMap(({ id, rack, endpoints }) => {
+    const endpoint = endpoints.find(({ name }) => name === listenerName);
+    if (endpoint === undefined || unfenced.some(({ nodeId }) => nodeId === id)) return [];
+    return [{ nodeId: id, host: endpoint.host, port: endpoint.port, rack }];
+  });
+  return ended.length === 0 ? unfenced : [...unfenced, ...ended];
 }
 
 function wantsAll({ apiVersion }: RequestContext, { topics }: MetadataRequest): boolean {

@@ -57,7 +57,9 @@ export interface BrokerParts {
   readonly metadata: MetadataView;
   readonly controller: ControllerChannel;
   /** What this node knows of the processes of other brokers, ahead of the metadata. */
-  readonly brokerWatches: Pick<BrokerWatches, "hasJustEnded" | "settled"> | undefined;
+  readonly brokerWatches:
+    | Pick<BrokerWatches, "hasJustEnded" | "justFenced" | "settled">
+    | undefined;
   readonly topicCreator: TopicCreator;
   readonly producerIds: ProducerIds;
   readonly settingsWithoutEffect: SettingsWithoutEffect;
