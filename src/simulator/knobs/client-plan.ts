@@ -49,6 +49,8 @@ export interface ClientsPlan {
   readonly sharers: number;
   /** Members of a streams group. */
   readonly streamers: number;
+  /** They miss some of the responses that have tasks, as after a timeout. */
+  readonly losesTasks: boolean;
 }
 
 export function planClients(random: SimRandom): ClientsPlan {
@@ -92,5 +94,6 @@ export function planClients(random: SimRandom): ClientsPlan {
     transactionVersions: [2],
     sharers: random.pick([0, 0, 0, 2]),
     streamers: 0,
+    losesTasks: false,
   };
 }

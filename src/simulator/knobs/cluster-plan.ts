@@ -111,6 +111,7 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
       bookkeepers: new SimRandom(seed, "bookkeepers").pick([0, 0, 0, 0, 1, 2]),
       transactionVersions: new SimRandom(seed, "transaction versions").pick(transactionVersions),
       streamers,
+      losesTasks: new SimRandom(seed, "lost tasks").chance(0.3),
       topics: base.clients.topics.map((topic) => {
         const { "flush.messages": _synced, ...configs } = topic.configs;
         return { ...topic, configs, replicationFactor };

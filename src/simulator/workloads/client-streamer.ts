@@ -24,6 +24,7 @@ const RETRY_MS = 200;
 /** Far shorter than a session: the member goes on after a lost response. */
 const REQUEST_MS_MAX = 500;
 const LEAVE_PROBABILITY = 0.05;
+const LOSS_PROBABILITY = 0.3;
 const AWAY_MS_MAX = 3000;
 
 const heartbeatCall = apiCall(
@@ -121,6 +122,10 @@ export class ClientStreamer extends ClientActor {
       this.scene.observer.observeGroups();
       // The session may have ended meanwhile.
       if (this.#epoch !== epoch) return true;
+      if (this.#isLost(response)) {
+        await this.sleepIn(session, RETRY_MS);
+        return true;
+      }
       this.#extendSession(session, sentMs);
       this.#epoch = response.memberEpoch;
       await this.#follow(session, response);
@@ -129,6 +134,12 @@ export class ClientStreamer extends ClientActor {
     } catch (thrown) {
       return this.#failed(session, thrown);
     }
+  }
+
+  /** Faults of the network rarely hit one of the few responses that have tasks. */
+  #isLost({ activeTasks }: Response): boolean {
+    const { losesTasks } = this.scene.plan.clients;
+    return losesTasks && activeTasks !== null && this.random.chance(LOSS_PROBABILITY);
   }
 
   async #failed(session: ClientSession, thrown: unknown): Promise<boolean> {
