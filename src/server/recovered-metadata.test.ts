@@ -51,8 +51,22 @@ type Row = [
 const rows: Row[] = [
   ["the survivor in sync", [2, 1, 3], [2, 1], "inSync", "isr 1, last 1", "isr 1, last "],
   ["the survivor behind", [2, 1, 3], [2, 3], "behind", "isr 1, last 1", "isr 1, last "],
-  ["two remaining replicas", [2, 1, 4], [2, 4], "inSync", "isr , last 4", "isr 4, last "],
-  ["no remaining replica", [2, 3], [2, 3], "withoutReplica", "isr , last ", "isr 2,3, last "],
+  [
+    "two remaining replicas",
+    [2, 1, 4],
+    [2, 4],
+    "inSync",
+    "isr , last 4",
+    "isr 4 recovering, last ",
+  ],
+  [
+    "no remaining replica",
+    [2, 3],
+    [2, 3],
+    "withoutReplica",
+    "isr , last ",
+    "isr 2 recovering, last ",
+  ],
 ];
 for (const [what, replicas, isr, fate, ...expected] of rows) {
   test(`a recovery prepares the election of a partition with ${what}`, () => {
@@ -62,7 +76,8 @@ for (const [what, replicas, isr, fate, ...expected] of rows) {
       assert.deepEqual(partitionsByFate(before, LOST), { ...none, [fate]: ["t-0"] });
       const after = imageOf(recoveredRecords(before, LOST)).partition("t", 0)!;
       assert.deepEqual([after.leader, after.replicas], [-1, replicas]);
-      return `isr ${after.isr.join()}, last ${after.lastKnownElr.join()}`;
+      const mark = after.leaderRecovering ? " recovering" : "";
+      return `isr ${after.isr.join()}${mark}, last ${after.lastKnownElr.join()}`;
     });
     assert.deepEqual(states, expected);
   });

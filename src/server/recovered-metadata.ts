@@ -47,8 +47,8 @@ export function partitionsLeftTo(
 ): string[] {
   return [...image.topicsById.values()].flatMap(({ name, partitions }) =>
     partitions.flatMap((partition, index) => {
-      const { isr } = recovered(partition, lost, image.elrEnabled);
-      return isr.length === 1 && isr[0] === brokerId ? [topicPartitionName(name, index)] : [];
+      const { isr, leaderRecovering } = recovered(partition, lost, image.elrEnabled);
+      return isr[0] === brokerId && !leaderRecovering ? [topicPartitionName(name, index)] : [];
     }),
   );
 }
@@ -85,7 +85,7 @@ const replacedRecords: ReadonlySet<ClusterRecord["kind"]> = new Set([
 function recovered(
   partition: PartitionImage,
   lost: ReadonlySet<number>,
-  hasUncleanRecovery: boolean,
+  hasElr: boolean,
 ): PartitionImage {
   const { leader, isr, eligibleLeaderReplicas, lastKnownElr, replicas } = partition;
   const remaining = replicas.filter((id) => !lost.has(id));
@@ -94,15 +94,17 @@ function recovered(
     .slice(0, 1);
   // An earlier recovery has left the partition so, and the node has not started since.
   const isDecided = leader === NO_LEADER && isr.length === 1 && isr[0] === likeliest[0];
-  const isCompared = hasUncleanRecovery && remaining.length !== 1 && !isDecided;
-  const trusted = likeliest.length > 0 ? likeliest : isr;
+  const isCompared = remaining.length !== 1 && !(isDecided && !partition.leaderRecovering);
+  // Without eligible leader replicas one replica stays in sync, and is marked as recovering until it is compared.
+  const trusted = likeliest.length > 0 ? likeliest : isr.slice(0, 1);
   return {
     ...partition,
     leader: NO_LEADER,
     leaderEpoch: partition.leaderEpoch + SKIPPED_LEADER_EPOCHS,
     partitionEpoch: partition.partitionEpoch + SKIPPED_LEADER_EPOCHS,
-    isr: isCompared ? [] : trusted,
+    isr: isCompared && hasElr ? [] : trusted,
+    leaderRecovering: isCompared && !hasElr && replicas.length > 1,
     eligibleLeaderReplicas: [],
-    lastKnownElr: hasUncleanRecovery ? likeliest : [],
+    lastKnownElr: hasElr ? likeliest : [],
   };
 }
