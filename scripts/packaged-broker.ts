@@ -17,22 +17,9 @@ export async function withPackagedBroker(
 ): Promise<string> {
   const readyFile = join(folder, "ready.json");
   const bin = join(folder, "node_modules", ".bin", "moldau");
-<<<<<<< Updated upstream
-  const args = [
-    "start",
-    "--port",
-    "0",
-    "--data",
-    "data",
-    "--ready-file",
-    readyFile,
-    "--schema-registry",
-    "0",
-  ];
-=======
-  const args = ["start", "--port", "0", "--data", "data", "--ready-file", readyFile, ...flags];
+  const places = ["--port", "0", "--schema-registry", "0", "--data", "data"];
+  const args = ["start", ...places, "--ready-file", readyFile, ...flags];
   fs.rmSync(readyFile, { force: true });
->>>>>>> Stashed changes
   fs.rmSync(join(folder, "data"), { recursive: true, force: true });
   const broker = spawn(bin, args, { cwd: folder, env, stdio: ["ignore", "pipe", "pipe"] });
   let log = "";
