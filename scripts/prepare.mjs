@@ -1,14 +1,11 @@
-// npm runs this when it packs this folder: for `npm install git+…`, after installing the dependencies, and for
-// `npm pack`, which has already built (prepack).
+// Builds the package for `npm install git+…`. npm installs the dependencies in its clone first, with the variable
+// _PACOTE_NO_PREPARE_, and runs `postprepare` then. A script named `prepare` would work too, but npm warns of that one as an
+// install script when a user installs the packed file.
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { installRuntime, pinnedNode, root } from "./set-up.mjs";
 
-const isBuilt = ["pack", "publish"].includes(process.env.npm_command ?? "");
-if (!isBuilt || !existsSync(join(root, "dist", "cli", "bin.js"))) {
-  if (pinnedNode() === undefined) await installRuntime();
-  const node = pinnedNode() ?? process.execPath;
-  const { status } = spawnSync(node, [join(root, "scripts", "build.ts")], { stdio: "inherit" });
-  process.exitCode = status ?? 1;
-}
+if (pinnedNode() === undefined) await installRuntime();
+const node = pinnedNode() ?? process.execPath;
+const { status } = spawnSync(node, [join(root, "scripts", "build.ts")], { stdio: "inherit" });
+process.exitCode = status ?? 1;

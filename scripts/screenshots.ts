@@ -163,8 +163,7 @@ async function badDay(page: Page): Promise<void> {
   await click(page, "Replay everything");
   await page.locator(".replay").last().waitFor();
   await page.waitForTimeout(1500);
-  // The rows in it are replaced twice a second.
-  await page.locator("#replays").evaluate((list) => list.scrollIntoView({ block: "end" }));
+  await page.evaluate("scrollTo(0, 0)");
   await take(page, "stream-store-replay");
 }
 
@@ -243,12 +242,13 @@ async function dialogs(page: Page): Promise<void> {
   }
 }
 
-/** The first page of an empty cluster, with a broker of its own. */
+/** The first page of an empty cluster, and that of a schema, with a broker of its own. */
 async function emptyCluster(consoleBrowser: Browser): Promise<void> {
   const folder = fs.mkdtempSync(join(tmpdir(), "screenshots-empty-"));
   const ready = join(folder, "ready.json");
   const cli = join(root, "src", "cli", "bin.ts");
-  const place = ["--port", "0", "--console", "0", "--data", join(folder, "data")];
+  const ports = ["--port", "0", "--console", "0", "--schema-registry", "0"];
+  const place = [...ports, "--data", join(folder, "data")];
   const broker = spawn(process.execPath, [cli, "start", ...place, "--ready-file", ready], {
     stdio: "ignore",
   });
@@ -259,9 +259,28 @@ async function emptyCluster(consoleBrowser: Browser): Promise<void> {
   await page.getByLabel("Language").selectOption("Node");
   await page.waitForTimeout(3000);
   await take(page, "console-empty");
+  await schemaPicture(page, facts.console);
   await page.close();
   const ended = new Promise((resolve) => broker.once("exit", resolve));
   broker.kill("SIGTERM");
   await ended;
   fs.rmSync(folder, { recursive: true, force: true });
+}
+
+async function schemaPicture(page: Page, address: string): Promise<void> {
+  const total = { type: "bytes", logicalType: "decimal", precision: 9, scale: 2 };
+  const state = { type: "enum", name: "State", symbols: ["PLACED", "PAID", "SHIPPED"] };
+  const fields = [
+    { name: "id", type: { type: "string", logicalType: "uuid" } },
+    { name: "total", type: total, doc: "In euros, with taxes." },
+    { name: "state", type: state, default: "PLACED" },
+    { name: "coupon", type: ["null", "string"], default: null },
+  ];
+  const schema = JSON.stringify({ type: "record", name: "Order", fields });
+  await page.request.post(`${address}/api/schemas/orders-value/versions`, {
+    data: { type: "AVRO", schema, references: [], dryRun: false },
+  });
+  await page.goto(`${address}/#/schemas/orders-value`);
+  await page.getByRole("heading", { name: "Fields" }).waitFor();
+  await take(page, "console-schema");
 }

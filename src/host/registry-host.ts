@@ -1,7 +1,7 @@
 import { isWrongLogin } from "../console/sessions/wrong-login.ts";
 import type { HostPlatform } from "../platform/host-platform.ts";
 import type { Disk } from "../platform/disk.ts";
-import { registryServer } from "../registry/registry-server.ts";
+import { registryServer, type RegistryServer } from "../registry/registry-server.ts";
 import { SchemaThreads } from "../registry/work/schema-threads.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { ConsoleAccess } from "./console/console-access.ts";
@@ -21,7 +21,7 @@ export interface RegistryHostOptions extends Pick<ConsoleAccess, "connect" | "lo
 }
 
 /** A schema registry that listens for clients. */
-export interface RegistryHost {
+export interface RegistryHost extends Pick<RegistryServer, "servedWith"> {
   readonly url: string;
   readonly needsLogin: boolean;
   close(): Promise<void>;
@@ -58,6 +58,7 @@ export async function hostRegistry(options: RegistryHostOptions): Promise<Regist
   return {
     url: `${certificate === undefined ? "http" : "https"}://${addressText(host, listener.port)}`,
     needsLogin,
+    servedWith: registry.servedWith,
     async close() {
       await listener.close();
       await registry.close();

@@ -35,6 +35,8 @@ export interface RegistryMeans {
 
 export interface RegistryServer {
   readonly fetch: (request: Request) => Promise<Response>;
+  /** The registry for a part of this process, with the rights of its client. The caller closes the client. */
+  readonly servedWith: (kafka: Kafka) => (request: Request) => Promise<Response>;
   close(): Promise<void>;
 }
 
@@ -86,6 +88,14 @@ export function registryServer(
     return served;
   };
   return {
+    servedWith(kafka) {
+      const app = registryApp(
+        new SchemaRegistry(new RegistryLog(kafka, ids, logger), work),
+        logger,
+        "",
+      );
+      return async (request) => app.fetch(request);
+    },
     async fetch(request) {
       // Clients are programs. A page of another site could only send requests that its user did not ask for.
       const site = request.headers.get("sec-fetch-site") ?? "";

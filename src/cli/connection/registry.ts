@@ -38,7 +38,7 @@ export async function registryAccessOf(
   const login = takesClusterLogin(properties, registry) ? loginOf(properties) : undefined;
   if (login === undefined || !("username" in login))
     return { registry: new RegistryClient(registry, http) };
-  const completed = await completeLogin(terminal, options, login);
+  const completed = await completeLogin(terminal, options, login, properties);
   const password = completed !== undefined && "password" in completed ? completed.password : "";
   const registryAs = (credentials: Credentials): RegistryClient =>
     new RegistryClient(registry, withLoginOnDemand(http, credentials));

@@ -17,7 +17,7 @@ export async function securityOptions(
   options: ConnectionOptions,
   properties: ReadonlyMap<string, string>,
 ): Promise<Pick<ClusterOptions, "tls" | "sasl">> {
-  const login = await completeLogin(terminal, options, loginOf(properties));
+  const login = await completeLogin(terminal, options, loginOf(properties), properties);
   return {
     tls: await tlsOf(properties),
     sasl: login === undefined ? undefined : await saslOf(login, terminal),
@@ -46,23 +46,26 @@ async function tokenFrom(source: TokenSource, terminal: Terminal): Promise<OAuth
 }
 
 /** A command that logs in at the cluster and at a registry asks for the password, or reads it from stdin, only once. */
-const passwords = new WeakMap<ConnectionOptions, Promise<string | undefined>>();
+const passwords = new WeakMap<Terminal, Map<string, Promise<string | undefined>>>();
 
 /** Adds the password of `--password-file`, or asks for it. */
 export async function completeLogin(
   terminal: Terminal,
   options: ConnectionOptions,
   login: Login | undefined,
+  properties: ReadonlyMap<string, string>,
 ): Promise<Login | undefined> {
   if (login === undefined || login.mechanism === "OAUTHBEARER") return login;
   const file = options["password-file"];
   if (file === undefined && login.password !== undefined) return login;
+  const known = passwords.get(terminal) ?? new Map<string, Promise<string | undefined>>();
+  const key = `${login.username}@${properties.get("bootstrap.servers")}`;
   const asking =
-    passwords.get(options) ??
+    known.get(key) ??
     (file === undefined
       ? askSecret(terminal, `Password of ${login.username}: `)
       : passwordIn(terminal, file));
-  passwords.set(options, asking);
+  passwords.set(terminal, known.set(key, asking));
   const asked = await asking;
   if (asked === undefined) {
     throw usageProblem(

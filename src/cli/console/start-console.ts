@@ -75,7 +75,7 @@ export interface NodeConsole {
   /** The directory for the console's audit log. */
   readonly folder: string;
   /** The schema registry that this process serves. */
-  readonly registry?: Pick<RegistryHost, "url" | "needsLogin"> | undefined;
+  readonly registry?: Omit<RegistryHost, "close"> | undefined;
 }
 
 /**
@@ -150,7 +150,7 @@ async function registryAccessOf(
 ): Promise<Pick<ClusterAccess, "registry" | "ownRegistry">> {
   if (registry === undefined) return {};
   const url = registry.url.replace("//0.0.0.0:", "//127.0.0.1:");
-  if (registry.needsLogin) return { ownRegistry: url };
+  if (registry.needsLogin) return { ownRegistry: { ...registry, url } };
   // Loaded only with a registry: it would slow down the start of the broker.
   const { RegistryClient } = await import("../../schemas/registry-client.ts");
   return { registry: new RegistryClient({ url }, http) };

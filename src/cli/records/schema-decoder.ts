@@ -1,16 +1,16 @@
 import { SchemaLabels } from "../../console/schemas/schema-labels.ts";
-import { isRegistryProblem } from "../../console/schemas/topic-schema.ts";
 import { messageOf } from "../../core/errors.ts";
 import { jsonForm } from "../../schemas/json-form.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { SchemaSerde } from "../../schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
-import type { RegistryClient } from "../../schemas/registry-client.ts";
+import { isRegistryOutage, type RegistryClient } from "../../schemas/registry-client.ts";
 import { Problem, problemOf } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { PrintableRecord } from "./printable.ts";
 import { utf8Text } from "./record-json.ts";
 import type { Decoded, Decoder } from "./types.ts";
+import { subjectName } from "../../schemas/subject-names.ts";
 
 /**
  * Decodes keys and values with a schema registry. Printers decode without waiting, so `prepare` decodes records
@@ -79,7 +79,7 @@ export class SchemaDecoder {
     const result = this.#results.get(bytes);
     if (result === undefined) throw new Error("it was not decoded");
     if (!(result instanceof Error)) return result;
-    if (isRegistryProblem(result)) withoutRegistry(result);
+    if (isRegistryOutage(result)) withoutRegistry(result);
     throw result;
   }
 
@@ -88,10 +88,11 @@ export class SchemaDecoder {
     // A filter may have decoded it before.
     if (bytes === null || this.#results.has(bytes)) return;
     const header = headerOf(record, part);
+    const subject = subjectName("topic", { topic, part });
     try {
-      const json = jsonForm(await this.#serde.decode(bytes, header));
+      const json = jsonForm(await this.#serde.decode(bytes, header, { subject }));
       const text = typeof json === "string" ? json : JSON.stringify(json);
-      const loaded = this.#serde.loadedSchema(bytes, header);
+      const loaded = this.#serde.loadedSchema(bytes, header, subject);
       const format = typeof loaded === "object" ? loaded.schemaType : "";
       const schema = await this.#labels.of({ topic, part, bytes, header, format });
       this.#results.set(bytes, { text, json, schema });

@@ -1,9 +1,6 @@
+import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import { extname } from "node:path";
-import {
-  encodeJson,
-  isRegistryProblem,
-  newestSchemaOf,
-} from "../../console/schemas/topic-schema.ts";
+import { encodeJson, newestSchemaOf } from "../../console/schemas/topic-schema.ts";
 import { jsonForm } from "../../schemas/json-form.ts";
 import { readFrame, readMessageIndexes } from "../../schemas/wire-format.ts";
 import type { SchemaText, SchemaType } from "../../schemas/schema-format.ts";
@@ -80,7 +77,7 @@ async function newest(
     const text = await newestSchemaOf(serde.client, topic, part);
     return text && { id: text.id, schema: await serde.parse(text), text };
   } catch (thrown) {
-    if (!isRegistryProblem(thrown)) throw thrown;
+    if (!isRegistryOutage(thrown)) throw thrown;
     const { code, message, exitCode } = problemOf(thrown);
     throw new Problem(code, `nothing was written, because ${message}`, {
       remedy: `${topic} may have a schema; if it has none, write without the registry: --registry ''`,

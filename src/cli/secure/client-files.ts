@@ -70,7 +70,7 @@ export function clientFileNames(user: string): readonly (readonly [file: string,
       `${user}.properties`,
       `client of ${user}, with its password: Java, and moldau --command-config`,
     ],
-    [`${user}.conf`, "kcat -F, and other clients of librdkafka"],
+    [`${user}.conf`, "kcat -F, and other clients of librdkafka 2.6.1 or newer"],
     [`${user}-client.py`, "Python"],
     [`${user}.mjs`, "Node"],
   ];
@@ -95,6 +95,7 @@ function writeOtherClients(
   write(
     `${user}.conf`,
     `# Client of ${user} for librdkafka: kcat -F ${user}.conf -L
+# It needs librdkafka 2.6.1 or newer (see kcat -V). Older ones send a wrong nonce with SCRAM, which Apache Kafka 4 refuses too.
 ${librdkafka.map(([name, value]) => `${name}=${value}\n`).join("")}`,
   );
   write(

@@ -229,9 +229,22 @@ interface Ends {
 
 async function endsOf(
   { kafka }: ConsoleState,
-  partitions: readonly TopicPartition[],
+  wanted: readonly TopicPartition[],
 ): Promise<Map<string, Ends>> {
   const bounds = { timeoutMs: CALL_MAX_MS };
+  const topics = await kafka.admin.describeTopics(
+    [...new Set(wanted.map(({ topic }) => topic))],
+    bounds,
+  );
+  // A request for a partition without a leader would wait for one.
+  const led = new Set(
+    topics.flatMap(({ name: topic, value }) =>
+      (value?.partitions ?? []).flatMap(({ partition, leader }) =>
+        leader === null ? [] : [keyOf({ topic, partition })],
+      ),
+    ),
+  );
+  const partitions = wanted.filter((one) => led.has(keyOf(one)));
   const [all, committed] = await Promise.all([
     listLogBounds(kafka.cluster, partitions, bounds),
     listLogBounds(kafka.cluster, partitions, { ...bounds, readCommitted: true }),

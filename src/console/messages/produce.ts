@@ -1,3 +1,4 @@
+import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { RecordMetadata } from "../../client/producer/records/producer-record.ts";
@@ -7,7 +8,7 @@ import type { Produced, ProduceProgress, ProduceRequest } from "../shared/api.ts
 import { BadRequest, list, numberIn, object, text, wholeIn } from "../http/request.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
-import { encodeJson, isRegistryProblem } from "../schemas/topic-schema.ts";
+import { encodeJson } from "../schemas/topic-schema.ts";
 import type { SchemaChoice } from "../shared/schema-api.ts";
 
 const REPEAT_MAX = 1_000_000;
@@ -119,7 +120,7 @@ async function encoderOf(
     throw new BadRequest("The console has no schema registry.");
   }
   const schema = await schemas.forWriting(topic, part, choice?.id).catch((thrown: unknown) => {
-    if (!isRegistryProblem(thrown)) throw thrown;
+    if (!isRegistryOutage(thrown)) throw thrown;
     throw new MoldauError(`Nothing was written, because ${thrown.message}.`, {
       code: "REGISTRY_UNAVAILABLE",
       remedy: `The ${part}s of ${topic} may have a schema. If they have none, choose Text ("${part}Schema": null).`,

@@ -1,4 +1,5 @@
 import type { MessageSchema } from "../../schemas/schema-format.ts";
+import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { DecodedTexts } from "../schemas/decoded-texts.ts";
@@ -6,7 +7,6 @@ import type { Masks, RecordContent } from "./masks.ts";
 import type { RawRecord } from "./message-row.ts";
 import { TextPattern } from "./text-pattern.ts";
 import { Turns } from "./turns.ts";
-import { isRegistryProblem } from "../schemas/topic-schema.ts";
 
 /**
  * Schemas that a search looks up in vain. After that it asks the registry for no others: bytes of another format may
@@ -131,7 +131,7 @@ export class RecordSearch {
     otherwise: () => boolean,
   ): boolean | Promise<boolean> {
     const fallback = (thrown: unknown): boolean => {
-      if (!(thrown instanceof SchemaProblem) || isRegistryProblem(thrown)) throw thrown;
+      if (!(thrown instanceof SchemaProblem) || isRegistryOutage(thrown)) throw thrown;
       if (schema === "not loaded") this.#missing++;
       return otherwise();
     };

@@ -1,5 +1,5 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
-import type { RegistryClient } from "../../schemas/registry-client.ts";
+import { isRegistryOutage, type RegistryClient } from "../../schemas/registry-client.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
@@ -9,7 +9,7 @@ import type { MessageRow, Payload } from "../shared/api.ts";
 import type { SubjectInfo, SubjectList, TopicSchemas } from "../shared/schema-api.ts";
 import { DecodedTexts } from "./decoded-texts.ts";
 import { SchemaLabels } from "./schema-labels.ts";
-import { isRegistryProblem, newestSchemaOf } from "./topic-schema.ts";
+import { newestSchemaOf } from "./topic-schema.ts";
 import type { Clock } from "../../platform/clock.ts";
 
 /** Subjects that are fetched with their versions; a page with more has names alone. */
@@ -75,7 +75,7 @@ export class ConsoleSchemas {
       const text = await this.texts.textOf(record, part, bytes);
       const isCut = text.length > charactersMax;
       const decoded = { text: isCut ? text.slice(0, charactersMax) : text, isCut };
-      const schema = this.#serde.loadedSchema(bytes, header);
+      const schema = this.texts.schemaOf(record, part, bytes);
       if (typeof schema !== "object") return { ...payload, decoded };
       const { topic } = record;
       const label = await this.#labels.of({
@@ -87,7 +87,7 @@ export class ConsoleSchemas {
       });
       return { ...payload, decoded, schema: label };
     } catch (thrown) {
-      if (isRegistryProblem(thrown)) {
+      if (isRegistryOutage(thrown)) {
         return { ...payload, undecodable: thrown.message, needsRegistry: true };
       }
       // Other binary formats have no schema id.

@@ -27,7 +27,7 @@ interface Uses {
 export class SchemaLabels {
   readonly #client: RegistryClient;
   readonly #clock: Clock;
-  readonly #kept = new Map<number | string, { atMs: number; uses: Promise<Uses> }>();
+  readonly #kept = new Map<string, { atMs: number; uses: Promise<Uses> }>();
 
   constructor(client: RegistryClient, clock: Clock) {
     this.#client = client;
@@ -37,8 +37,8 @@ export class SchemaLabels {
   /** Does not reject: if the registry does not name a version, the label has only the id. */
   async of({ topic, part, bytes, header, format }: DecodedPart): Promise<SchemaLabel> {
     const frame = readFrame(bytes, header);
-    const { id, versions } = await this.#usesOf(frame.schema);
     const own = subjectName("topic", { topic, part });
+    const { id, versions } = await this.#usesOf(frame.schema, own);
     const version =
       versions.findLast(({ subject }) => subject === own) ??
       versions.findLast(({ subject }) => subject.startsWith(`${topic}-`)) ??
@@ -54,22 +54,25 @@ export class SchemaLabels {
     };
   }
 
-  #usesOf(name: SchemaName): Promise<Uses> {
-    const key = "id" in name ? name.id : name.guid;
+  #usesOf(name: SchemaName, subject: string): Promise<Uses> {
+    // In another context the same id is another schema.
+    const key = `${"id" in name ? name.id : name.guid} ${subject}`;
     const atMs = this.#clock.monotonicMs();
     const kept = this.#kept.get(key);
     if (kept !== undefined && atMs - kept.atMs < KEPT_MS) return kept.uses;
     if (this.#kept.size >= KEPT_MAX) this.#kept.clear();
-    const uses = this.#ask(name).catch(() => kept?.uses ?? { versions: [] });
+    const uses = this.#ask(name, subject).catch(() => kept?.uses ?? { versions: [] });
     this.#kept.set(key, { atMs, uses });
     return uses;
   }
 
-  async #ask(name: SchemaName): Promise<Uses> {
+  async #ask(name: SchemaName, own: string): Promise<Uses> {
     const id =
       "id" in name ? name.id : (await this.#list(`schemas/guids/${name.guid}/ids`))[0]?.get("id");
     if (typeof id !== "number") return { versions: [] };
-    const versions = (await this.#list(`schemas/ids/${id}/versions`)).flatMap((fields) => {
+    const versions = (
+      await this.#list(`schemas/ids/${id}/versions?subject=${encodeURIComponent(own)}`)
+    ).flatMap((fields) => {
       const [subject, version] = [fields.get("subject"), fields.get("version")];
       return typeof subject === "string" && typeof version === "number"
         ? [{ subject, version }]

@@ -33,13 +33,6 @@ export async function newestSchemaOf(
   }
 }
 
-/** Whether the registry has not told the schema of a message, so that nothing is known about the message itself. */
-export function isRegistryProblem(thrown: unknown): thrown is SchemaProblem {
-  if (!(thrown instanceof SchemaProblem)) return false;
-  if (thrown instanceof RegistryRefusal) return thrown.status !== 404 || thrown.errorCode === 404;
-  return thrown.code === "REGISTRY_UNAVAILABLE" || thrown.retriable;
-}
-
 /**
  * Encodes JSON. Plain text is accepted too where the schema is for text, such as a key.
  *

@@ -50,8 +50,6 @@ export interface ConsoleStateOptions {
   readonly lagLimits?: LagLimits | undefined;
   /** The schema registry, if there is one. */
   readonly registry?: RegistryClient | undefined;
-  /** Closes a registry that belongs to this state. */
-  readonly closeRegistry?: (() => Promise<void>) | undefined;
   /** Whether this user may change its schemas. Default: yes. */
   readonly mayChangeSchemas?: boolean;
   /** A Connect cluster; `forbidden` if this user may not use it. */
@@ -230,12 +228,11 @@ export class ConsoleState {
     return this.#closing.signal;
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
     this.#closing.abort();
     this.#sampler.close();
     this.nodes.close();
-    await this.#options.closeRegistry?.();
-    await this.kafka.close();
+    return this.kafka.close();
   }
 
   async #askBrokers(): Promise<readonly BrokerInfo[]> {

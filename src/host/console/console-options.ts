@@ -12,6 +12,7 @@ import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { ServerCertificate } from "../../platform/http-server.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 import type { Logger } from "../../logging/logger.ts";
+import type { OwnRegistry } from "./own-registry.ts";
 
 /** Logins at an identity provider whose tokens the brokers accept. */
 export interface ProviderAccess {
@@ -34,8 +35,8 @@ export interface ClusterAccess {
   readonly insight: BrokerInsight | undefined;
   /** The schema registry, to decode messages and show schemas. */
   readonly registry?: RegistryClient | undefined;
-  /** Instead of `registry`: the URL of a registry with logins in this process. Each user has their own rights there. */
-  readonly ownRegistry?: string | undefined;
+  /** Instead of `registry`: a registry with logins in this process. Each user has their own rights there. */
+  readonly ownRegistry?: OwnRegistry | undefined;
   /** Instead of `registry` for users with a password: the registry takes the same login as the cluster. */
   readonly registryAs?: ((credentials: Credentials) => RegistryClient) | undefined;
   /** A Connect cluster, to show its connectors. */

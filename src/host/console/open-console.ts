@@ -22,7 +22,7 @@ import type {
 } from "./console-options.ts";
 import { consolePageFolder } from "./page-folder.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import type { Logger } from "../../logging/logger.ts";
+import { ownRegistryClient } from "./own-registry.ts";
 
 /** A console that answers the requests of browsers. */
 export interface OpenConsole {
@@ -98,7 +98,7 @@ async function usersOf(
       if (kafka === undefined) throw new Error("the console has no way to connect");
       const masks = hidden?.masks;
       const audit = log && { log, profile: name, mayRead: true };
-      const registry = await registryOf(access, { kafka, logger, mayAlter: true });
+      const registry = registryOf(access, { kafka, mayAlter: true });
       const shown = { insight, ...registry, connectCluster, masks, lagLimits, audit };
       return new ConsoleState({ kafka, logger, bootstrap, ...shown });
     };
@@ -125,7 +125,7 @@ async function usersOf(
     const shown = {
       insight: known,
       login,
-      ...(await registryOf(access, { kafka, logger, mayAlter, credentials })),
+      ...registryOf(access, { kafka, mayAlter, credentials }),
       connectCluster: connectCluster && (mayAlter ? connectCluster : "forbidden"),
       audit: log && { log, profile: name, user: login.user, mayRead: mayAlter },
       masks,
@@ -148,22 +148,17 @@ async function usersOf(
 
 interface RegistryUser {
   readonly kafka: Kafka;
-  readonly logger: Logger;
   /** Whether the user may alter the cluster. */
   readonly mayAlter: boolean;
   readonly credentials?: Credentials | undefined;
 }
 
-/** The schema registry for a user. One that knows the user checks the rights itself. */
-async function registryOf(
-  { registry, ownRegistry: url, registryAs }: ClusterAccess,
-  { kafka, logger, mayAlter, credentials }: RegistryUser,
-): Promise<Pick<ConsoleStateOptions, "registry" | "closeRegistry" | "mayChangeSchemas">> {
-  if (url !== undefined) {
-    const own = (await import("./own-registry.ts")).ownRegistry(url, kafka, logger);
-    return { registry: own.client, closeRegistry: () => own.close() };
-  }
-  // It may also be one that asks for no login at all.
+/** The schema registry for a user. That of this process checks the user's rights itself; of another one this is not known. */
+function registryOf(
+  { registry, ownRegistry, registryAs }: ClusterAccess,
+  { kafka, mayAlter, credentials }: RegistryUser,
+): Pick<ConsoleStateOptions, "registry" | "mayChangeSchemas"> {
+  if (ownRegistry !== undefined) return { registry: ownRegistryClient(ownRegistry, kafka) };
   const asUser = credentials && registryAs?.(credentials);
   return { registry: asUser ?? registry, mayChangeSchemas: mayAlter };
 }

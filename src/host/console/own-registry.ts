@@ -1,30 +1,22 @@
 import type { Kafka } from "../../client/kafka.ts";
-import type { Logger } from "../../logging/logger.ts";
 import type { HttpCaller } from "../../platform/http.ts";
-import { registryServer } from "../../registry/registry-server.ts";
 import { RegistryClient } from "../../schemas/registry-client.ts";
+import type { RegistryHost } from "../registry-host.ts";
 
-/** A schema registry for one user of the console. */
-export interface UserRegistry {
-  readonly client: RegistryClient;
-  close(): Promise<void>;
-}
+/** The schema registry that this process serves. */
+export type OwnRegistry = Pick<RegistryHost, "url" | "servedWith">;
 
 /**
- * The registry that this process serves at `url`, as the user of `kafka` sees it. Its requests stay in the process and use
- * this client, so the brokers check the user's rights however the user logged in, and the console keeps no password.
+ * The registry as the user of `kafka` sees it. Requests stay in the process and use this client, so the brokers check the
+ * user's rights however the user logged in, and the console needs no password.
  */
-export function ownRegistry(url: string, kafka: Kafka, logger: Logger): UserRegistry {
-  const server = registryServer(logger, {
-    needsLogin: false,
-    isWrongLogin: () => false,
-    connect: () => Promise.resolve(kafka),
-  });
+export function ownRegistryClient({ url, servedWith }: OwnRegistry, kafka: Kafka): RegistryClient {
+  const serve = servedWith(kafka);
   const http: HttpCaller = {
     async call({ url: address, method, headers, body = null }) {
-      const response = await server.fetch(new Request(address, { method, headers, body }));
+      const response = await serve(new Request(address, { method, headers, body }));
       return { status: response.status, body: Buffer.from(await response.arrayBuffer()) };
     },
   };
-  return { client: new RegistryClient({ url }, http), close: () => server.close() };
+  return new RegistryClient({ url }, http);
 }

@@ -61,6 +61,22 @@ test("ACLs are created, searched for, changed and deleted, each after a preview"
   assert.equal((await admin.describeAcls()).length, 1);
 });
 
+test("a consumer gets the rights for its topics and its group at once", async () => {
+  await press("Create ACLs");
+  await page.keyboard.type("bob");
+  await dialog().getByLabel("Consumer").press("Space");
+  await dialog().getByLabel("Topic", { exact: true }).fill("orders-*");
+  await dialog().getByLabel("Group", { exact: true }).fill("billing");
+  await previewAndSave();
+  const { admin } = cluster.kafka;
+  const acls = await admin.describeAcls({ principal: "User:bob" });
+  assert.deepEqual(
+    acls.map((acl) => `${acl.operation} ${acl.patternType} ${acl.resourceName}`).sort(),
+    ["describe prefixed orders-", "read literal billing", "read prefixed orders-"],
+  );
+  await admin.deleteAcls([{ principal: "User:bob" }]);
+});
+
 test("users get passwords, and lose them", async () => {
   const { admin } = cluster.kafka;
   const users = async () =>

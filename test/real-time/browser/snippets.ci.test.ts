@@ -9,7 +9,7 @@ import { transformSync } from "rolldown/utils";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import type { ConsoleClient } from "../../console/console-client.fixture.ts";
 import { WITH_AUTHORIZER } from "../../console/console.fixture.ts";
-import { startRegistry } from "../../console/registry.fixture.ts";
+import { startRegistry, type ConsoleRegistry } from "../../console/registry.fixture.ts";
 import { bin, root } from "../cli/process.fixture.ts";
 import { cluster, load, startCluster, useConsole } from "./cluster.fixture.ts";
 import { exampleFor, runIn } from "./programs.fixture.ts";
@@ -52,8 +52,11 @@ after(() => {
   fs.rmSync(programs, { recursive: true, force: true });
 });
 
+let registry: ConsoleRegistry;
+
 async function start(): Promise<ConsoleClient> {
-  return cluster.startConsole({ registry: (await startRegistry(cluster)).client });
+  registry = await startRegistry(cluster);
+  return cluster.startConsole({ registry: registry.client });
 }
 
 async function prepare(): Promise<void> {
@@ -444,6 +447,21 @@ test("code of the pages and dialogs of schemas runs", async () => {
   await runProgram(deletion.typescript);
   await openLive("#/schemas");
   await page.getByText("There are no such subjects.").waitFor();
+});
+
+test("code for a topic with a schema writes and shows JSON", async () => {
+  const schema = { type: "record", name: "Sale", fields: [{ name: "total", type: "int" }] };
+  await cluster.kafka.admin.createTopic({ name: "sales", partitions: 1 });
+  await registry.call("POST", "/subjects/sales-value/versions", { schema: JSON.stringify(schema) });
+  await openLive("#/topics/sales");
+  await page.getByRole("button", { name: "Produce", exact: true }).click();
+  const dialog = page.getByRole("dialog", { name: "Produce to sales" });
+  await dialog.getByRole("button", { name: "Avro v1" }).waitFor();
+  await dialog.getByLabel("Value", { exact: true }).fill('{"total":42}');
+  await runBoth(await shown(dialog));
+  await openLive(`#/topics/sales/messages?filter=${encodeURIComponent("value.total === 42")}`);
+  await page.getByText("2 messages found").waitFor();
+  assert.equal((await runProgram((await shown()).typescript)).match(/\{"total":42\}/g)?.length, 2);
 });
 
 test("code of the security dialogs creates, changes and deletes", async () => {

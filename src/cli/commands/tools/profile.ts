@@ -79,7 +79,7 @@ async function propertiesOf(
   checkSecurity(kept);
   // Without a type, Java would read the file as a JKS store.
   if (options.ca !== undefined) kept.set("ssl.truststore.type", "PEM");
-  const login = await completeLogin(terminal, options, loginOf(kept));
+  const login = await completeLogin(terminal, options, loginOf(kept), kept);
   if (login !== undefined && login.mechanism !== "OAUTHBEARER") {
     kept.set("sasl.mechanism", login.mechanism);
     kept.set("sasl.jaas.config", jaasText(login.mechanism, login.username, login.password ?? ""));

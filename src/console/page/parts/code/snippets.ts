@@ -75,7 +75,7 @@ function decodingOf(topic: string): Decoding {
     declarations: `const codec = ${codecName(format)}({ registry: ${registryOption()} });
 
 /** JSON for bytes with a schema id, otherwise their text. */
-async function textOf(bytes: Buffer | null, header?: Uint8Array | null): Promise<string | undefined> {
+async function textOf(bytes: Buffer | null, header?: Buffer | null): Promise<string | undefined> {
   if (bytes === null || (bytes[0] !== 0 && !header)) return bytes?.toString();
   const decoded = await codec.decode(bytes, header);
   return JSON.stringify(decoded, (_name, one) => (typeof one === "bigint" ? String(one) : one));
