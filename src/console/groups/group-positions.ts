@@ -2,6 +2,7 @@ import type { PartitionOffset } from "../../client/admin/log-positions.ts";
 import { only, type Outcome } from "../../client/admin/outcome.ts";
 import type { CallOptions } from "../../client/cluster/cluster.ts";
 import type { Kafka } from "../../client/kafka.ts";
+import { beginningAtEarliest } from "./share-start.ts";
 
 /** How far a group is in a partition: its committed offset, or the start offset of a share group. */
 export interface GroupPosition extends PartitionOffset {
@@ -17,7 +18,7 @@ interface TypedGroup {
 
 /** The positions of groups of any type; one outcome for each. */
 export async function groupOffsetsOf(
-  { admin }: Kafka,
+  { admin, cluster }: Kafka,
   groups: readonly TypedGroup[],
   options: CallOptions,
 ): Promise<readonly Outcome<readonly GroupPosition[]>[]> {
@@ -28,14 +29,26 @@ export async function groupOffsetsOf(
     others.length === 0 ? [] : admin.groupOffsetsOf(others, options),
     shares.length === 0 ? [] : admin.shareGroupOffsetsOf(shares, options),
   ]);
+  const unstarted = started.filter(({ value }) =>
+    value?.some(({ startOffset }) => startOffset === null),
+  );
+  const early = await beginningAtEarliest(
+    cluster,
+    unstarted.map(({ name }) => name),
+    options,
+  );
   return [
     ...committed,
     ...started.map((outcome): Outcome<readonly GroupPosition[]> => {
       if (outcome.error !== undefined) return outcome;
-      const value = outcome.value.flatMap(({ topic, partition, startOffset, lag }) =>
-        startOffset === null
-          ? []
-          : [{ topic, partition, offset: startOffset, ...(lag === null ? {} : { shareLag: lag }) }],
+      const value = outcome.value.flatMap(
+        ({ topic, partition, startOffset, lag }): GroupPosition[] => {
+          if (startOffset === null)
+            return early.has(outcome.name) ? [{ topic, partition, offset: 0 }] : [];
+          return [
+            { topic, partition, offset: startOffset, ...(lag === null ? {} : { shareLag: lag }) },
+          ];
+        },
       );
       return { ...outcome, value };
     }),

@@ -106,7 +106,7 @@ export type SharingFacts = Pick<
 export function shareVerdictOf(facts: SharingFacts): Verdict {
   const { committed, lag, lastStableOffset, endOffset } = facts;
   if (committed === undefined || lag === undefined) {
-    return { kind: "unknown", text: "The group has not begun to read this partition." };
+    return { kind: "unknown", text: "The group has not finished a record in this partition yet." };
   }
   if (lag === 0) return { kind: "well", text: "All records are acknowledged." };
   if (!facts.hasMember) {

@@ -128,14 +128,16 @@ test("share groups × transactions: aborted records and markers leave no lag", a
 });
 
 test("share groups × three brokers: lag and reset work without the first coordinator", async () => {
-  await using features = await Features.start({ brokers: 3 });
-  await features.write(jobs(20));
+  await using features = await Features.start({ brokers: 3, partitions: 2 });
+  await features.write(jobs(19));
   await (await features.accept(5)).close();
+  // The group has no start offset in this partition.
+  await features.kafka.producer().send("orders", { value: "job", partition: 1 });
   const { ok, field } = commandsOf(features);
   const [coordinator] = await field("group describe mail", "coordinatorId");
   await features.cluster.broker.faults.stop({ broker: Number(coordinator) });
   assert.deepEqual(await field("lag mail", "lag"), [15]);
-  await ok("group reset mail --shift 10 --yes");
+  await ok("group reset mail -t orders:0 --shift 10 --yes");
   assert.deepEqual(await field("group describe mail", "lag"), [5]);
 });
 

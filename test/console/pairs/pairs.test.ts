@@ -229,9 +229,11 @@ test("share groups × transactions: an open transaction is named, and its end le
 });
 
 test("share groups × three brokers: list, topic, group, flow and metrics have the same lag, also without the coordinator", async () => {
-  await using features = await Features.start({ brokers: 3 });
-  await features.write(jobs(20));
+  await using features = await Features.start({ brokers: 3, partitions: 2 });
+  await features.write(jobs(19));
   await (await features.accept(5)).close();
+  // The group has no start offset in this partition.
+  await features.kafka.producer().send("orders", { value: "job", partition: 1 });
   const console_ = await features.console();
   const lags = async (): Promise<unknown[]> => {
     const [flow] = await console_.events<FlowSample>("/api/flow", "flow", () => true);
@@ -243,7 +245,7 @@ test("share groups × three brokers: list, topic, group, flow and metrics have t
       (await console_.get<TopicDetail>("/api/topics/orders")).lag,
       (await console_.get<GroupDetail>("/api/groups/mail")).lag,
       isConnected === true ? flow?.groups[0]?.lag : undefined,
-      await metric(console_, MAIL_LAG),
+      await metric(console_, 'moldau_topic_lag_records{topic="orders"'),
     ];
   };
   await features.eventually("all say 15", async () => (await lags()).every((lag) => lag === 15));

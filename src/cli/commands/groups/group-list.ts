@@ -1,6 +1,6 @@
 import { listGroups } from "../../../client/admin/groups.ts";
 import type { GroupType } from "../../../client/admin/names/group-types.ts";
-import { groupLagOf, type GroupLag } from "../../../client/admin/lag.ts";
+import type { GroupLag } from "../../../client/admin/lag.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { groupList } from "../../specs/group.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -10,7 +10,7 @@ import { outputFormat, printItems, type Listing } from "../../output/listing.ts"
 import { matching, noMatch } from "../../parsing/name-patterns.ts";
 import type { GroupRow } from "../../shapes/group.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { totalLag } from "../../resources/groups.ts";
+import { lagsOf, totalLag } from "../../resources/groups.ts";
 
 /** `moldau group list`, and `moldau streams list` with `type`. */
 export function run(
@@ -28,7 +28,7 @@ export function run(
     const details = new Map<string, GroupLag>();
     if (withDetails) {
       const selectors = listed.map(({ group, type }) => ({ group, type }));
-      for (const { name, value } of await groupLagOf(cluster, selectors, { withMembers: true })) {
+      for (const { name, value } of await lagsOf(cluster, selectors)) {
         if (value !== undefined) details.set(name, value);
       }
     }

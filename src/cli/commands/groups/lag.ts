@@ -1,5 +1,5 @@
 import { listGroups, type GroupListing } from "../../../client/admin/groups.ts";
-import { groupLagOf, type GroupLag, type GroupPartitionLag } from "../../../client/admin/lag.ts";
+import type { GroupLag, GroupPartitionLag } from "../../../client/admin/lag.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { groupBy } from "../../../client/partitions.ts";
 import type { Clock } from "../../../platform/clock.ts";
@@ -11,7 +11,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { stateColor } from "../../resources/group-filter.ts";
 import { countText, printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { matching } from "../../parsing/name-patterns.ts";
-import { missingGroup, totalLag } from "../../resources/groups.ts";
+import { lagsOf, missingGroup, totalLag } from "../../resources/groups.ts";
 import type { LagRow } from "../../shapes/group.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
@@ -90,7 +90,7 @@ class LagWatch {
     const groups = matching(all, this.#patterns, ({ group }) => group);
     this.groupCount = groups.length;
     const selectors = groups.map(({ group, type }) => ({ group, type }));
-    const found = await groupLagOf(this.#cluster, selectors, { withMembers: true });
+    const found = await lagsOf(this.#cluster, selectors);
     const at = this.#cluster.platform.clock.nowMs();
     const states = new Map(groups.map((group) => [group.group, group]));
     const rows = found.flatMap(({ name, value, error }) =>

@@ -126,10 +126,10 @@ const TREND_MIN = 0.05;
 /** A lag below this is normal for a group that keeps up. */
 const LAG_OF_NOTE = 100;
 
-function trendNote({ lag, lagTrend: trend }: GroupRow): string {
+function trendNote({ lag, lagTrend: trend, isStuck }: GroupRow): string {
   if (lag === undefined) return "";
   if (lag === 0) return "at the end of the log";
-  if (lag < LAG_OF_NOTE && Math.abs(trend) < LAG_OF_NOTE / 10) return "keeps up";
+  if (!isStuck && lag < LAG_OF_NOTE && Math.abs(trend) < LAG_OF_NOTE / 10) return "keeps up";
   const speed = `${format.rate(Math.abs(trend))}/s`;
   if (trend < -TREND_MIN) {
     return `−${speed}: caught up in ${format.duration((lag / -trend) * 1000)}`;

@@ -36,9 +36,7 @@ export function Overview(): JSX.Element {
           <>
             {info.product === "moldau" ? `Moldau ${info.moldauVersion}, cluster` : "Cluster"}{" "}
             <code>{info.clusterId}</code> at <code>{info.bootstrap}</code>
-            {info.isLimited === true
-              ? ". You see only the topics and groups that you have rights to."
-              : ""}
+            {info.isLimited === true ? ". You see only your topics and groups." : ""}
           </>
         )
       }
