@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { ClusterSample, GroupSample } from "../sampling/cluster-sample.ts";
 import type { GroupRow } from "../shared/api.ts";
 import { ClusterView } from "./cluster-view.ts";
+import { Flow } from "./flow.ts";
 
 interface Setting {
   readonly atMs: number;
@@ -227,4 +228,14 @@ test("a row has changed when only the time of its oldest record has become known
     apply(1_041_000).map(({ oldestMs }) => oldestMs !== undefined),
     [true],
   );
+});
+
+test("a topic is uneven only if it has too many records for that to be chance", () => {
+  const skewOf = (ends: readonly number[]): number | undefined => {
+    const view = new ClusterView();
+    view.apply(sampleOf({ atMs: 0, ends: [0, 0, 0] }));
+    view.apply(sampleOf({ atMs: 3000, ends }));
+    return new Flow().next(view, undefined, undefined).topics[0]?.skew;
+  };
+  assert.deepEqual([skewOf([1, 0, 0]), skewOf([7, 1, 1]), skewOf([60, 0, 0])], [1, 1, 3]);
 });

@@ -13,8 +13,10 @@ export type OwnRegistry = Pick<RegistryHost, "url" | "servedWith">;
 export function ownRegistryClient({ url, servedWith }: OwnRegistry, kafka: Kafka): RegistryClient {
   const serve = servedWith(kafka);
   const http: HttpCaller = {
-    async call({ url: address, method, headers, body = null }) {
-      const response = await serve(new Request(address, { method, headers, body }));
+    async call({ url: address, method, headers, body }) {
+      const response = await serve(
+        new Request(address, { method, headers, ...(body === undefined ? {} : { body }) }),
+      );
       return { status: response.status, body: Buffer.from(await response.arrayBuffer()) };
     },
   };
