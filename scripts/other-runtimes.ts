@@ -34,8 +34,8 @@ async function bundle(folder: string, away: string, env: NodeJS.ProcessEnv): Pro
 export async function runOtherRuntimes(folder: string, given: NodeJS.ProcessEnv): Promise<string> {
   const away = fs.mkdtempSync(join(tmpdir(), "moldau-bundles-"));
   const env = { ...given, ...OFFLINE, DENO_DIR: join(away, "deno") };
-  const port = await reservePort(3);
-  const [bootstrap, secured, registry] = [0, 1, 2].map((next) => `127.0.0.1:${port + next}`);
+  const port = await reservePort(2);
+  const [bootstrap, secured] = [0, 1].map((next) => `127.0.0.1:${port + next}`);
   const authority = makeAuthority("authority");
   const { cert, key } = authority.issue({ commonName: "broker", names: ["127.0.0.1"] });
   fs.writeFileSync(join(away, "broker.pem"), `${key}${cert}`);
@@ -46,7 +46,7 @@ export async function runOtherRuntimes(folder: string, given: NodeJS.ProcessEnv)
     `ssl.keystore.location=${join(away, "broker.pem")}`,
     "group.share.assignment.interval.ms=0",
   ];
-  const flags = ["--schema-registry", `${registry}`, ...settings.flatMap((one) => ["--set", one])];
+  const flags = settings.flatMap((one) => ["--set", one]);
   const commands: Readonly<Record<string, readonly string[]>> = {
     bun: [programOf(folder, "@oven/*/bin/bun"), "--no-install", "app.mjs"],
     deno: [
@@ -60,13 +60,13 @@ export async function runOtherRuntimes(folder: string, given: NodeJS.ProcessEnv)
     commonjs: [process.execPath, join(away, "app.cjs")],
     module: [process.execPath, join(away, "app.mjs")],
   };
-  const tryAll = async (): Promise<string> => {
+  const tryAll = async (_bootstrap: string, registry: string): Promise<string> => {
     let complaints = await bundle(folder, away, env);
     for (const [name, [file = "", ...args]] of Object.entries(commands)) {
       const facts = {
         bootstrap,
         secured,
-        registry: `http://${registry}`,
+        registry,
         ca: authority.cert,
         name,
       };

@@ -12,7 +12,7 @@ const START_TIMEOUT_MS = 20_000;
 export async function withPackagedBroker(
   folder: string,
   env: NodeJS.ProcessEnv,
-  work: (bootstrap: string) => Promise<string>,
+  work: (bootstrap: string, schemaRegistry: string) => Promise<string>,
   flags: readonly string[] = [],
 ): Promise<string> {
   const readyFile = join(folder, "ready.json");
@@ -30,7 +30,8 @@ export async function withPackagedBroker(
   });
   try {
     const { bootstrap, schemaRegistry } = await waitForFile(readyFile);
-    const complaint = (await registerSchema(schemaRegistry)) || (await work(bootstrap));
+    const complaint =
+      (await registerSchema(schemaRegistry)) || (await work(bootstrap, schemaRegistry));
     if (complaint !== "") return `${complaint}\n${log}`;
   } catch (thrown) {
     return `${String(thrown)}\n${log}`;

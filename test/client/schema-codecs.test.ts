@@ -44,7 +44,10 @@ test("records of every version are read with the program's schema", async () => 
     {
       codec: avro,
       before: user({ name: "name", type: "string" }),
-      now: user({ name: "fullName", aliases: ["name"], type: "string" }, { name: "currency", type: "string", default: "EUR" }),
+      now: user(
+        { name: "fullName", aliases: ["name"], type: "string" },
+        { name: "currency", type: "string", default: "EUR" },
+      ),
       written: { name: "ada" },
       read: { fullName: "ada", currency: "EUR" },
     },
@@ -64,7 +67,8 @@ test("records of every version are read with the program's schema", async () => 
     },
   ];
   for (const { codec, before: old, now, written, read } of cases) {
-    const declared = (schema: string | object) => topic(codec.name, { value: codec({ registry, schema }) });
+    const declared = (schema: string | object) =>
+      topic(codec.name, { value: codec({ registry, schema }) });
     await (await scene.broker.topic(declared(old)).create()).produce({ value: written });
     assert.deepEqual(structuredClone(await valuesOf(declared(now))), [read]);
   }

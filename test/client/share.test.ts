@@ -7,7 +7,7 @@ import type { ShareConsumer } from "../../src/client/share/share-consumer.ts";
 import { ShareRecord } from "../../src/client/share/share-record.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic as declare } from "../../src/client/topics/topic.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
 import { ConsumerScene, textOf, values } from "./consumer-scene.ts";
 import { configureShareGroup } from "./share-group.ts";
 import { uniqueName } from "./target.ts";
@@ -273,6 +273,26 @@ test("after its lock expires a record goes to another member, unless the lock wa
   assert.equal(late.lockRemainingMs, 0);
   await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
   await Promise.all([slow.close(), quick.close()]);
+});
+
+test("a job may take longer than its lock, and one that fails is tried again and then set aside", async () => {
+  const [topic, deadLetter] = [await scene.makeTopic(2), await scene.makeTopic()];
+  await scene.produce(topic, 4, { partitions: 2 });
+  const group = await makeGroup({ "share.record.lock.duration.ms": 4 * lockMs });
+  const retry = { attempts: 2, delayMs: 6 * lockMs };
+  const share = (await newClient()).share(topic, { group, retry, deadLetter });
+  const runs: string[] = [];
+  const working = share.forEach(async (record) => {
+    runs.push(`${textOf(record)} ${record.deliveryCount}`);
+    if (textOf(record) === "v0") throw new Error("no");
+    if (textOf(record) === "v1") await pause(scene.clock, 6 * lockMs);
+  });
+  await eventually(scene.clock, "all have run", () => runs.length >= 5);
+  await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);
+  await share.close();
+  await working;
+  assert.deepEqual(runs.toSorted(), ["v0 1", "v0 1", "v1 1", "v2 1", "v3 1"]);
+  assert.deepEqual(await scene.readAll(deadLetter), ["v0"]);
 });
 
 test("records of a killed member are delivered to another", async () => {

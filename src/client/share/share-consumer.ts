@@ -217,9 +217,8 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     try {
       const { drainMs } = consumerCloseOptions.read(options);
       // oxlint-disable-next-line typescript/unbound-method -- it marks a stack frame and is not called
-      this.#closing ??= this.#close(
-        drainMs ?? (this.isAtWork ? this.#core.drainMsOf(this.close) : CLOSE_DRAIN_MS),
-      );
+      const byDefaultMs = this.isAtWork ? this.#core.drainMsOf(this.close) : CLOSE_DRAIN_MS;
+      this.#closing ??= this.#close(drainMs ?? byDefaultMs);
       return this.#closing;
     } catch (thrown) {
       return Promise.reject(thrown);

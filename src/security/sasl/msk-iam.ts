@@ -1,3 +1,4 @@
+import type * as AwsSigner from "aws-msk-iam-sasl-signer-js";
 import { messageOf } from "../../core/errors.ts";
 import type { OAuthTokenSource } from "./oauth-token.ts";
 import { SaslError } from "./sasl-error.ts";
@@ -24,7 +25,7 @@ export interface MskIamOptions {
   readonly roleSessionName?: string | undefined;
 }
 
-type Signer = typeof import("aws-msk-iam-sasl-signer-js");
+type Signer = Omit<typeof AwsSigner, "default">;
 
 const SIGNER = "aws-msk-iam-sasl-signer-js";
 const REGION = /^[a-z]{2,4}(?:-[a-z]+)+-\d+$/;

@@ -17,14 +17,18 @@ const elsewhere: ReadonlySet<string> = new Set([
 /** They use Moldau or no broker whatever the target is, so `npm test` has run them already. */
 const withoutKafka: ReadonlySet<string> = new Set([
   "client.test.ts",
+  "documented-recipes.ci.test.ts",
   "group-failover.test.ts",
   "group-sim.ci.test.ts",
   "group-sim.test.ts",
+  "job-queue.test.ts",
   "memory-trend.test.ts",
   "nodes.test.ts",
   "options.test.ts",
   "rebootstrap.test.ts",
+  "registry-outages.test.ts",
   "regressions.test.ts",
+  "schema-codecs.test.ts",
   "share-leaders.test.ts",
   "share-state.test.ts",
   "transaction-reads.test.ts",

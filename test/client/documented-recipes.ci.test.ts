@@ -1,0 +1,145 @@
+/** The recipes of docs/client.md, with the names that they leave to the reader. */
+import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
+import { DatabaseSync } from "node:sqlite";
+import { test } from "node:test";
+import { z } from "zod";
+import { markedBlock } from "../../scripts/marked-blocks.ts";
+import { avro, json, jsonSchema, topic } from "../../src/index.ts";
+import { runWith } from "./documented-program.ts";
+import { KitScene } from "./kit-scene.ts";
+
+const value = json(z.object({ total: z.number() }));
+const orders = topic("orders", { key: "string", value, partitions: 1 });
+type Order = { readonly total: number };
+
+/** A shop with orders of these totals. */
+async function openShop(...totals: number[]) {
+  const scene = await KitScene.open();
+  const kafka = await scene.connect();
+  await kafka.admin.ensure(orders);
+  await kafka.producer().sendAll(
+    orders,
+    totals.map((total) => ({ key: "ada", value: { total } })),
+  );
+  const run = (name: string, names: object, end = ""): Promise<unknown> =>
+    runWith({ kafka, orders, topic, json, ...names }, `${markedBlock(name)}\n${end}`);
+  return { scene, kafka, run, [Symbol.asyncDispose]: () => scene[Symbol.asyncDispose]() };
+}
+
+test("the recipe for a shutdown finishes its record, and commits it", async () => {
+  await using shop = await openShop(1, 2, 3);
+  const process = new EventEmitter();
+  const billed: number[] = [];
+  const bill = async ({ total }: Order): Promise<void> => {
+    if (total === 2) process.emit("SIGTERM");
+    await shop.scene.pause(8_000);
+    billed.push(total);
+  };
+  await shop.run("shutdown", { process, bill });
+  const [committed] = await (await shop.scene.connect()).admin.groupOffsets("billing");
+  assert.deepEqual([billed, committed?.offset], [[1, 2], 2]);
+});
+
+test("the recipe for a database counts a record once that is read twice", async () => {
+  await using shop = await openShop(1, 2, 3);
+  using database = new DatabaseSync(":memory:");
+  database.exec("CREATE TABLE revenue (total); INSERT INTO revenue VALUES (0)");
+  await shop.run("once", { database });
+  await shop.scene.pause(1_000);
+  await shop.kafka.admin.deleteGroup("billing");
+  await shop.run("once", { database });
+  assert.equal(database.prepare("SELECT total FROM revenue").get()?.["total"], 6);
+});
+
+test("the recipe for a record that always fails sets it aside, but not during an outage", async () => {
+  await using shop = await openShop(1, -2, 3);
+  await shop.kafka.admin.createTopic({ name: "orders-dead", partitions: 1 });
+  await shop.kafka.producer().send("orders", { value: "{" });
+  class InvalidOrder extends Error {}
+  const billed: number[] = [];
+  const bill = ({ total }: Order): void => {
+    if (total < 0) throw new InvalidOrder("negative");
+    billed.push(total);
+  };
+  const away = (): Promise<void> => Promise.reject(new Error("the database is away"));
+  await assert.rejects(shop.run("always-fails", { InvalidOrder, bill: away }), /is away/);
+  await shop.run("always-fails", { InvalidOrder, bill });
+  const letters = await shop.scene.broker.topic("orders-dead").records();
+  assert.deepEqual(
+    [billed, letters.map((one) => String(one.value))],
+    [
+      [1, 3],
+      ['{"total":-2}', "{"],
+    ],
+  );
+});
+
+test("the outbox sends each valid row once beside an invalid one, and keeps rows that were refused", async () => {
+  await using shop = await openShop();
+  using database = new DatabaseSync(":memory:");
+  database.exec(`CREATE TABLE outbox (id INTEGER PRIMARY KEY, key, event, error);
+    INSERT INTO outbox (key, event) VALUES ('a', '{"total":1}'), ('a', '{}'), ('a', '{"total":3}')`);
+  const send = (await shop.run(
+    "outbox",
+    { database },
+    "return sendOutbox;",
+  )) as () => Promise<number>;
+  shop.scene.broker.faults.answer("Produce", "TOPIC_AUTHORIZATION_FAILED", { times: Infinity });
+  await assert.rejects(send(), { code: "TOPIC_AUTHORIZATION_FAILED" });
+  shop.scene.broker.faults.heal();
+  assert.deepEqual([await send(), await send()], [2, 0]);
+  const sent = await shop.scene.broker.topic(orders).records();
+  assert.deepEqual(
+    sent.map((one) => `${one.headers.text("id")}:${one.value.total}`),
+    ["1:1", "3:3"],
+  );
+});
+
+test("the recipe for a job queue tries a job five times, and then sets it aside", async () => {
+  await using shop = await openShop(1, 2, 3);
+  const tries: number[] = [];
+  const sendMail = ({ total }: Order): void => {
+    tries.push(total);
+    if (total === 2) throw new Error("no answer");
+  };
+  const working = shop.run("jobs", { sendMail });
+  await shop.scene.untilDone(await shop.scene.connect(), "mail");
+  await shop.kafka.close();
+  await working;
+  const letters = await shop.scene.broker.topic("mail-dead").records();
+  assert.deepEqual(tries, [1, 2, 3, 2, 2, 2, 2]);
+  assert.deepEqual(
+    letters.map(({ headers }) => headers.text("moldau.deadletter.error")),
+    ["no answer"],
+  );
+});
+
+test("the recipe for tombstones deletes keys", async () => {
+  await using shop = await openShop();
+  const prices = await shop.scene.broker.topic("prices").create({ partitions: 1 });
+  await prices.produce(
+    { key: "a", value: "1" },
+    { key: "b", value: "2" },
+    { key: "a", value: null },
+  );
+  assert.deepEqual(await shop.run("tombstones", {}, "return [...table];"), [["b", 2]]);
+});
+
+test("the codecs of the recipe read an older record, and a date", async () => {
+  await using scene = await KitScene.open({ schemaRegistry: true });
+  const schema = { type: "record", name: "User", fields: [{ name: "name", type: "string" }] };
+  const before = topic("users", { value: avro({ registry: "http://localhost:8081", schema }) });
+  await (await scene.broker.topic(before).create()).produce({ value: { name: "ada" } });
+  const values = await runWith(
+    { avro, jsonSchema, topic, z, broker: scene.broker },
+    `${markedBlock("schema-codecs")}
+await (await broker.topic(payments).create()).produce({ value: { id: "a", at: "1970-01-01T00:00:01Z" } });
+const records = [...(await broker.topic(users).records()), ...(await broker.topic(payments).records())];
+return records.map(({ value }) => ({ ...value }));`,
+  );
+  assert.deepEqual(values, [
+    { fullName: "ada", currency: "EUR" },
+    { id: "a", at: new Date(1_000) },
+  ]);
+});
