@@ -3,7 +3,7 @@ import { type BrokerConfig, listenerSetting } from "./broker-config.ts";
 import { STORE_SETTINGS } from "./security/tls-settings.ts";
 import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import { type ConfigRefusal } from "./config-description.ts";
-import { settingProblems } from "./config-checks.ts";
+import { CLEANER_BYTES_PER_THREAD_MIN, settingProblems } from "./config-checks.ts";
 import { problemText } from "./config-error.ts";
 import { invalidValue } from "./inherited.ts";
 import { listenerProblems } from "./listeners.ts";
@@ -39,7 +39,10 @@ function refusedNames(names: readonly string[], isClusterDefault: boolean): stri
     const declared = brokerSettingsByName.get(name);
     return declared !== undefined && declared.changes === "read-only";
   });
-  if (fixed.length > 0) return `these settings need a restart: ${fixed.join(", ")}`;
+  if (fixed.length > 0) {
+    // Scripts look for these words of Kafka.
+    return `Cannot update these configs dynamically: [${fixed.join(", ")}]; they need a restart`;
+  }
   const unprefixed = names.filter((name) => PER_LISTENER_ALONE.has(name));
   if (unprefixed.length > 0) {
     return `these settings need the prefix of a listener: ${unprefixed.join(", ")}`;
@@ -77,7 +80,17 @@ function conflict(
   const proposed = config.proposed(resourceName, texts);
   const origin = (): undefined => undefined;
   const [problem] = [...settingProblems(proposed, origin), ...listenerProblems(proposed, origin)];
-  return problem === undefined ? refusedPoolSize(config, proposed) : problemText(problem);
+  if (problem !== undefined) return problemText(problem);
+  return refusedPoolSize(config, proposed) ?? refusedCleanerBuffer(config, proposed);
+}
+
+/** Kafka wants more than the least buffer with which Moldau starts, so it could not use such a stored setting. */
+function refusedCleanerBuffer(config: BrokerConfig, proposed: BrokerConfig): string | undefined {
+  const name = "log.cleaner.dedupe.buffer.size";
+  const isSmall = (one: BrokerConfig): boolean =>
+    Math.floor(one.get(name) / one.get("log.cleaner.threads")) <= CLEANER_BYTES_PER_THREAD_MIN;
+  if (!isSmall(proposed) || isSmall(config)) return undefined;
+  return `${name} must be more than ${CLEANER_BYTES_PER_THREAD_MIN} bytes for each of log.cleaner.threads`;
 }
 
 /** Sizes of thread pools, which Kafka changes to half or double at most in one step. */

@@ -71,7 +71,7 @@ const ORDERS: readonly Order[] = [
 
 /** Codes of compressions: none, gzip, snappy, lz4, zstd. */
 const COMPRESSION_CODES = 5;
-const CLEANER_BYTES_PER_THREAD_MIN = 1_048_576;
+export const CLEANER_BYTES_PER_THREAD_MIN = 1_048_576;
 const HOUR_MS = 3_600_000;
 const MINUTE_MS = 60_000;
 

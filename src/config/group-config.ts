@@ -111,10 +111,10 @@ function outOfLimits(broker: BrokerConfig, overrides: GroupOverrides): string | 
     if (!overrides.has(name)) continue;
     const value = groupValue(broker, overrides, name);
     if (min !== undefined && value < broker.get(min)) {
-      return `${name} must be at least ${broker.get(min)} (${min})`;
+      return `${name} must be greater than or equal to ${min} (${broker.get(min)})`;
     }
     if (max !== undefined && value > broker.get(max)) {
-      return `${name} must be at most ${broker.get(max)} (${max})`;
+      return `${name} must be less than or equal to ${max} (${broker.get(max)})`;
     }
   }
   return undefined;
@@ -126,7 +126,7 @@ function conflict(broker: BrokerConfig, overrides: GroupOverrides): string | und
     const session = groupValue(broker, overrides, `${type}.session.timeout.ms`);
     if (heartbeat < session) continue;
     const [lower, upper] = [`${type}.heartbeat.interval.ms`, `${type}.session.timeout.ms`];
-    return `${lower} (${heartbeat}) must be below ${upper} (${session})`;
+    return `${upper} must be greater than ${lower} (${heartbeat}), but is ${session}`;
   }
   const topic = groupValue(broker, overrides, "errors.deadletterqueue.topic.name");
   if (topic.startsWith(INTERNAL_TOPIC_PREFIX)) {
