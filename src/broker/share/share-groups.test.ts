@@ -19,7 +19,7 @@ import {
   sharedOf,
 } from "./share-node.fixture.ts";
 import { acknowledgementsOf, textOfAcquired, wanted } from "./share-partition.fixture.ts";
-import type { SharePartition } from "./share-partition.ts";
+import { AcknowledgeType, type SharePartition } from "./share-partition.ts";
 
 const [SECOND, MINUTE, HOUR, DAY] = [1000, 60_000, 3_600_000, 86_400_000];
 const node = SimulatedNode.forFile({ set: [ONE_STATE_PARTITION] });
@@ -361,3 +361,29 @@ test("the log of states is pruned again and again, also behind an idle group, un
     },
     { set: stateSettings },
   ));
+
+for (const when of ["stored", "under way"]) {
+  node.test(
+    `a dead letter is written once if the last member leaves when its rejection is ${when}`,
+    async () => {
+      const key = await newKey();
+      const queue = `dlq.${key.groupId}`;
+      await node.createTopic(queue, { configs: { "errors.deadletterqueue.group.enable": "true" } });
+      await setGroupConfigs(node, key.groupId, { "errors.deadletterqueue.topic.name": queue });
+      const { shareGroups, shareState, replicas } = node.broker;
+      const session = shareGroups.sessions.open(key.groupId, "a", 10)!;
+      const shared = await sharedOf(node, key);
+      assert.equal(acquire(shared), "0-2");
+      const rejected = shared.acknowledge("a", [
+        { firstOffset: 0, lastOffset: 2, acknowledgeTypes: [AcknowledgeType.REJECT] },
+      ]);
+      if (when === "stored") await rejected;
+      await shareGroups.endSession(session);
+      await rejected;
+      assert.notEqual(await sharedOf(node, key), shared);
+      await node.pause(SECOND);
+      assert.equal((await shareState.summary(key)).startOffset, 3);
+      assert.equal(replicas.partitionOf(queue, 0)?.highWatermark, 3);
+    },
+  );
+}

@@ -32,6 +32,8 @@ export class ShareGroups {
   readonly #deadLetters: DeadLetters;
   #pruning: Timer | undefined;
   readonly #partitions = new Map<string, SharePartition | Promise<SharePartition | ErrorCode>>();
+  /** Partitions of groups without members, until their dead letters are written. */
+  readonly #dropping = new WeakMap<SharePartition, Promise<void>>();
 
   constructor(options: ShareGroupsOptions) {
     this.#options = options;
@@ -65,6 +67,8 @@ export class ShareGroups {
     const key = groupPrefix(groupId) + partitionKey(topicId, index);
     const known = this.#partitions.get(key);
     if (known instanceof Promise) return known;
+    const dropped = known && this.#dropping.get(known);
+    if (dropped) return dropped.then(() => this.find(groupId, { topicId, partition: index }));
     if (known?.partition === partition && known.leaderEpoch === partition.leaderEpoch) return known;
     known?.close();
     const loading = this.#load(groupId, partition).then((loaded) => {
@@ -88,9 +92,16 @@ export class ShareGroups {
         if (!(loaded instanceof SharePartition)) return;
         await loaded.releaseOf(memberId);
         // The offsets of a group without members can be changed.
-        if (!this.sessions.hasGroup(groupId)) this.#drop(key, loaded);
+        if (!this.sessions.hasGroup(groupId)) this.#dropAfterLetters(key, loaded);
       }),
     );
+  }
+
+  /** If the state were read again while dead letters are under way, they would be written twice. */
+  #dropAfterLetters(key: string, partition: SharePartition): void {
+    const dropped = partition.pendingLetters()?.then(() => this.#drop(key, partition));
+    if (dropped === undefined) this.#drop(key, partition);
+    else this.#dropping.set(partition, dropped);
   }
 
   #drop(key: string, partition: SharePartition): void {

@@ -91,6 +91,8 @@ export class SharePartition {
   readonly #locks = new Map<Lock, Timer>();
   /** Records that members rejected, until they are in the dead letter queue. */
   readonly #rejected = new Set<number>();
+  /** Writes of dead letters that are under way, each with the change of the state that follows it. */
+  readonly #letterWrites = new Set<Promise<void>>();
 
   constructor(options: SharePartitionOptions) {
     this.partition = options.partition;
@@ -103,7 +105,7 @@ export class SharePartition {
   /** Goes on with the records that the leader before has given up. */
   #resumeDeadLetters(): void {
     const archiving = this.#records.takeArchiving();
-    if (archiving.length > 0) void this.#writeDeadLetters(archiving);
+    if (archiving.length > 0) this.#beginDeadLetters(archiving);
   }
 
   /** Fetches that wait for records which other members give back. */
@@ -241,6 +243,11 @@ export class SharePartition {
     await this.#release(this.#records.held({ memberId }));
   }
 
+  /** Resolves when the dead letters that are under way are written and their records are done; `undefined` without any. */
+  pendingLetters(): Promise<unknown> | undefined {
+    return this.#letterWrites.size === 0 ? undefined : Promise.all(this.#letterWrites);
+  }
+
   /** This broker leads the partition no more, or stops: another one has the state. */
   close(): void {
     this.#isClosed = true;
@@ -268,6 +275,13 @@ export class SharePartition {
   #givenUpState(): DeliveryState {
     const { hasDeadLetters } = this.#options.settings();
     return hasDeadLetters ? DeliveryState.ARCHIVING : DeliveryState.ARCHIVED;
+  }
+
+  #beginDeadLetters(offsets: readonly number[]): void {
+    // The successor writes them.
+    if (this.#isClosed) return;
+    const write = this.#writeDeadLetters(offsets).finally(() => this.#letterWrites.delete(write));
+    this.#letterWrites.add(write);
   }
 
   /** Records stay in the window until their letters are written: a later leader goes on with them. */
@@ -319,7 +333,7 @@ export class SharePartition {
       if (errorCode !== ErrorCode.NONE) this.#keepLocks(changes);
       const givenUp = changes.filter(({ state }) => state === DeliveryState.ARCHIVING);
       if (errorCode === ErrorCode.NONE && givenUp.length > 0) {
-        void this.#writeDeadLetters(givenUp.map(({ offset }) => offset));
+        this.#beginDeadLetters(givenUp.map(({ offset }) => offset));
       }
       for (const { done } of stored) done(errorCode);
       this.#waiting.end();
