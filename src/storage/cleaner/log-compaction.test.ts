@@ -477,3 +477,38 @@ for (const [name, segmentBytes, offsets, merged] of [
     assert.deepEqual(setting.records().map(([offset]) => offset), offsets);
   });
 }
+
+test("an aborted transaction below the log start does not become a committed one", async () => {
+  const setting = await compactedLog();
+  play(setting, "a@7 abort@7 b b");
+  setting.log.advanceLogStartOffset(2);
+  await setting.compact();
+  // The log start is not in the checkpoint yet, so it moves back.
+  await setting.world.clock.wait(setting.log.flush({ complete: true }));
+  setting.host.kill();
+  await setting.open();
+  assert.equal(setting.log.logStartOffset, 0);
+  assert.deepEqual(
+    setting.records().map(([offset]) => offset),
+    [3],
+  );
+});
+
+test("the last batch before an open transaction stays, so that consumers reach the last stable offset", async () => {
+  const setting = await compactedLog({ deleteRetentionMs: 0 });
+  setting.append([["a", "1"]]);
+  setting.append([["b", null]]);
+  await setting.compact();
+  const producer = { producerId: 7, producerEpoch: 0, isTransactional: true, baseSequence: 0 };
+  setting.append([["c", "open"]], producer);
+  await setting.seal();
+  await compactAt(setting, setting.world.clock.nowMs() + MINUTE_MS);
+  assert.deepEqual(
+    setting.records().map(([offset]) => offset),
+    [0, 2],
+  );
+  assert.deepEqual(
+    setting.batches().map(({ lastOffset }) => lastOffset),
+    [0, 1, 2],
+  );
+});

@@ -47,7 +47,7 @@ export class LogCompaction {
   readonly #newest: OffsetMap;
   /** The last batch of each producer is kept, because it has the last sequence. */
   readonly #producers: ReadonlyMap<number, SnapshotEntry>;
-  readonly #highWatermark: number;
+  readonly #lastStableOffset: number;
 
   constructor(log: Log, range: CleanableRange, options: CompactionOptions) {
     this.#log = log;
@@ -59,7 +59,7 @@ export class LogCompaction {
       .toSnapshot()
       .map((entry) => [entry.producerId, entry] as const);
     this.#producers = new Map(entries);
-    this.#highWatermark = log.highWatermark;
+    this.#lastStableOffset = log.lastStableOffset;
   }
 
   /**
@@ -76,7 +76,8 @@ export class LogCompaction {
       deleteRetentionMs: this.#log.config.deleteRetentionMs,
       pace: this.#options.pace,
     };
-    const transactions = this.#transactionsFrom(this.#log.logStartOffset);
+    // Also those below the log start, which a crash can move back: without their index entries aborted records would be read.
+    const transactions = this.#transactionsFrom(this.#range.segments[0]!.baseOffset);
     const sources = this.#range.segments.filter((segment) => segment.baseOffset < mappedTo);
     const endOffset = this.#range.segments[sources.length]?.baseOffset ?? this.#range.endOffset;
     for (const group of groupsOf(sources, endOffset, this.#log.config.segmentBytes)) {
@@ -206,9 +207,9 @@ export class LogCompaction {
     return isLast || this.#isEnd(batch) ? emptyBatch(batch) : undefined;
   }
 
-  /** The last batch is kept, because the log must not end before its high watermark. */
+  /** The last stable batch is kept, so that consumers reach the end, and the log does not end before its high watermark. */
   #isEnd(batch: RecordBatchView): boolean {
-    return batch.nextOffset === this.#highWatermark;
+    return batch.nextOffset === this.#lastStableOffset;
   }
 
   #transactionsFrom(offset: number): CleanedTransactions {
