@@ -526,3 +526,23 @@ test("a directory counts as full until it has enough space, and longer each time
   disk.capacityBytes = capacityBytes;
   await clock.wait(node.manager.close());
 });
+
+test("a refused batch holds back no others when it has come from another leader", async () => {
+  const node = new Node();
+  await node.open();
+  const { log, host } = node;
+  host.disk.faults.plan({ operation: "write", path: ".log", kind: "full" });
+  assert.equal(
+    log.appendAsLeader(idempotent(0), 0, client).errorCode,
+    ErrorCode.KAFKA_STORAGE_ERROR,
+  );
+  const fetched = batchOf(1, {
+    producerId: 7,
+    producerEpoch: 0,
+    baseSequence: 0,
+    partitionLeaderEpoch: 1,
+  });
+  assert.equal(log.appendAsFollower(fetched, client.nowMs).errorCode, ErrorCode.NONE);
+  assert.equal(log.appendAsLeader(idempotent(1), 2, client).errorCode, ErrorCode.NONE);
+  await node.world.clock.wait(node.manager.close());
+});

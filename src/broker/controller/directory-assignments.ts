@@ -69,10 +69,12 @@ export class DirectoryAssignments {
     const isDeleted = partition.isOffline && !isOffline;
     if (state === undefined || id === undefined || isDeleted) {
       this.remove(partition);
-    } else if (isFull && !isOffline && this.#hasOtherLeader(state)) {
+    } else if (isFull && !isOffline && this.#hasOtherLeader(withNewestIsr(state, partition))) {
       this.#withdrawn.add(partition);
       this.#withdraw(partition, state, id);
     } else if (this.#assignedIn(state) !== id) {
+      // It may have been reported as full before a restart, or before it had a log.
+      if (this.#assignedIn(state) === fullDirectoryId(id)) this.#withdrawn.add(partition);
       this.#report(partition, id);
     } else if (this.#withdrawn.delete(partition) && state.leader === NO_LEADER) {
       // Apache Kafka's controller elects by the directories from before a report, so it needs a second one.
@@ -173,6 +175,14 @@ export class DirectoryAssignments {
     const reasons = [...refusals].join(", ");
     this.#options.logger.warn(`the controller refused directories of replicas: ${reasons}`);
   }
+}
+
+/**
+ * A leader knows its in-sync replicas before the metadata have them. If the last one left, Apache Kafka's controller could
+ * hold an unclean election, and acknowledged records would be lost.
+ */
+function withNewestIsr(state: PartitionImage, { state: own }: Partition): PartitionImage {
+  return own.partitionEpoch > state.partitionEpoch ? { ...state, isr: own.isr } : state;
 }
 
 function nameOf({ topic, partition }: TopicPartition): string {

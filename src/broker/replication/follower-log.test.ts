@@ -120,3 +120,15 @@ for (const [batch, baseOffset, error, end] of [
     assert.deepEqual([log.logStartOffset, log.logEndOffset], [5, end]);
   });
 }
+
+test("a batch around the start of an empty log that the disk refuses is appended in the next attempt", () => {
+  const host = new ReplicaHost();
+  const log = host.log();
+  log.truncateFullyAndStartAt(5);
+  const records = batchOf(3, { baseOffset: 3, partitionLeaderEpoch: 1 });
+  host.disk.faults.plan({ operation: "write", path: ".log", kind: "full" });
+  assert.equal(errorName(appendFetched({ log }, records, 0)), "KAFKA_STORAGE_ERROR");
+  assert.equal(moveIntoRange(log, { start: 5, end: 6 }), true);
+  assert.equal(errorName(appendFetched({ log }, records, 0)), "NONE");
+  assert.deepEqual([log.logStartOffset, log.logEndOffset], [5, 6]);
+});

@@ -87,7 +87,8 @@ function append(log: Log, batches: Buffer, nowMs: number): ErrorCode {
     // The leader's log starts within this batch, because records were deleted.
     log.truncateFullyAndStartAt(firstOffset);
     const errorCode = appendBatches(log, batches, nowMs);
-    log.advanceLogStartOffset(logStartOffset);
+    // If the disk has refused the batch, the log ends below that start, and the leader names it again.
+    log.advanceLogStartOffset(Math.min(logStartOffset, log.logEndOffset));
     return errorCode;
   }
   return appendBatches(log, batches, nowMs);

@@ -75,6 +75,7 @@ export class LogProducers {
   appended(batches: Buffer, segment: LogSegment): void {
     for (let at = 0; at < batches.length; at += batchSizeAt(batches, at)) {
       this.apply(batches, at, segment);
+      if (!isControlAt(batches, at)) this.unwritten.written(batches, at);
     }
   }
 

@@ -39,7 +39,12 @@ export class UnwrittenBatches {
   /** Notes how the write of a batch has ended that {@link holdsBack} has let through. */
   note(batch: Buffer, refusal: RefusedAppend | undefined, clock: Clock): void {
     if (refusal?.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) this.#remember(batch, clock);
-    else if (this.#batches.size > 0) this.#batches.delete(producerIdAt(batch, 0));
+    else if (refusal !== undefined) this.#batches.delete(producerIdAt(batch, 0));
+  }
+
+  /** The log has got a batch with records, which may have come from another leader. */
+  written(bytes: Buffer, at: number): void {
+    if (this.#batches.size > 0) this.#batches.delete(producerIdAt(bytes, at));
   }
 
   #remember(batch: Buffer, clock: Clock): void {

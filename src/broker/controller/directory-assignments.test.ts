@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ORDERS_ID, stateWith } from "../../controller/cluster-state.fixture.ts";
+import { directoryOf } from "../../controller/machine.fixture.ts";
+import { apiError } from "../../controller/rules/decision.ts";
+import { DIRECTORY_UNASSIGNED, fullDirectoryId, type Uuid } from "../../core/uuid.ts";
+import type { PartitionImage } from "../../metadata/image.ts";
+import { NO_LEADER } from "../../metadata/partition-image.ts";
+import type { AssignReplicasToDirsRequest } from "../../protocol/messages/assign-replicas-to-dirs.ts";
+import { MetadataView } from "../metadata/metadata-view.ts";
+import { leading, NODE, ReplicaHost } from "../partition/replica-host.fixture.ts";
+import { evenRandom } from "../replication/scripted-leader.fixture.ts";
+import type { ControllerChannel } from "./controller-channel.ts";
+import { DirectoryAssignments } from "./directory-assignments.ts";
+
+/** The replica of broker 1, and a controller that takes every report. */
+function reporting() {
+  const host = new ReplicaHost();
+  const partition = host.replica(leading, { topicId: ORDERS_ID });
+  const { directory } = partition.log;
+  const source = {
+    image: stateWith().image,
+    features: () => assert.fail("no features are needed"),
+  };
+  const reported: Uuid[] = [];
+  const send: ControllerChannel["send"] = (api, request) => {
+    reported.push(...(request as AssignReplicasToDirsRequest).directories.map(({ id }) => id));
+    return Promise.resolve(api.refuse(request, apiError("NONE", null)));
+  };
+  const assignments = new DirectoryAssignments({
+    nodeId: NODE,
+    clock: host.clock,
+    random: evenRandom,
+    logger: host.logger,
+    metadata: new MetadataView(source),
+    controller: { send, forward: send },
+  });
+  /** The ids that the broker reports when the metadata have its replica in this directory. */
+  const after = async (assigned: Uuid, state: Partial<PartitionImage> = {}): Promise<Uuid[]> => {
+    const directories = [assigned, directoryOf(2), directoryOf(3)];
+    source.image = stateWith({ orders: [{ ...state, directories }] }).image;
+    assignments.update(partition);
+    await host.clock.advance(0);
+    return reported.splice(0);
+  };
+  const id = directory.id!;
+  return { partition, directory, id, fullId: fullDirectoryId(id), after };
+}
+
+for (const isFull of [false, true]) {
+  test(`a replica whose ${isFull ? "full " : ""}directory fails before it is reported is reported there`, async () => {
+    const { directory, id, after } = reporting();
+    directory.isFull = isFull;
+    directory.fail(new Error("the device has failed"));
+    assert.deepEqual(await after(DIRECTORY_UNASSIGNED), [id]);
+    assert.deepEqual(await after(id), []);
+  });
+}
+
+test("a deleted replica is not reported", async () => {
+  const { partition, after } = reporting();
+  partition.log.abandon();
+  assert.deepEqual(await after(DIRECTORY_UNASSIGNED), []);
+});
+
+test("a replica without a leader that was full before a restart is reported twice, and no more", async () => {
+  const { id, fullId, after } = reporting();
+  const state = { leader: NO_LEADER, isr: [NODE] };
+  assert.deepEqual(await after(fullId, state), [id]);
+  assert.deepEqual(await after(id, state), [id]);
+  assert.deepEqual(await after(id, state), []);
+});
+
+test("a full leader stays if it knows before the metadata that it is the last in-sync replica", async () => {
+  const { partition, directory, id, fullId, after } = reporting();
+  directory.isFull = true;
+  assert.deepEqual(await after(id), [fullId]);
+  partition.endInSyncChange({ ...leading, partitionEpoch: 11, isr: [NODE] });
+  assert.deepEqual(await after(id), []);
+});
