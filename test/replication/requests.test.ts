@@ -22,6 +22,11 @@ import {
 } from "../../src/protocol/messages/list-offsets.ts";
 import { metadataRequest, metadataResponse } from "../../src/protocol/messages/metadata.ts";
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
+import {
+  shareAcknowledgeRequest,
+  shareAcknowledgeResponse,
+} from "../../src/protocol/messages/share-acknowledge.ts";
+import { shareFetchRequest, shareFetchResponse } from "../../src/protocol/messages/share-fetch.ts";
 import type { RawClient } from "../../src/server/raw-client.fixture.ts";
 import { idempotent } from "../../src/storage/producers/producer-batches.fixture.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
@@ -159,5 +164,31 @@ test("a broker judges changes of its own settings, also if the controller is ano
         },
       );
       assert.equal(errorName(responses[0]!.errorCode), expected, name);
+    }
+  }));
+
+test("a follower names the leader and its address to the members of share groups", () =>
+  withClientOf(2, async (client, orders) => {
+    const { topicId, leaderEpoch } = orders.leader!;
+    const member = { groupId: "workers", memberId: "member" };
+    const fetched = await client.send(shareFetchRequest, shareFetchResponse, 2, {
+      ...member,
+      shareSessionEpoch: 0,
+      maxBytes: 1000,
+      maxRecords: 1,
+      topics: [{ topicId, partitions: [{ partitionIndex: 0 }] }],
+    });
+    const acknowledgementBatches = [{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [1] }];
+    const acknowledged = await client.send(shareAcknowledgeRequest, shareAcknowledgeResponse, 2, {
+      ...member,
+      shareSessionEpoch: 1,
+      topics: [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }],
+    });
+    for (const { responses, nodeEndpoints } of [fetched, acknowledged]) {
+      const { errorCode, currentLeader } = responses[0]!.partitions[0]!;
+      assert.equal(errorName(errorCode), "NOT_LEADER_OR_FOLLOWER");
+      assert.deepEqual(currentLeader, { leaderId: 1, leaderEpoch });
+      const addresses = nodeEndpoints.map(({ nodeId, host, port }) => [nodeId, host, port]);
+      assert.deepEqual(addresses, [[1, orders.cluster.hostOf(1), orders.node(1).port]]);
     }
   }));

@@ -8,7 +8,13 @@ import {
 import { pause } from "../../simulator/eventually.fixture.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
-import { createJobs, initialize, ONE_STATE_PARTITION } from "../share/share-node.fixture.ts";
+import {
+  createJobs,
+  initialize,
+  ONE_STATE_PARTITION,
+  sharedOf,
+} from "../share/share-node.fixture.ts";
+import { wanted } from "../share/share-partition.fixture.ts";
 import { AcknowledgeType } from "../share/share-partition.ts";
 
 const node: SimulatedNode = SimulatedNode.forFile({ set: [ONE_STATE_PARTITION] });
@@ -67,3 +73,44 @@ node.test("a fetch that renews locks must not ask for records", async () => {
   await fetch({});
   assert.equal(await fetch({ isRenewAck: true }), "INVALID_REQUEST");
 });
+
+node.test(
+  "a connection that closes while its acknowledgements are stored ends the session",
+  async () => {
+    const groupId = "closing";
+    const topicId = await createJobs(node, groupId);
+    const key = { groupId, topicId, partition: 0 };
+    await initialize(node, key);
+    const client = await node.connect();
+    const acknowledgementBatches = [
+      { firstOffset: 0, lastOffset: 0, acknowledgeTypes: [AcknowledgeType.ACCEPT] },
+    ];
+    const member = { groupId, memberId: "member", maxBytes: 1_000_000, maxRecords: 2 };
+    // The session begins on another connection, so that only the waiting request can end it.
+    await node.send(shareFetchRequest, shareFetchResponse, 2, {
+      ...member,
+      shareSessionEpoch: 0,
+      topics: [{ topicId, partitions: [{ partitionIndex: 0 }] }],
+    });
+    const { shareState, shareGroups } = node.broker;
+    const write = shareState.write.bind(shareState);
+    shareState.write = async (...parts) => {
+      shareState.write = write;
+      client.close();
+      await node.pause(100);
+      return write(...parts);
+    };
+    await assert.rejects(
+      client.send(shareFetchRequest, shareFetchResponse, 2, {
+        ...member,
+        shareSessionEpoch: 1,
+        topics: [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }],
+      }),
+      /connection closed/,
+    );
+    await node.pause(1000);
+    assert.equal(shareGroups.sessions.hasGroup(groupId), false);
+    const acquired = (await sharedOf(node, key)).acquire({ ...wanted, memberId: "next" });
+    assert.equal(acquired.ranges[0]?.firstOffset, 1);
+  },
+);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DIRECTORY_UNASSIGNED } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { errorName } from "../../protocol/error-code.ts";
@@ -318,4 +319,29 @@ test("metadata that are older than the logs of the start delete none of them", a
   host.beginToApply(...topicRecords(MANY), moveTo(2, 0));
   await host.apply(removal);
   assert.deepEqual([assignedLater.isOffline, createdLater.isOffline], [false, false]);
+});
+
+test("a replica of a topic in tiered storage gets no log until the topic has left it", async () => {
+  const tiered = (value: string): ClusterRecord => ({
+    kind: "ConfigRecord",
+    version: 0,
+    value: { resourceType: TOPIC, resourceName: "orders", name: "remote.storage.enable", value },
+  });
+  const host = await started(...topicRecords(1, { replicas: [2] }), tiered("true"));
+  await host.apply(
+    changeRecord({
+      replicas: [2, NODE],
+      directories: [DIRECTORY_UNASSIGNED, DIRECTORY_UNASSIGNED],
+    }),
+  );
+  await host.clock.advance(3 * REOPEN_MS);
+  assert.deepEqual([host.logs.logOf(place)?.name, host.calls], [undefined, []]);
+  assert.equal(errorName(host.replicas.missingReplicaError("orders", 0)), "KAFKA_STORAGE_ERROR");
+  assert.match(
+    host.lines.join("\n"),
+    /^error: cannot open orders-0: its topic is in tiered storage.*$/,
+  );
+  await host.apply(tiered("false"));
+  await host.clock.advance(REOPEN_MS);
+  assert.equal(host.first?.log.name, "orders-0");
 });

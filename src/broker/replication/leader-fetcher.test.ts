@@ -472,3 +472,24 @@ for (const cause of ["has failed", "has not begun"]) {
     assert.deepEqual((await leader.next()).wanted, ["0@1"]);
   });
 }
+
+for (const change of ["is taken away", "comes back with records that are not flushed"]) {
+  test(`the fetch leaves out a partition that ${change} while the fetcher connects`, async () => {
+    let whileConnecting = (): void => undefined;
+    const addressOf = (): BrokerAddress => {
+      whileConnecting();
+      return { host: "broker-2", port: 9092 };
+    };
+    const { leader, fetcher, follow } = await fetcherWith([], { addressOf });
+    const partition = follow({ config: { flushMessages: 2 } });
+    follow({ partition: 1 });
+    whileConnecting = () => {
+      fetcher.remove(partition);
+      if (change === "is taken away") return;
+      partition.log.appendAsFollower(storedBatches(0, [5, 5]), 0);
+      partition.update(nextEpoch);
+      fetcher.add(partition);
+    };
+    assert.deepEqual((await leader.next()).wanted, ["1@0"]);
+  });
+}
