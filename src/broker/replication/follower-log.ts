@@ -5,6 +5,7 @@ import {
   baseOffsetAt,
   completeBatchSizeAt,
   lastOffsetAt,
+  leaderEpochAt,
   verifyChecksumAt,
 } from "../../records/record-batch.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -48,11 +49,15 @@ export function moveIntoRange(
 /**
  * Appends what a leader sent, byte for byte. An incomplete batch at the end is left out: the next fetch brings it whole.
  * Returns `NONE`, or why not everything could be appended.
+ *
+ * Batches of an epoch after `leaderEpoch`, that of the fetch, are left out too. Apache Kafka reads its file while it sends the
+ * answer, so a deposed leader may send its successor's records, and they would hide where this log diverges.
  */
 export function appendFetched(
   { log }: Pick<Partition, "log">,
   records: Buffer,
   nowMs: number,
+  leaderEpoch = Infinity,
 ): ErrorCode {
   let from = 0;
   let at = 0;
@@ -60,6 +65,7 @@ export function appendFetched(
     const size = completeBatchSizeAt(records, at, records.length);
     if (size === BATCH_CUT) break;
     if (size === BATCH_DAMAGED || !verifyChecksumAt(records, at)) return ErrorCode.CORRUPT_MESSAGE;
+    if (leaderEpochAt(records, at) > leaderEpoch) break;
     // One append has to fit into a segment.
     if (at > from && at + size - from > log.config.segmentBytes) {
       const errorCode = append(log, records.subarray(from, at), nowMs);

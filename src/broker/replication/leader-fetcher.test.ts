@@ -73,6 +73,7 @@ interface Outcome {
 // prettier-ignore
 const answers: readonly [string, PartitionAnswer, Outcome][] = [
   ["records are appended and committed", recordsFrom(3, 5, 5), { epochs: [3, 4, 4, 5, 5], highWatermark: 5, pauseMs: 0 }],
+  ["records of an epoch after that of the fetch are left out", recordsFrom(3, 5, 6, 6), { epochs: [3, 4, 4, 5], highWatermark: 4, pauseMs: 0 }],
   ["no records still bring the high watermark", { records: [] }, { epochs: UNCHANGED, highWatermark: 3, pauseMs: 0 }],
   ["null is like no records", { records: null }, { epochs: UNCHANGED, highWatermark: 3, pauseMs: 0 }],
   ["a diverging epoch cuts the log, and commits nothing", { divergingEpoch: { epoch: 4, endOffset: 2 } }, { epochs: [3, 4], highWatermark: 0, pauseMs: 0 }],

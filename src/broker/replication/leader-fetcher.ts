@@ -384,7 +384,8 @@ export class LeaderFetcher {
       return;
     }
     if (records !== null && records.length > 0) {
-      const appended = appendFetched(partition, records, this.#options.clock.nowMs());
+      const nowMs = this.#options.clock.nowMs();
+      const appended = appendFetched(partition, records, nowMs, followed.leaderEpoch);
       if (appended !== ErrorCode.NONE) {
         // The log directory reports its own problems, once for all partitions.
         if (appended !== ErrorCode.KAFKA_STORAGE_ERROR) {
