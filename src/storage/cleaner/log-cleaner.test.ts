@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
+import { SimWorld } from "../../simulator/sim-platform.ts";
 import { transactional, ending } from "../producers/producer-batches.fixture.ts";
 import { CompactedLog, compactedLog } from "./compacted-log.fixture.ts";
 import type { CleanerSettings } from "./log-cleaner.ts";
@@ -320,3 +321,26 @@ for (const [name, path, kind, isOffline] of [
     assert.deepEqual(await round(setting), []);
   });
 }
+
+test("a deleted key does not come back when the power fails after a compaction", async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const setting = new CompactedLog({ deleteRetentionMs: 1000 }, new SimWorld({ seed }));
+    const { clock } = setting.world;
+    await setting.open();
+    for (const value of ["1", null]) {
+      setting.append([["deleted", value]]);
+      await setting.seal();
+    }
+    await clock.wait(setting.manager.compactLogs());
+    // The checkpoint of the cleaner reaches the disk meanwhile.
+    await clock.advance(500);
+    setting.host.losePower();
+    await setting.open();
+    for (const value of ["1", "2"]) {
+      setting.append([["other", value]]);
+      await setting.compact();
+      await clock.advance(2000);
+    }
+    assert.deepEqual(setting.records(), [[3, "other", "2"]], `seed ${seed}`);
+  }
+});

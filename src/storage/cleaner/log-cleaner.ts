@@ -132,18 +132,23 @@ export class LogCleaner {
 
   async #clean(due: DueLog): Promise<void> {
     const { log, range } = due;
-    const { clock, logger } = this.#environment;
+    const { clock, disk, logger } = this.#environment;
     const before = log.sizeBytes;
+    const pace = new CleanerPace(clock, {
+      bytesPerSecondMax: () => this.settings.bytesPerSecondMax,
+      isStopped: () => this.#isStopped || log.isOffline || due.isTruncated,
+    });
     const compaction = new LogCompaction(log, range, {
-      pace: new CleanerPace(clock, {
-        bytesPerSecondMax: () => this.settings.bytesPerSecondMax,
-        isStopped: () => this.#isStopped || log.isOffline || due.isTruncated,
-      }),
+      pace,
       nowMs: clock.nowMs(),
       mapBytesMax: this.settings.dedupeBufferBytes / Math.max(this.settings.threads, 1),
       mapLoadFactor: this.settings.loadFactor,
     });
     const cleanedTo = await compaction.run();
+    // Segments before checkpoint: a power failure could bring back the old segments, which would count as compacted.
+    // Their tombstones would expire without removing older values, and deleted keys would come back.
+    await disk.syncDirectoryAsync(log.folder);
+    pace.throwIfStopped();
     this.#cleanedTo.set(log.name, cleanedTo);
     logger.info(
       `compacted ${log.name} up to offset ${cleanedTo}: ${before} bytes became ${log.sizeBytes}`,
