@@ -46,6 +46,8 @@ export class ClientSharer extends ClientActor {
     const consumer = session.kafka.share(this.#topics, {
       group: SHARE_GROUP,
       acknowledge: "explicit",
+      // The checker takes the age of a delivery from its lock.
+      renewLocks: false,
       maxRecords: random.pick([1, 10, 100]),
       acquireMode: random.pick(["batch_optimized", "record_limit"]),
       fetchWaitMs: random.pick([100, 500]),
@@ -81,10 +83,12 @@ export class ClientSharer extends ClientActor {
     const state = what < 0.8 && !isPoison ? "final" : "released";
     const isRejected = what > 0.75;
     const settle = { released: "release", final: isRejected ? "reject" : "accept" } as const;
+    // A release also resolves if it is refused, when another member may have finished the record.
+    if (state === "released") checkers.sharedRecords.confirmed(delivery, state);
     record[settle[state]]().then(
       () => {
         world.trace.reached(`${state} records of a share group`);
-        checkers.sharedRecords.confirmed(delivery, state);
+        if (state === "final") checkers.sharedRecords.confirmed(delivery, state);
       },
       (thrown: unknown) => {
         const where = `an acknowledgement of ${this.name}`;
