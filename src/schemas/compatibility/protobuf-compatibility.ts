@@ -1,33 +1,8 @@
-import {
-  ScalarType,
-  type DescEnum,
-  type DescField,
-  type DescFile,
-  type DescMessage,
-  type DescOneof,
-} from "@bufbuild/protobuf";
-import { FieldDescriptorProto_Label } from "@bufbuild/protobuf/wkt";
-import { INCOMPATIBILITIES_MAX, type Incompatibility } from "./incompatibility.ts";
-
-/** Types of one form are read as each other, see "Updating A Message Type" in the Protobuf documentation. */
-const wireForms: Readonly<Record<ScalarType, string>> = {
-  [ScalarType.INT32]: "varint",
-  [ScalarType.INT64]: "varint",
-  [ScalarType.UINT32]: "varint",
-  [ScalarType.UINT64]: "varint",
-  [ScalarType.BOOL]: "varint",
-  [ScalarType.SINT32]: "zigzag",
-  [ScalarType.SINT64]: "zigzag",
-  [ScalarType.FIXED32]: "4 bytes",
-  [ScalarType.SFIXED32]: "4 bytes",
-  [ScalarType.FIXED64]: "8 bytes",
-  [ScalarType.SFIXED64]: "8 bytes",
-  [ScalarType.FLOAT]: "float",
-  [ScalarType.DOUBLE]: "double",
-  [ScalarType.STRING]: "text",
-  [ScalarType.BYTES]: "text",
-};
-const ENUM_FORM = "varint";
+import type { DescField, DescFile, DescMessage, DescOneof } from "@bufbuild/protobuf";
+import { FeatureSet_FieldPresence } from "@bufbuild/protobuf/wkt";
+import { fieldOf } from "../protobuf/option-bytes.ts";
+import { canRead, formOf } from "../protobuf/wire-forms.ts";
+import { INCOMPATIBILITIES_MAX, STEPS_MAX, TOO_COMPLEX, type Incompatibility } from "./incompatibility.ts";
 
 /** The reasons why programs with the reader's messages cannot read those of the writer. */
 export function protobufIncompatibilities(reader: DescFile, writer: DescFile): Incompatibility[] {
@@ -37,67 +12,87 @@ export function protobufIncompatibilities(reader: DescFile, writer: DescFile): I
     const message = `the package was "${writerPackage}" and is "${readerPackage}"`;
     return [{ type: "PACKAGE_DIFFERS", path: "/", message }];
   }
-  const comparison = new MessageComparison();
-  comparison.compareAll(reader.messages, writer.messages);
-  return comparison.found;
+  return new MessageComparison().run(reader.messages, writer.messages);
 }
 
+/** Each pair of messages is compared once. Pairs wait in a queue, so long chains need no stack. */
 class MessageComparison {
-  readonly found: Incompatibility[] = [];
-  readonly #compared = new Set<string>();
+  readonly #found: Incompatibility[] = [];
+  readonly #seen = new Map<DescMessage, Set<DescMessage>>();
+  readonly #queue: (readonly [reader: DescMessage, writer: DescMessage])[] = [];
+  #steps = 0;
 
-  compareAll(readers: readonly DescMessage[], writers: readonly DescMessage[]): void {
+  run(readers: readonly DescMessage[], writers: readonly DescMessage[]): Incompatibility[] {
+    this.#pairByName(readers, writers);
+    for (const [reader, writer] of this.#queue) {
+      this.#compare(reader, writer);
+      if (this.#steps > STEPS_MAX) return [...this.#found, TOO_COMPLEX];
+    }
+    return this.#found;
+  }
+
+  #pairByName(readers: readonly DescMessage[], writers: readonly DescMessage[]): void {
+    this.#steps += readers.length + writers.length;
+    const byName = new Map(readers.map((reader) => [reader.name, reader]));
     for (const writer of writers) {
-      const reader = readers.find(({ name }) => name === writer.name);
-      if (reader !== undefined) this.#compare(reader, writer);
+      const reader = byName.get(writer.name);
+      if (reader !== undefined) this.#pair(reader, writer);
       else this.#add("MESSAGE_MISSING", writer, `message ${writer.name} is gone`);
     }
   }
 
+  #pair(reader: DescMessage, writer: DescMessage): void {
+    const seen = this.#seen.get(reader) ?? new Set();
+    if (!seen.has(writer)) this.#queue.push([reader, writer]);
+    this.#seen.set(reader, seen.add(writer));
+  }
+
   #add(type: string, { typeName }: DescMessage, message: string, field = ""): void {
-    if (this.found.length >= INCOMPATIBILITIES_MAX) return;
-    this.found.push({ type, path: `/${typeName}${field === "" ? "" : `/${field}`}`, message });
+    if (this.#found.length >= INCOMPATIBILITIES_MAX) return;
+    this.#found.push({ type, path: `/${typeName}${field === "" ? "" : `/${field}`}`, message });
   }
 
   #compare(reader: DescMessage, writer: DescMessage): void {
-    const pair = `${reader.typeName} ${writer.typeName}`;
-    if (this.#compared.has(pair)) return;
-    this.#compared.add(pair);
-    this.compareAll(reader.nestedMessages, writer.nestedMessages);
-    const written = new Map(writer.fields.map((field) => [field.number, field]));
-    const read = new Map(reader.fields.map((field) => [field.number, field]));
+    this.#steps += reader.fields.length + writer.fields.length;
+    this.#pairByName(reader.nestedMessages, writer.nestedMessages);
     for (const field of reader.fields) {
-      const other = written.get(field.number);
-      if (other === undefined) this.#requireOptional(reader, field, "new");
+      const other = fieldOf(writer, field.number);
+      if (other === undefined) this.#requireOptional(field, "is new");
       else this.#compareFields(field, other);
     }
     for (const field of writer.fields) {
-      if (!read.has(field.number)) this.#requireOptional(writer, field, "gone");
+      if (fieldOf(reader, field.number) === undefined) this.#requireOptional(field, "is gone");
     }
-    for (const oneof of reader.oneofs) this.#compareOneof(oneof, writer, read);
+    for (const oneof of reader.oneofs) this.#compareOneof(oneof, writer);
   }
 
-  #requireOptional(message: DescMessage, field: DescField, change: "new" | "gone"): void {
-    if (field.proto.label !== FieldDescriptorProto_Label.REQUIRED) return;
-    const text = `field ${field.name} is ${change}, and a required field must always be there`;
-    this.#add("REQUIRED_FIELD", message, text, field.name);
+  #requireOptional(field: DescField, change: string): void {
+    if (!isRequired(field)) return;
+    const text = `field ${field.name} ${change}, and a required field must always be there`;
+    this.#add("REQUIRED_FIELD", field.parent, text, field.name);
   }
 
   #compareFields(reader: DescField, writer: DescField): void {
-    const [now, before] = [formOf(reader), formOf(writer)];
-    if (now !== before) {
-      const text = `field ${reader.name} (number ${reader.number}) was ${before} and is ${now}`;
-      this.#add("FIELD_TYPE_DIFFERS", reader.parent, text, reader.name);
-      return;
-    }
     const [read, written] = [reader.message, writer.message];
-    if (read !== undefined && written !== undefined) this.#compare(read, written);
+    const isRenamed = read !== undefined && written !== undefined && localName(read) !== localName(written);
+    if (isRenamed || !canRead(reader, writer)) {
+      const text = `field ${reader.name} (number ${reader.number}) was ${typeText(writer)} and is ${typeText(reader)}`;
+      return this.#add("FIELD_TYPE_DIFFERS", reader.parent, text, reader.name);
+    }
+    if (read !== undefined && written !== undefined) this.#pair(read, written);
+    if (!isRequired(writer)) this.#requireOptional(reader, "could be missing");
+    else if (isRequired(reader) && reader.enum?.open === false) {
+      // A closed enum treats a number that it lacks as no value.
+      const numbers = reader.enum.value;
+      this.#steps += writer.enum?.values.length ?? 0;
+      const keepsAll = writer.enum?.open === false && writer.enum.values.every(({ number }) => number in numbers);
+      if (!keepsAll) this.#requireOptional(reader, "had values that its enum lacks");
+    }
   }
 
   /** At most one field of a oneof is set. A writer without it may have set several, and one with it a field that is gone. */
-  #compareOneof(oneof: DescOneof, writer: DescMessage, read: ReadonlyMap<number, DescField>): void {
-    const numbers = new Set(oneof.fields.map(({ number }) => number));
-    const written = writer.fields.filter(({ number }) => numbers.has(number));
+  #compareOneof(oneof: DescOneof, writer: DescMessage): void {
+    const written = oneof.fields.flatMap(({ number }) => fieldOf(writer, number) ?? []);
     const homes = new Set(written.map((field) => field.oneof ?? field));
     if (homes.size > 1) {
       const text = `the fields of oneof ${oneof.name} could be set together before`;
@@ -105,8 +100,10 @@ class MessageComparison {
     }
     for (const home of homes) {
       if (home.kind !== "oneof") continue;
+      this.#steps += home.fields.length;
+      if (this.#steps > STEPS_MAX) return;
       for (const { name, number } of home.fields) {
-        if (read.has(number)) continue;
+        if (fieldOf(oneof.parent, number) !== undefined) continue;
         const text = `field ${name} of oneof ${oneof.name} is gone`;
         this.#add("ONEOF_FIELD_MISSING", oneof.parent, text, name);
       }
@@ -114,26 +111,16 @@ class MessageComparison {
   }
 }
 
-/** How the values of a field are written: equal for fields that are read as each other. */
-function formOf(field: DescField): string {
-  switch (field.fieldKind) {
-    case "map":
-      return `a map of ${wireForms[field.mapKey]} to ${valueForm(field)}`;
-    case "list": {
-      const form = valueForm(field);
-      // Text and messages are repeated in the same form in which single ones are written, numbers are not.
-      return field.listKind === "message" || form === "text" ? form : `a list of ${form}`;
-    }
-    default:
-      return valueForm(field);
-  }
+function isRequired({ presence }: DescField): boolean {
+  return presence === FeatureSet_FieldPresence.LEGACY_REQUIRED;
 }
 
-function valueForm(field: {
-  readonly scalar?: ScalarType | undefined;
-  readonly enum?: DescEnum | undefined;
-  readonly message?: DescMessage | undefined;
-}): string {
-  if (field.scalar !== undefined) return wireForms[field.scalar];
-  return field.message === undefined ? ENUM_FORM : `message ${field.message.typeName}`;
+/** The name without the package, so that an imported type can move to another one. */
+function localName({ typeName, file }: DescMessage): string {
+  return file.proto.package === "" ? typeName : typeName.slice(file.proto.package.length + 1);
+}
+
+function typeText(field: DescField): string {
+  const form = formOf(field);
+  return field.message === undefined ? form : `${form.replace(/a (\w+)$/, "$1")} ${field.message.typeName}`;
 }

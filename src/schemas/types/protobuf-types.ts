@@ -1,5 +1,5 @@
 import { ScalarType, type DescEnum, type DescField, type DescMessage } from "@bufbuild/protobuf";
-import { protobufFiles } from "../protobuf/protobuf-format.ts";
+import { protobufFiles } from "../protobuf/proto-files.ts";
 import type { ReferencedSchema } from "../schema-format.ts";
 import { arrayOf, Declarations, interfaceText } from "./declarations.ts";
 
