@@ -19,7 +19,7 @@ type Parser = (
   schema: string,
   references: readonly ReferencedSchema[],
   options: ParseOptions,
-) => ComparableSchema | Promise<ComparableSchema>;
+) => ComparableSchema;
 
 async function parserOf(schemaType: SchemaType): Promise<Parser> {
   switch (schemaType) {

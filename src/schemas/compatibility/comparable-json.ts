@@ -1,27 +1,29 @@
-import { parseExactJson } from "../../core/exact-json.ts";
-import type { ComparableSchema } from "../comparable-schema.ts";
-import { parseJsonSchema } from "../json/json-format.ts";
-import { JsonDocument } from "../json/json-refs.ts";
-import type { ReferencedSchema } from "../schema-format.ts";
-import { jsonIncompatibilities } from "./json-compatibility.ts";
+import { comparableOf, type ComparableSchema, type ParseOptions } from "../comparable-schema.ts";
 import { orderedJson } from "../json-text.ts";
+import { canonicalJson, normalizedJson } from "../json/json-canonical.ts";
+import type { JsonNode } from "../json/json-node.ts";
+import { jsonDocument } from "../json/json-parser.ts";
+import type { ReferencedSchema } from "../schema-format.ts";
+import { jsonIncompatibilities } from "./json/json-compatibility.ts";
 
-const documents = new WeakMap<ComparableSchema, JsonDocument>();
+const roots = new WeakMap<ComparableSchema, JsonNode>();
 
-export async function comparableJson(
+export function comparableJson(
   schema: string,
   references: readonly ReferencedSchema[],
-): Promise<ComparableSchema> {
-  await parseJsonSchema(schema, references);
-  const document = new JsonDocument(schema, references);
-  const text = JSON.stringify(parseExactJson(schema));
-  const comparable: ComparableSchema = {
+  { isNew = true, normalize = false }: ParseOptions,
+): ComparableSchema {
+  const { root } = jsonDocument(schema, references, isNew);
+  const canonical = canonicalJson(schema);
+  const identity = orderedJson(canonical);
+  const comparable = comparableOf(schema, {
     schemaType: "JSON",
-    text,
-    identity: orderedJson(text),
-    normalizedIdentity: orderedJson(text),
-    incompatibilities: (writer) => jsonIncompatibilities(document, documents.get(writer)!),
-  };
-  documents.set(comparable, document);
+    text: normalize ? normalizedJson(schema) : canonical,
+    identity,
+    normalized: () => identity,
+    fieldNames: [...(root.properties?.keys() ?? [])],
+    incompatibilities: (writer) => jsonIncompatibilities(root, roots.get(writer)!),
+  });
+  roots.set(comparable, root);
   return comparable;
 }

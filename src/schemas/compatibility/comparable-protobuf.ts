@@ -19,7 +19,6 @@ export function comparableProtobuf(
   const canonical = protoText(source);
   // Confluent's options have the tags that rules go by: a version without them is never the same schema.
   const hasFormer = wasDescriptor && !canonical.includes("(confluent.");
-  const [first] = source.messages;
   const comparable = comparableOf(schema, {
     schemaType: "PROTOBUF",
     text: normalize ? textIn({ sorts: true, dropsUsualJsonNames: false }) : canonical,
@@ -27,7 +26,7 @@ export function comparableProtobuf(
     identity: textIn({ sorts: false, dropsUsualJsonNames: true }),
     normalized: () => textIn({ sorts: true, dropsUsualJsonNames: true }),
     formerIdentity: hasFormer ? textIn({ sorts: false, dropsUsualJsonNames: true, isBare: true }) : undefined,
-    fieldNames: first === undefined ? [] : allFields(first).map(({ name }) => name),
+    fieldNames: source.messages.flatMap(allFields).map(({ name }) => name),
     incompatibilities: (writer) => protobufIncompatibilities(file, files.get(writer)!),
   });
   files.set(comparable, file);

@@ -1,80 +1,107 @@
-import type { AvroNode } from "../avro/avro-node.ts";
+import { hasUsableDefault } from "../avro/avro-defaults.ts";
+import { logicalOf } from "../avro/avro-logical.ts";
+import { branchName, lastPart, type AvroNode, type AvroRecord, type AvroUnion } from "../avro/avro-node.ts";
 import { avroNode } from "../avro/avro-parser.ts";
-import type { ReferencedSchema } from "../schema-format.ts";
-import { arrayOf, Declarations, docText, interfaceText } from "./declarations.ts";
+import {
+  aliasText,
+  arrayOf,
+  BUFFER,
+  BYTES,
+  DATE,
+  interfaceText,
+  recordOf,
+  unionOf,
+  type Declarations,
+  type NamedSchema,
+  type Side,
+  type TypeOptions,
+} from "./declarations.ts";
 
-/** The types of values that `avro(…)` reads and writes. */
-export function typesOfAvro(
-  schema: string,
-  references: readonly ReferencedSchema[],
-  name: string,
-): string {
+/** Declares the types of values that `avro(…)` reads and writes. */
+export function declareAvro({ schema, references, name }: NamedSchema, declarations: Declarations, options: TypeOptions): void {
   const { node } = avroNode(schema, references);
-  const declarations = new Declarations();
-  const type = typeOf(node, declarations);
-  if (node.kind === "record" || node.kind === "enum") return declarations.text;
-  declarations.nameOf(schema, name, (own) => `export type ${own} = ${type};\n`);
-  return declarations.text;
-}
-
-function typeOf(node: AvroNode, declarations: Declarations): string {
-  switch (node.kind) {
-    case "null":
-      return "null";
-    case "boolean":
-      return "boolean";
-    case "int":
-    case "float":
-    case "double":
-      return "number";
-    case "long":
-      return "number | bigint";
-    case "string":
-      return "string";
-    case "bytes":
-      return node.properties["logicalType"] === "decimal" ? "string" : "Buffer";
-    case "fixed":
-      return node.properties["logicalType"] === "decimal" ? "string" : "Buffer";
-    case "array":
-      return arrayOf(typeOf(node.items, declarations));
-    case "map":
-      return `Record<string, ${typeOf(node.values, declarations)}>`;
-    case "enum": {
-      const symbols = node.symbols.map((symbol) => JSON.stringify(symbol)).join(" | ");
-      const declare = (name: string): string =>
-        `${docText(node.doc, "")}export type ${name} = ${symbols};\n`;
-      return declarations.nameOf(node, lastPart(node.name), declare);
-    }
-    case "record":
-      return declarations.nameOf(node, lastPart(node.name), (name) => {
-        const fields = node.fields.map((field) => ({
-          name: field.name,
-          doc: field.doc,
-          type: typeOf(field.type, declarations),
-        }));
-        return interfaceText(name, fields, node.doc);
-      });
-    case "union": {
-      // Values of branches that look the same in JSON have the name of their branch.
-      const looks = node.branches.map(looksOf);
-      const isAmbiguous = new Set(looks).size < looks.length;
-      return node.branches
-        .map((branch) => {
-          const type = typeOf(branch, declarations);
-          if (!isAmbiguous || branch.kind === "null") return type;
-          return `{ ${JSON.stringify("name" in branch ? branch.name : branch.kind)}: ${type} }`;
-        })
-        .join(" | ");
-    }
+  for (const side of ["read", "input"] as const) {
+    const type = new AvroTypes(declarations, side, options).of(node);
+    if (node.kind === "record" || node.kind === "enum") continue;
+    declarations.nameOf(node, name, side, (own) => aliasText(own, type));
   }
 }
 
-function lastPart(name: string): string {
-  return name.slice(name.lastIndexOf(".") + 1);
-}
+class AvroTypes {
+  readonly #declarations: Declarations;
+  readonly #side: Side;
+  readonly #dates: boolean;
 
-function looksOf({ kind }: AvroNode): string {
-  if (["int", "long", "float", "double"].includes(kind)) return "number";
-  if (["string", "enum", "bytes", "fixed"].includes(kind)) return "string";
-  return kind === "map" ? "record" : kind;
+  constructor(declarations: Declarations, side: Side, { dates }: TypeOptions) {
+    this.#declarations = declarations;
+    this.#side = side;
+    this.#dates = dates;
+  }
+
+  of(node: AvroNode): string {
+    const isInput = this.#side === "input";
+    switch (node.kind) {
+      case "null":
+      case "boolean":
+      case "string":
+        return node.kind;
+      case "int":
+      case "float":
+      case "double":
+        return "number";
+      case "long":
+        return this.#long(node);
+      case "bytes":
+      case "fixed": {
+        const logical = logicalOf(node)?.name;
+        if (logical === "decimal") return isInput ? "string | number | bigint" : "string";
+        return !isInput ? BUFFER : logical === "uuid" ? `${BYTES} | string` : BYTES;
+      }
+      case "array":
+        return arrayOf(this.of(node.items), this.#side);
+      case "map":
+        return recordOf(this.of(node.values));
+      case "enum": {
+        const symbols = unionOf(node.symbols.map((symbol) => JSON.stringify(symbol)));
+        const declare = (name: string): string => aliasText(name, symbols, node.doc);
+        return this.#declarations.nameOf(`${node.name} ${symbols}`, lastPart(node.name), "read", declare);
+      }
+      case "record":
+        return this.#record(node);
+      case "union":
+        return this.#union(node);
+    }
+  }
+
+  #long(node: AvroNode): string {
+    const logical = logicalOf(node);
+    const isTimestamp = logical?.name === "timestamp";
+    if (this.#side === "input") return isTimestamp ? `${DATE} | number | bigint` : "number | bigint";
+    if (isTimestamp && this.#dates) return DATE;
+    // 2^53 milliseconds are 285,000 years.
+    const isSmall = logical !== undefined && "perMs" in logical && (logical.perMs === 1 || logical.name === "time");
+    return isSmall ? "number" : "number | bigint";
+  }
+
+  #record(node: AvroRecord): string {
+    return this.#declarations.nameOf(node, lastPart(node.name), this.#side, (name) => {
+      const fields = node.fields.map((field) => ({
+        name: field.name,
+        doc: field.doc,
+        type: this.of(field.type),
+        isOptional: this.#side === "input" && hasUsableDefault(field),
+      }));
+      return interfaceText(name, this.#side, fields, node.doc);
+    });
+  }
+
+  /** Values of branches that look the same in JSON have the name of their branch. */
+  #union({ branches, isAmbiguous }: AvroUnion): string {
+    return unionOf(
+      branches.map((branch) => {
+        const type = this.of(branch);
+        return isAmbiguous && branch.kind !== "null" ? `{ ${JSON.stringify(branchName(branch))}: ${type} }` : type;
+      }),
+    );
+  }
 }

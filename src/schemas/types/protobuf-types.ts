@@ -1,37 +1,42 @@
 import { ScalarType, type DescEnum, type DescField, type DescMessage } from "@bufbuild/protobuf";
+import { FeatureSet_FieldPresence as Presence, isWrapperDesc } from "@bufbuild/protobuf/wkt";
 import { protobufFiles } from "../protobuf/proto-files.ts";
-import type { ReferencedSchema } from "../schema-format.ts";
-import { arrayOf, Declarations, interfaceText } from "./declarations.ts";
+import type { ProtoScope } from "../protobuf/proto-scope.ts";
+import { allFields } from "../protobuf/proto-syntax.ts";
+import {
+  aliasText,
+  arrayOf,
+  BYTES,
+  DATE,
+  interfaceText,
+  recordOf,
+  unionOf,
+  type Declarations,
+  type NamedSchema,
+  type Side,
+  type TypeOptions,
+} from "./declarations.ts";
 
-/** The types of values that `protobuf(…)` reads and writes: the JSON form, with the names of the .proto file. */
-export function typesOfProtobuf(schema: string, references: readonly ReferencedSchema[]): string {
-  const declarations = new Declarations();
-  for (const message of protobufFiles(schema, references).file.messages) {
-    messageType(message, declarations);
+/** Declares the types of values that `protobuf(…)` reads and writes: the JSON form, with the names of the .proto file. */
+export function declareProtobuf({ schema, references }: NamedSchema, declarations: Declarations, options: TypeOptions): void {
+  const { file, scope } = protobufFiles(schema, references);
+  for (const side of ["read", "input"] as const) {
+    const types = new ProtobufTypes(declarations, side, scope, options);
+    for (const message of file.messages) types.message(message);
+    for (const one of file.enums) types.enum(one);
   }
-  return declarations.text;
 }
 
 /** Messages with a JSON form of their own. */
-const STANDARD_TYPES: Readonly<Record<string, string>> = {
-  "google.protobuf.Timestamp": "string",
-  "google.protobuf.Duration": "string",
-  "google.protobuf.FieldMask": "string",
-  "google.protobuf.Struct": "Record<string, unknown>",
-  "google.protobuf.Value": "unknown",
-  "google.protobuf.ListValue": "unknown[]",
-  "google.protobuf.Any": "Record<string, unknown>",
-  "google.protobuf.Empty": "Record<string, never>",
-  "google.protobuf.BoolValue": "boolean",
-  "google.protobuf.StringValue": "string",
-  "google.protobuf.BytesValue": "string",
-  "google.protobuf.DoubleValue": "number",
-  "google.protobuf.FloatValue": "number",
-  "google.protobuf.Int32Value": "number",
-  "google.protobuf.UInt32Value": "number",
-  "google.protobuf.Int64Value": "string",
-  "google.protobuf.UInt64Value": "string",
-};
+const STANDARD_TYPES: ReadonlyMap<string, string> = new Map([
+  ["google.protobuf.Duration", "string"],
+  ["google.protobuf.FieldMask", "string"],
+  ["google.protobuf.Struct", recordOf("unknown")],
+  ["google.protobuf.Value", "unknown"],
+  ["google.protobuf.ListValue", "unknown[]"],
+  ["google.protobuf.Any", recordOf("unknown")],
+  ["google.protobuf.Empty", recordOf("never")],
+]);
 
 const BIG_NUMBERS: ReadonlySet<ScalarType> = new Set([
   ScalarType.INT64,
@@ -41,40 +46,69 @@ const BIG_NUMBERS: ReadonlySet<ScalarType> = new Set([
   ScalarType.SFIXED64,
 ]);
 
-function messageType(message: DescMessage, declarations: Declarations): string {
-  const standard = STANDARD_TYPES[message.typeName];
-  if (standard !== undefined) return standard;
-  return declarations.nameOf(message, message.name, (name) => {
-    const fields = message.fields.map((field) => ({
-      name: field.name,
-      type: fieldType(field, declarations),
-      // Others have their default if they are not set.
-      isOptional:
-        field.oneof !== undefined || field.fieldKind === "message" || field.proto.proto3Optional,
-    }));
-    return interfaceText(name, fields);
-  });
-}
+class ProtobufTypes {
+  readonly #declarations: Declarations;
+  readonly #side: Side;
+  /** Has the comments. */
+  readonly #scope: ProtoScope;
+  readonly #dates: boolean;
 
-function fieldType(field: DescField, declarations: Declarations): string {
-  const type = valueType(field, declarations);
-  if (field.fieldKind === "map") return `Record<string, ${type}>`;
-  return field.fieldKind === "list" ? arrayOf(type) : type;
-}
+  constructor(declarations: Declarations, side: Side, scope: ProtoScope, { dates }: TypeOptions) {
+    this.#declarations = declarations;
+    this.#side = side;
+    this.#scope = scope;
+    this.#dates = dates;
+  }
 
-function valueType(field: DescField, declarations: Declarations): string {
-  if (field.message !== undefined) return messageType(field.message, declarations);
-  if (field.enum !== undefined) return enumType(field.enum, declarations);
-  const { scalar } = field;
-  if (scalar === ScalarType.BOOL) return "boolean";
-  if (scalar === undefined || scalar === ScalarType.STRING || scalar === ScalarType.BYTES)
-    return "string";
-  return BIG_NUMBERS.has(scalar) ? "string" : "number";
-}
+  message(message: DescMessage): string {
+    const isInput = this.#side === "input";
+    if (message.typeName === "google.protobuf.Timestamp") {
+      return isInput ? `${DATE} | string` : this.#dates ? DATE : "string";
+    }
+    const standard = isWrapperDesc(message) ? this.#scalar(message.fields[0].scalar) : STANDARD_TYPES.get(message.typeName);
+    if (standard !== undefined) return standard;
+    return this.#declarations.nameOf(message, message.name, this.#side, (name) => {
+      const source = this.#scope.findType(`.${message.typeName}`)?.message;
+      const docs = new Map(source && allFields(source).map((field) => [field.number, field.doc]));
+      const fields = message.fields.map((field) => ({
+        name: field.name,
+        doc: docs.get(field.number),
+        type: this.#field(field),
+        // A field without presence is read as its default if it was not set.
+        isOptional: field.presence === Presence.EXPLICIT || (isInput && field.presence === Presence.IMPLICIT),
+      }));
+      for (const nested of message.nestedMessages) this.message(nested);
+      return interfaceText(name, this.#side, fields, source?.doc);
+    });
+  }
 
-function enumType(type: DescEnum, declarations: Declarations): string {
-  return declarations.nameOf(type, type.name, (name) => {
-    const names = type.values.map((value) => JSON.stringify(value.name));
-    return `export type ${name} = ${names.join(" | ")};\n`;
-  });
+  enum(type: DescEnum): string {
+    if (type.typeName === "google.protobuf.NullValue") return "null";
+    const names = unionOf(type.values.map((value) => JSON.stringify(value.name)));
+    const { doc } = this.#scope.findType(`.${type.typeName}`)?.enum ?? {};
+    return this.#declarations.nameOf(`${type.typeName} ${names}`, type.name, "read", (name) => aliasText(name, names, doc));
+  }
+
+  #field(field: DescField): string {
+    const type = this.#value(field);
+    if (field.fieldKind === "map") return recordOf(type);
+    return field.fieldKind === "list" ? arrayOf(type, this.#side) : type;
+  }
+
+  #value(field: DescField): string {
+    if (field.scalar !== undefined) return this.#scalar(field.scalar);
+    if (field.enum === undefined) return this.message(field.message);
+    // A value that a newer version has added is read as its number.
+    const names = this.enum(field.enum);
+    return field.enum.open && names !== "null" ? `${names} | number` : names;
+  }
+
+  #scalar(scalar: ScalarType): string {
+    const isInput = this.#side === "input";
+    if (scalar === ScalarType.BOOL) return "boolean";
+    if (scalar === ScalarType.STRING) return "string";
+    if (scalar === ScalarType.BYTES) return isInput ? `${BYTES} | string` : "string";
+    if (!BIG_NUMBERS.has(scalar)) return "number";
+    return isInput ? "string | number | bigint" : "string";
+  }
 }
