@@ -12,10 +12,6 @@ export interface ComparableSchema {
   readonly normalizedIdentity: string;
   /** For a descriptor of Protobuf: the identity of the text without options that Moldau stored for it at first. */
   readonly formerIdentity?: string | undefined;
-  /** The names of the fields at the top. */
-  readonly fieldNames: readonly string[];
-  /** For Avro: the schema with the types of its references written out. */
-  readonly resolved?: () => { readonly text: string; readonly identity: string };
   /** The reasons why this schema cannot read what `writer` has written. */
   incompatibilities(writer: ComparableSchema): Incompatibility[];
 }

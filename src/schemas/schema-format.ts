@@ -29,8 +29,6 @@ export interface ReferencedSchema {
 export interface Reading {
   /** The program's own schema. Values have its fields, names and defaults, whichever version wrote them. */
   readonly reader?: MessageSchema | undefined;
-  /** For Protobuf: the reader's message type, if it has none with the name of the writer's. */
-  readonly message?: string | undefined;
   /** Whether timestamps of Avro and Protobuf are read as `Date`. */
   readonly dates?: boolean | undefined;
 }

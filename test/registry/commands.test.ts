@@ -103,6 +103,14 @@ export interface Order {
   state: State;
   parts: (null | Order)[];
 }
+
+/** An order. */
+export interface OrderInput {
+  id: number | bigint;
+  total: string | number | bigint;
+  state: State;
+  parts: readonly (null | OrderInput)[];
+}
 `,
   );
   const proto =

@@ -6,9 +6,12 @@ export const schemaCommands: readonly CommandSpec[] = [
   withCode(specs.schemaShow, async () => (await import("../commands/records/schema.ts")).runShow),
   withCode(
     specs.schemaRegister,
-    async () => (await import("../commands/records/schema.ts")).runRegister,
+    async () => (await import("../commands/records/schema-register.ts")).runRegister,
   ),
-  withCode(specs.schemaCheck, async () => (await import("../commands/records/schema.ts")).runCheck),
+  withCode(
+    specs.schemaCheck,
+    async () => (await import("../commands/records/schema-register.ts")).runCheck,
+  ),
   withCode(
     specs.schemaDelete,
     async () => (await import("../commands/records/schema.ts")).runDelete,
@@ -17,5 +20,8 @@ export const schemaCommands: readonly CommandSpec[] = [
     specs.schemaCompatibility,
     async () => (await import("../commands/records/schema.ts")).runCompatibility,
   ),
-  withCode(specs.schemaTypes, async () => (await import("../commands/records/schema.ts")).runTypes),
+  withCode(
+    specs.schemaTypes,
+    async () => (await import("../commands/records/schema-types.ts")).runTypes,
+  ),
 ];

@@ -1,18 +1,16 @@
 import { isRegistryOutage } from "../../schemas/registry-client.ts";
-import { extname } from "node:path";
 import { encodeJson, newestSchemaOf } from "../../console/schemas/topic-schema.ts";
 import { jsonForm } from "../../schemas/json-form.ts";
 import { readFrame, readMessageIndexes } from "../../schemas/wire-format.ts";
-import type { SchemaText, SchemaType } from "../../schemas/schema-format.ts";
 import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { subjectName } from "../../schemas/subject-names.ts";
 import { registryOf } from "../connection/registry.ts";
-import { readText } from "../files/read-file.ts";
 import type { Options } from "../specs/command-spec.ts";
 import { givenOf } from "../specs/option.ts";
 import type { produce } from "../specs/record.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import { schemaInFile } from "./schema-files.ts";
 import type { Encoder } from "./types.ts";
 
 /** The newest versions of a subject, whose records are copied byte for byte. Older ones are encoded again. */
@@ -122,23 +120,4 @@ async function askedSchema(
   const text = schemaInFile(asked);
   const schema = await serde.parse(text);
   return { id: dryRun ? 0 : await serde.client.register(subject, text), schema, text };
-}
-
-const TYPES: Readonly<Record<string, SchemaType>> = {
-  ".avsc": "AVRO",
-  ".avro": "AVRO",
-  ".proto": "PROTOBUF",
-};
-
-/** Reads a schema; its format follows from the name or content of the file, unless it is given. */
-export function schemaInFile(file: string, schemaType?: SchemaType): SchemaText {
-  const schema = readText(file);
-  const type = schemaType ?? TYPES[extname(file).toLowerCase()] ?? guessed(schema);
-  return { schema, schemaType: type, references: [] };
-}
-
-function guessed(schema: string): SchemaType {
-  if (!/^\s*["{[]/.test(schema)) return "PROTOBUF";
-  const isAvro = /"type"\s*:\s*"(?:record|enum|fixed)"|^\s*"/.test(schema);
-  return isAvro ? "AVRO" : "JSON";
 }

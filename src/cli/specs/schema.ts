@@ -12,15 +12,22 @@ const registryOptions = { ...connectionOptions, ...shownRegistry };
 const subject: ArgumentSpec = { name: "<subject>", about: "such as orders-value" };
 const file: ArgumentSpec = { name: "<file>", about: "file with the schema", completes: "files" };
 const version = whole({ takes: "number", min: 1, about: "this version (default: the newest)" });
-const schemaOptions = {
+const fileOptions = {
   type: choice({
     takes: "format",
     of: SCHEMA_TYPES,
     about: "AVRO, PROTOBUF or JSON (default: by the file's name and content)",
   }),
+  "import-path": texts({
+    takes: "folder",
+    about: "look for imported files here, besides in the folder of the file",
+  }),
+};
+const schemaOptions = {
+  ...fileOptions,
   reference: texts({
     takes: "name=subject:version",
-    about: "another schema that this one uses, by its name there",
+    about: "a registered schema that this one uses, by its name there",
   }),
 };
 
@@ -64,9 +71,10 @@ export const schemaRegister = command({
   options: { ...schemaOptions, ...changeOptions, ...outputOptions, ...registryOptions },
   examples: [
     ["moldau schema register orders-value order.avsc", "a new version, if it is compatible"],
+    ["moldau schema register orders-value order.proto", "with the files that it imports"],
     [
       "moldau schema register orders-value order.proto --reference item.proto=item:1",
-      "with an import",
+      "with an import that is registered",
     ],
   ],
   changes: true,
@@ -116,8 +124,22 @@ export const schemaCompatibility = command({
 
 export const schemaTypes = command({
   name: "schema types",
-  about: "Print the TypeScript types of a subject's values",
-  args: [subject],
-  options: { version, ...registryOptions },
-  examples: [["moldau schema types orders-value > order.ts", "for avro<Order>(…)"]],
+  about: "Print the TypeScript types of the values of schemas",
+  args: [
+    {
+      name: "<schema...>",
+      about: "a file (.avsc, .proto, .json), or a subject such as orders-value",
+      completes: "files",
+    },
+  ],
+  options: {
+    version,
+    dates: flag({ about: "timestamps are read as Date, as with the codec's option dates" }),
+    ...fileOptions,
+    ...registryOptions,
+  },
+  examples: [
+    ["moldau schema types order.avsc > order.ts", "for avro<Order, OrderInput>(…)"],
+    ["moldau schema types orders-value > order.ts", "the same from the registry"],
+  ],
 });

@@ -98,7 +98,7 @@ export class RegistryCodec {
     try {
       const text = this.#text;
       const reader = text && (await this.#serde.parse({ ...text, subject: subject ?? "" }));
-      return { subject, reading: { reader, message, dates } };
+      return { subject, reading: { reader, dates } };
     } catch (cause) {
       if (outageIn(cause) !== undefined || cause instanceof UnusableSchema) throw cause;
       throw new UnusableSchema(`the schema of the codec cannot be used: ${messageOf(cause)}`, {

@@ -36,13 +36,27 @@ export function avroNode(
   isNew = false,
 ): ParsedAvro {
   const names = new Map<string, AvroNamed>();
+  for (const { schema } of references) new Parser(names, false).whole(jsonIn(schema));
+  const referenced = new Set(names.keys());
+  return { node: new Parser(names, isNew).whole(jsonIn(text)), referenced };
+}
+
+/** The full names of the types that a schema declares, and of those that it uses without declaring them. */
+export function avroNames(text: string): {
+  readonly declared: readonly string[];
+  readonly missing: readonly string[];
+} {
+  const names = new Map<string, AvroNamed>();
+  const missing = new Set<string>();
+  new Parser(names, false, missing).whole(jsonIn(text));
+  return { declared: [...names.keys()], missing: [...missing] };
+}
+
+function jsonIn(text: string): unknown {
   try {
-    for (const { schema } of references) new Parser(names, false).whole(parseAvroJson(schema));
-    const referenced = new Set(names.keys());
-    return { node: new Parser(names, isNew).whole(parseAvroJson(text)), referenced };
+    return parseAvroJson(text);
   } catch (thrown) {
-    if (thrown instanceof SyntaxError) throw invalid(messageOf(thrown));
-    throw thrown;
+    throw invalid(messageOf(thrown));
   }
 }
 
@@ -57,8 +71,11 @@ class Parser {
   readonly #names: Map<string, AvroNamed>;
   readonly #isStrict: boolean;
   readonly #declared = new Map<JsonObject, AvroNamed>();
+  readonly #missing: Set<string> | undefined;
 
-  constructor(names: Map<string, AvroNamed>, isStrict: boolean) {
+  /** With `missing`, unknown names are added to it, and are no error. */
+  constructor(names: Map<string, AvroNamed>, isStrict: boolean, missing?: Set<string>) {
+    this.#missing = missing;
     this.#names = names;
     this.#isStrict = isStrict;
   }
@@ -158,8 +175,11 @@ class Parser {
   #find(name: string, namespace: string, properties: AvroProperties): AvroNode {
     if (isPrimitive(name)) return { kind: name, properties };
     const found = this.#names.get(fullName(name, namespace)) ?? this.#names.get(name);
-    if (found === undefined) throw invalid(`there is no type "${name}"`);
-    return found;
+    if (found !== undefined) return found;
+    if (this.#missing === undefined) throw invalid(`there is no type "${name}"`);
+    const full = fullName(name, namespace);
+    this.#missing.add(full);
+    return { kind: "fixed", name: full, size: 0, aliases: [], doc: undefined, properties };
   }
 
   #union(schemas: readonly unknown[], namespace: string): AvroUnion {

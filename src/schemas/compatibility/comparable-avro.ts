@@ -20,11 +20,6 @@ export function comparableAvro(
     text: normalize ? avroText(parsed, true) : canonical,
     identity: orderedJson(canonical),
     normalized: () => orderedJson(avroText(parsed, true)),
-    fieldNames: parsed.node.kind === "record" ? parsed.node.fields.map(({ name }) => name) : [],
-    resolved() {
-      const text = avroText({ node: parsed.node, referenced: new Set() }, normalize);
-      return { text, identity: orderedJson(text) };
-    },
     incompatibilities: (writer) => avroIncompatibilities(parsed.node, nodes.get(writer)!),
   });
   nodes.set(comparable, parsed.node);

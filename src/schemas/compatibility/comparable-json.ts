@@ -21,7 +21,6 @@ export function comparableJson(
     text: normalize ? normalizedJson(schema) : canonical,
     identity,
     normalized: () => identity,
-    fieldNames: [...(root.properties?.keys() ?? [])],
     incompatibilities: (writer) => jsonIncompatibilities(root, roots.get(writer)!),
   });
   roots.set(comparable, root);

@@ -2,7 +2,6 @@ import type { DescFile } from "@bufbuild/protobuf";
 import { comparableOf, type ComparableSchema, type ParseOptions } from "../comparable-schema.ts";
 import { normalizedFile, type NormalForm } from "../protobuf/normalize-file.ts";
 import { protobufFiles } from "../protobuf/proto-files.ts";
-import { allFields } from "../protobuf/proto-syntax.ts";
 import { protoText } from "../protobuf/proto-text.ts";
 import type { ReferencedSchema } from "../schema-format.ts";
 import { protobufIncompatibilities } from "./protobuf-compatibility.ts";
@@ -25,8 +24,9 @@ export function comparableProtobuf(
     // A text and the descriptor that a compiler makes of it are the same schema.
     identity: textIn({ sorts: false, dropsUsualJsonNames: true }),
     normalized: () => textIn({ sorts: true, dropsUsualJsonNames: true }),
-    formerIdentity: hasFormer ? textIn({ sorts: false, dropsUsualJsonNames: true, isBare: true }) : undefined,
-    fieldNames: source.messages.flatMap(allFields).map(({ name }) => name),
+    formerIdentity: hasFormer
+      ? textIn({ sorts: false, dropsUsualJsonNames: true, isBare: true })
+      : undefined,
     incompatibilities: (writer) => protobufIncompatibilities(file, files.get(writer)!),
   });
   files.set(comparable, file);

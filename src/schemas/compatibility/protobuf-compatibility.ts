@@ -2,7 +2,12 @@ import type { DescField, DescFile, DescMessage, DescOneof } from "@bufbuild/prot
 import { FeatureSet_FieldPresence } from "@bufbuild/protobuf/wkt";
 import { fieldOf } from "../protobuf/option-bytes.ts";
 import { canRead, formOf } from "../protobuf/wire-forms.ts";
-import { INCOMPATIBILITIES_MAX, STEPS_MAX, TOO_COMPLEX, type Incompatibility } from "./incompatibility.ts";
+import {
+  INCOMPATIBILITIES_MAX,
+  STEPS_MAX,
+  TOO_COMPLEX,
+  type Incompatibility,
+} from "./incompatibility.ts";
 
 /** The reasons why programs with the reader's messages cannot read those of the writer. */
 export function protobufIncompatibilities(reader: DescFile, writer: DescFile): Incompatibility[] {
@@ -74,7 +79,8 @@ class MessageComparison {
 
   #compareFields(reader: DescField, writer: DescField): void {
     const [read, written] = [reader.message, writer.message];
-    const isRenamed = read !== undefined && written !== undefined && localName(read) !== localName(written);
+    const isRenamed =
+      read !== undefined && written !== undefined && localName(read) !== localName(written);
     if (isRenamed || !canRead(reader, writer)) {
       const text = `field ${reader.name} (number ${reader.number}) was ${typeText(writer)} and is ${typeText(reader)}`;
       return this.#add("FIELD_TYPE_DIFFERS", reader.parent, text, reader.name);
@@ -85,7 +91,8 @@ class MessageComparison {
       // A closed enum treats a number that it lacks as no value.
       const numbers = reader.enum.value;
       this.#steps += writer.enum?.values.length ?? 0;
-      const keepsAll = writer.enum?.open === false && writer.enum.values.every(({ number }) => number in numbers);
+      const keepsAll =
+        writer.enum?.open === false && writer.enum.values.every(({ number }) => number in numbers);
       if (!keepsAll) this.#requireOptional(reader, "had values that its enum lacks");
     }
   }
@@ -122,5 +129,7 @@ function localName({ typeName, file }: DescMessage): string {
 
 function typeText(field: DescField): string {
   const form = formOf(field);
-  return field.message === undefined ? form : `${form.replace(/a (\w+)$/, "$1")} ${field.message.typeName}`;
+  return field.message === undefined
+    ? form
+    : `${form.replace(/a (\w+)$/, "$1")} ${field.message.typeName}`;
 }

@@ -46,7 +46,8 @@ const ESCAPES: ReadonlyMap<string, string> = new Map([
   ["e", "\\x1b"],
 ]);
 
-const ESCAPE = /\\(?:[pP](?:\{[\w= -]{1,60}\}|[A-Z])|x\{[\da-fA-F]{1,6}\}|x..|u....|c.|k<\w{1,60}>|0[0-7]{1,3}|.)/suy;
+const ESCAPE =
+  /\\(?:[pP](?:\{[\w= -]{1,60}\}|[A-Z])|x\{[\da-fA-F]{1,6}\}|x..|u....|c.|k<\w{1,60}>|0[0-7]{1,3}|.)/suy;
 const FLAGS = /\(\?(?=[a-zA-Z-])([idmsuxU]{0,7})(?:-[idmsuxU]{1,7})?([:)])/y;
 const QUANTIFIER = /([*+?]|\{\d{1,9}(?:,\d{0,9})?\})(\??)\+?/y;
 const GROUP = /\(\?(?:[:=!>]|<[=!]|<\w{1,60}>)/y;
@@ -109,7 +110,11 @@ class Translator {
         const item = this.#classItem();
         // A dash behind a class such as \w is a character.
         if (/^(?:\[|\\[dDsSwWpP])/.test(item)) inner.push(item);
-        else plain += this.#take(/-(?![[\]]|\\[dDsSwWpP])/y) === undefined ? item : `${item}-${this.#classItem()}`;
+        else
+          plain +=
+            this.#take(/-(?![[\]]|\\[dDsSwWpP])/y) === undefined
+              ? item
+              : `${item}-${this.#classItem()}`;
       }
     }
     endOperand();
@@ -126,7 +131,8 @@ class Translator {
     const [escape] = this.#take(ESCAPE) ?? [];
     if (escape === undefined) return undefined;
     const rest = escape.slice(1);
-    if (/^[pP]./.test(rest)) return property(rest.slice(1).replace(/[{}]/g, ""), rest.startsWith("P"));
+    if (/^[pP]./.test(rest))
+      return property(rest.slice(1).replace(/[{}]/g, ""), rest.startsWith("P"));
     if (rest.startsWith("x{")) return `\\u${rest.slice(1)}`;
     if (/^0./.test(rest)) return literal(String.fromCodePoint(Number.parseInt(rest, 8)));
     return ESCAPES.get(rest) ?? (/^[a-zA-Z\d]/.test(rest) ? escape : literal(rest));

@@ -77,7 +77,10 @@ export class JsonDefaults {
     }
     return Object.entries(value).every(([name, inner]) => {
       const { types, values } = term.property(name);
-      return (types & typeOfValue(inner)) !== 0 && (typeof inner === "object" || values?.has(orderedText(inner)) !== false);
+      return (
+        (types & typeOfValue(inner)) !== 0 &&
+        (typeof inner === "object" || values?.has(orderedText(inner)) !== false)
+      );
     });
   }
 

@@ -11,7 +11,10 @@ const defaults = new WeakMap<MessageSchema, JsonDefaults>();
 /**
  * Parses a JSON Schema. Values are checked when they are written; like Confluent's consumers, reading accepts any JSON.
  */
-export function parseJsonSchema(text: string, references: readonly ReferencedSchema[]): MessageSchema {
+export function parseJsonSchema(
+  text: string,
+  references: readonly ReferencedSchema[],
+): MessageSchema {
   const document = jsonDocument(text, references);
   let validate: ValidateFunction | undefined;
   const schema: MessageSchema = {

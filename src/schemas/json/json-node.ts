@@ -1,7 +1,15 @@
 import { orderedText, type JsonObject } from "../json-text.ts";
 
 /** A bit for each type of value. `number` is both `integer` and `fraction`. */
-export const TYPE = { null: 1, boolean: 2, integer: 4, fraction: 8, string: 16, object: 32, array: 64 } as const;
+export const TYPE = {
+  null: 1,
+  boolean: 2,
+  integer: 4,
+  fraction: 8,
+  string: 16,
+  object: 32,
+  array: 64,
+} as const;
 export const NUMBER = TYPE.integer | TYPE.fraction;
 export const ALL_TYPES = 127;
 
@@ -103,7 +111,9 @@ export function typeOfValue(value: unknown): number {
 
 /** The names for `type`; a fraction counts as a number. */
 export function typeNames(types: number): string[] {
-  const names = [...TYPE_BITS].flatMap(([name, bits]) => ((types & bits) === 0 ? [] : String(name)));
+  const names = [...TYPE_BITS].flatMap(([name, bits]) =>
+    (types & bits) === 0 ? [] : String(name),
+  );
   const needless = (types & TYPE.fraction) === 0 ? "number" : "integer";
   return names.filter((name) => name !== needless);
 }
@@ -112,7 +122,14 @@ export function valuesByText(values: readonly unknown[]): ReadonlyMap<string, un
   return new Map(values.map((value) => [orderedText(value), value]));
 }
 
-const NO_RULES: ReadonlySet<string> = new Set(["id", "source", "types", "possibleTypes", "all", "name"]);
+const NO_RULES: ReadonlySet<string> = new Set([
+  "id",
+  "source",
+  "types",
+  "possibleTypes",
+  "all",
+  "name",
+]);
 
 /** Whether a node refuses any value by itself, without those in `all`. */
 export function hasRules(node: JsonNode): boolean {
@@ -123,7 +140,13 @@ export function hasRules(node: JsonNode): boolean {
 }
 
 /** The schemas that apply to the same value as a node, not to a part of it. */
-export function schemasInPlace({ all, choice, not, condition, dependentSchemas }: JsonNode): JsonNode[] {
+export function schemasInPlace({
+  all,
+  choice,
+  not,
+  condition,
+  dependentSchemas,
+}: JsonNode): JsonNode[] {
   return [
     ...all,
     ...(choice?.options ?? []),

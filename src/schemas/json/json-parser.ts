@@ -31,7 +31,11 @@ export interface JsonDocument {
  * Parses a JSON Schema of draft 4 to 2020-12. A keyword with a value of the wrong kind is refused in a new schema, and
  * ignored in a stored one. Annotations are never checked.
  */
-export function jsonDocument(text: string, references: readonly ReferencedSchema[], isNew = false): JsonDocument {
+export function jsonDocument(
+  text: string,
+  references: readonly ReferencedSchema[],
+  isNew = false,
+): JsonDocument {
   const root = parseJson(text);
   const others = new Map(references.map(({ name, schema }) => [name, parseJson(schema)]));
   const document = new Parser(root, new JsonReferences(root, others), isNew).document();
@@ -39,8 +43,14 @@ export function jsonDocument(text: string, references: readonly ReferencedSchema
   return document;
 }
 
+/** The names of the other documents that a schema refers to. */
+export function missingDocuments(text: string): readonly string[] {
+  return new JsonReferences(parseJson(text), new Map()).missing();
+}
+
 export function checkResolved({ unresolved }: JsonDocument): void {
-  if (unresolved !== undefined) throw invalidJson(`there is no schema for the $ref "${unresolved}"`);
+  if (unresolved !== undefined)
+    throw invalidJson(`there is no schema for the $ref "${unresolved}"`);
 }
 
 export function invalidJson(reason: string): SchemaProblem {
@@ -52,7 +62,11 @@ function parseJson(text: string): RawSchema {
   try {
     parsed = JSON.parse(text);
   } catch (thrown) {
-    throw invalidJson(/^\s*\/[/*]/.test(text) ? "it begins with a comment, which JSON does not allow" : messageOf(thrown));
+    throw invalidJson(
+      /^\s*\/[/*]/.test(text)
+        ? "it begins with a comment, which JSON does not allow"
+        : messageOf(thrown),
+    );
   }
   if (isSchema(parsed)) return parsed;
   throw invalidJson("it is not an object");
@@ -82,7 +96,8 @@ const SCHEMAS: Kind<readonly RawSchema[]> = [
 ];
 const NAMES: Kind<readonly string[]> = [
   "a list of names",
-  (value): value is string[] => Array.isArray(value) && value.every((one) => typeof one === "string"),
+  (value): value is string[] =>
+    Array.isArray(value) && value.every((one) => typeof one === "string"),
 ];
 
 class Parser {
@@ -131,7 +146,8 @@ class Parser {
       node.values = new Map(only.filter(([text]) => node.values?.has(text) ?? true));
     }
     node.limits = this.#limits(node);
-    if ((node.types & TYPE.string) !== 0) node.pattern = this.#pattern(this.#get(source, "pattern", A_TEXT));
+    if ((node.types & TYPE.string) !== 0)
+      node.pattern = this.#pattern(this.#get(source, "pattern", A_TEXT));
     if ((node.types & TYPE.object) !== 0) this.#fillObject(node);
     if ((node.types & TYPE.array) !== 0) this.#fillArray(node);
     this.#fillInPlace(node);
@@ -186,7 +202,8 @@ class Parser {
     node.unevaluatedProperties = this.#inner(source, "unevaluatedProperties");
     node.propertyNames = this.#inner(source, "propertyNames");
     // In draft 3, which Jackson writes, a property has a flag instead.
-    const required = typeof source["required"] === "boolean" ? undefined : this.#get(source, "required", NAMES);
+    const required =
+      typeof source["required"] === "boolean" ? undefined : this.#get(source, "required", NAMES);
     node.required = required && new Set(required);
     const names = new Map<string, readonly string[]>();
     const schemas = new Map<string, JsonNode>();
@@ -226,7 +243,9 @@ class Parser {
     node.not = this.#inner(source, "not");
     const test = this.#inner(source, "if");
     if (test === undefined) return;
-    const [ifTrue = ANYTHING, ifFalse = ANYTHING] = ["then", "else"].map((keyword) => this.#inner(source, keyword));
+    const [ifTrue = ANYTHING, ifFalse = ANYTHING] = ["then", "else"].map((keyword) =>
+      this.#inner(source, keyword),
+    );
     node.condition = { test, ifTrue, ifFalse };
   }
 
@@ -252,7 +271,8 @@ class Parser {
     if (schemas === undefined) return undefined;
     const nodes = new Map<string, JsonNode>();
     for (const [name, schema] of Object.entries(schemas)) {
-      if (!isSchema(schema)) this.#refuse(`"${name}" in "${keyword}" must be a schema, not ${shortText(schema)}`);
+      if (!isSchema(schema))
+        this.#refuse(`"${name}" in "${keyword}" must be a schema, not ${shortText(schema)}`);
       nodes.set(name, this.#node(isSchema(schema) ? schema : true));
     }
     return nodes;
@@ -301,7 +321,8 @@ function replaceInPlace(node: JsonNode, replace: (inner: JsonNode) => JsonNode):
     ifTrue: replace(condition.ifTrue),
     ifFalse: replace(condition.ifFalse),
   };
-  node.dependentSchemas = dependentSchemas && new Map([...dependentSchemas].map(([name, one]) => [name, replace(one)]));
+  node.dependentSchemas =
+    dependentSchemas && new Map([...dependentSchemas].map(([name, one]) => [name, replace(one)]));
 }
 
 function possibleTypes({ types, values, choice, all }: JsonNode): number {

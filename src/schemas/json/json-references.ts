@@ -20,7 +20,14 @@ const BASE = "file:///schemas/";
 const META_SCHEMA = /^https?:\/\/json-schema\.org\/(?:draft[^#]*\/)?schema$/;
 /** Keywords whose content is data, and those whose content is schemas by names that are no keywords. */
 const DATA = new Set(["enum", "const", "default", "examples"]);
-const BY_NAME = new Set(["properties", "patternProperties", "definitions", "$defs", "dependencies", "dependentSchemas"]);
+const BY_NAME = new Set([
+  "properties",
+  "patternProperties",
+  "definitions",
+  "$defs",
+  "dependencies",
+  "dependentSchemas",
+]);
 
 /** Finds the targets of `$ref` in a schema and in the documents that it refers to. */
 export class JsonReferences {
@@ -53,13 +60,27 @@ export class JsonReferences {
     // Tools put an `$id` on inner schemas and go on writing references from the top of the document.
     const candidates =
       name === ""
-        ? [isDynamic ? this.#resourceOf(this.#root) : undefined, own, this.#resourceOf(own?.document)]
+        ? [
+            isDynamic ? this.#resourceOf(this.#root) : undefined,
+            own,
+            this.#resourceOf(own?.document),
+          ]
         : [this.#byAddress.get(address), this.#byName.get(name)];
     for (const resource of candidates) {
       const found = resource === undefined ? undefined : find(resource, fragment);
       if (found !== undefined) return found;
     }
     return this.#byName.get(reference)?.root ?? (META_SCHEMA.test(name) ? true : undefined);
+  }
+
+  /** The names of the documents that references lead to in vain. */
+  missing(): readonly string[] {
+    const names = [...this.#resources.keys()].flatMap((schema) => {
+      const { $ref } = schema;
+      const isMissing = typeof $ref === "string" && this.target($ref, schema, false) === undefined;
+      return isMissing ? $ref.split("#", 1) : [];
+    });
+    return [...new Set(names)].filter((name) => name !== "");
   }
 
   #resourceOf(schema: RawSchema | undefined): Resource | undefined {
@@ -84,12 +105,18 @@ export class JsonReferences {
     const [name = "", fragment] = typeof id === "string" ? id.split("#") : [];
     let resource = outer;
     if (name !== "" && !fragment) {
-      resource = { root: value, address: addressOf(name, outer.address), document: outer.document, anchors: new Map() };
+      resource = {
+        root: value,
+        address: addressOf(name, outer.address),
+        document: outer.document,
+        anchors: new Map(),
+      };
       this.#addAddress(resource.address, resource);
     }
     this.#resources.set(value, resource);
     for (const anchor of [fragment, value["$anchor"], value["$dynamicAnchor"]]) {
-      if (typeof anchor === "string" && !resource.anchors.has(anchor)) resource.anchors.set(anchor, value);
+      if (typeof anchor === "string" && !resource.anchors.has(anchor))
+        resource.anchors.set(anchor, value);
     }
     for (const [keyword, inner] of Object.entries(value)) {
       if (DATA.has(keyword)) continue;

@@ -1,4 +1,14 @@
-import { ALL_TYPES, ANYTHING, hasRules, newNode, schemasInPlace, TYPE, typeOfValue, valuesByText, type JsonNode } from "./json-node.ts";
+import {
+  ALL_TYPES,
+  ANYTHING,
+  hasRules,
+  newNode,
+  schemasInPlace,
+  TYPE,
+  typeOfValue,
+  valuesByText,
+  type JsonNode,
+} from "./json-node.ts";
 
 /** Whether a pattern matches a text; `undefined` if that is not known. */
 export type Matcher = (pattern: string, text: string) => boolean | undefined;
@@ -42,14 +52,16 @@ export class Terms {
     const sorted = [...new Set(members)].sort((one, other) => one.id - other.id);
     const key = sorted.map(({ id }) => id).join();
     let term = this.#byMembers.get(key);
-    if (term === undefined) this.#byMembers.set(key, (term = new Term(this, this.#byMembers.size, sorted)));
+    if (term === undefined)
+      this.#byMembers.set(key, (term = new Term(this, this.#byMembers.size, sorted)));
     return term;
   }
 
   /** What `unevaluatedProperties` and `unevaluatedItems` of a schema are sure to say about each value. */
   implied(node: JsonNode): JsonNode {
     let implied = this.#implied.get(node);
-    if (implied === undefined) this.#implied.set(node, (implied = this.unevaluated(node, schemasInPlace)));
+    if (implied === undefined)
+      this.#implied.set(node, (implied = this.unevaluated(node, schemasInPlace)));
     return implied;
   }
 
@@ -66,10 +78,12 @@ export class Terms {
     for (const one of reached) {
       for (const inner of inPlace(one)) reached.add(inner);
       for (const name of one.properties?.keys() ?? []) properties.set(name, ANYTHING);
-      for (const pattern of one.patternProperties?.keys() ?? []) patternProperties.set(pattern, ANYTHING);
+      for (const pattern of one.patternProperties?.keys() ?? [])
+        patternProperties.set(pattern, ANYTHING);
       length = Math.max(length, one.prefixItems?.length ?? 0);
       const isInner = one !== node;
-      if (one.additionalProperties ?? (isInner && one.unevaluatedProperties)) additionalProperties = undefined;
+      if (one.additionalProperties ?? (isInner && one.unevaluatedProperties))
+        additionalProperties = undefined;
       if (one.items ?? one.contains ?? (isInner && one.unevaluatedItems)) items = undefined;
       this.count(1 + (one.properties?.size ?? 0) + (one.patternProperties?.size ?? 0));
     }
@@ -110,7 +124,9 @@ export class Term {
   get values(): ReadonlyMap<string, unknown> | undefined {
     if (this.#values !== undefined) return this.#values;
     const isFew = !this.has(~(TYPE.null | TYPE.boolean));
-    const lists = [...this.members, ...(isFew ? [FEW_VALUES] : [])].flatMap(({ values }) => (values ? [values] : []));
+    const lists = [...this.members, ...(isFew ? [FEW_VALUES] : [])].flatMap(({ values }) =>
+      values ? [values] : [],
+    );
     const [shortest] = lists.sort((one, other) => one.size - other.size);
     if (shortest === undefined) return undefined;
     this.#terms.count(shortest.size * lists.length);
@@ -169,12 +185,16 @@ export class Term {
 
   item(index: number): Term {
     this.#terms.count(this.members.length);
-    return this.#terms.ofAll(this.#all.flatMap(({ prefixItems, items }) => prefixItems?.[index] ?? items ?? []));
+    return this.#terms.ofAll(
+      this.#all.flatMap(({ prefixItems, items }) => prefixItems?.[index] ?? items ?? []),
+    );
   }
 
   get #all(): readonly JsonNode[] {
     return (this.#withImplied ??= this.members.flatMap((member) =>
-      (member.unevaluatedProperties ?? member.unevaluatedItems) ? [member, this.#terms.implied(member)] : member,
+      (member.unevaluatedProperties ?? member.unevaluatedItems)
+        ? [member, this.#terms.implied(member)]
+        : member,
     ));
   }
 }

@@ -41,7 +41,9 @@ export function compileValidator(document: JsonDocument): ValidateFunction {
     code: { regExp },
   });
   try {
-    const $defs = Object.fromEntries(targets.map((node) => [`n${node.id}`, keywordsOf(node, inner)]));
+    const $defs = Object.fromEntries(
+      targets.map((node) => [`n${node.id}`, keywordsOf(node, inner)]),
+    );
     return ajv.compile({ allOf: [inner(root)], $defs });
   } catch (thrown) {
     throw invalidJson(messageOf(thrown));

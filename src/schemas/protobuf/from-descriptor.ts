@@ -70,7 +70,11 @@ class Converter {
     };
   }
 
-  #block(nested: Nested, enums: readonly EnumDescriptorProto[], extensions: readonly FieldDescriptorProto[]): ProtoBlock {
+  #block(
+    nested: Nested,
+    enums: readonly EnumDescriptorProto[],
+    extensions: readonly FieldDescriptorProto[],
+  ): ProtoBlock {
     const extended = [...Map.groupBy(extensions, ({ extendee }) => extendee)];
     return {
       extends: extended.map(([extendee, fields]) => ({
@@ -84,9 +88,11 @@ class Converter {
 
   #message(message: DescriptorProto): ProtoMessage {
     const nested = nestedOf(message.nestedType);
-    const oneofs = message.oneofDecl.map(
-      ({ name, options }): ProtoOneof => ({ name, options: this.#options(OneofOptionsSchema, options), fields: [] }),
-    );
+    const oneofs = message.oneofDecl.map(({ name, options }): ProtoOneof => ({
+      name,
+      options: this.#options(OneofOptionsSchema, options),
+      fields: [],
+    }));
     const fields: ProtoField[] = [];
     for (const field of message.field) {
       const isInOneof = Object.hasOwn(field, "oneofIndex") && !field.proto3Optional;

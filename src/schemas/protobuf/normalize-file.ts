@@ -41,7 +41,9 @@ class Normalizer {
   }
 
   file(file: ProtoFile, scope: ProtoScope): ProtoFile {
-    const imports = [...new Map(file.imports.map((one) => [`${one.kind} ${one.name}`, one])).values()];
+    const imports = [
+      ...new Map(file.imports.map((one) => [`${one.kind} ${one.name}`, one])).values(),
+    ];
     return {
       syntax: file.syntax === "proto2" ? undefined : file.syntax,
       package: file.package,
@@ -53,17 +55,24 @@ class Normalizer {
   }
 
   #block(block: ProtoBlock, scope: ProtoScope): ProtoBlock {
-    const extended = Map.groupBy(this.#unlessBare(block.extends), ({ extendee }) => fullName(extendee, scope));
+    const extended = Map.groupBy(this.#unlessBare(block.extends), ({ extendee }) =>
+      fullName(extendee, scope),
+    );
     // A map entry before another message counts in the position of that one, so it stays unless the text is normalized.
     const last = block.messages.findLastIndex((message) => !isMapEntry(message));
     const keepsEntries = !this.#form.sorts && this.#form.isBare !== true;
-    const messages = block.messages.filter((one, index) => !isMapEntry(one) || (keepsEntries && index < last));
+    const messages = block.messages.filter(
+      (one, index) => !isMapEntry(one) || (keepsEntries && index < last),
+    );
     return {
       messages: messages.map((message) => this.#message(message, scope.inner(message.name))),
       enums: block.enums.map((one) => this.#enum(one, scope)),
       extends: [...extended].map(([extendee, all]) => ({
         extendee,
-        fields: this.#fields(all.flatMap(({ fields }) => fields), scope),
+        fields: this.#fields(
+          all.flatMap(({ fields }) => fields),
+          scope,
+        ),
       })),
     };
   }
@@ -84,7 +93,9 @@ class Normalizer {
       name: message.name,
       options: this.#options(message.options, scope),
       fields: this.#fields(message.fields, scope),
-      oneofs: this.#form.sorts ? oneofs.sort((one, other) => one.fields[0]!.number - other.fields[0]!.number) : oneofs,
+      oneofs: this.#form.sorts
+        ? oneofs.sort((one, other) => one.fields[0]!.number - other.fields[0]!.number)
+        : oneofs,
       reserved: this.#reserved(message.reserved),
       extensions: extensions.sort((one, other) => one.ranges[0]!.first - other.ranges[0]!.first),
       ...this.#block(message, scope),
@@ -103,7 +114,8 @@ class Normalizer {
     const made = {
       ...field,
       options: this.#options(field.options, scope),
-      default: field.default === undefined || isText ? field.default : normalizedNumber(field.default),
+      default:
+        field.default === undefined || isText ? field.default : normalizedNumber(field.default),
       jsonName: dropsName ? undefined : field.jsonName,
     };
     if (field.group !== undefined) {
@@ -122,7 +134,9 @@ class Normalizer {
     return {
       name,
       options: this.#options(options, scope),
-      values: this.#form.sorts ? made.sort((one, other) => byNumber(one, other) || byName(one, other)) : made,
+      values: this.#form.sorts
+        ? made.sort((one, other) => byNumber(one, other) || byName(one, other))
+        : made,
       reserved: this.#reserved(reserved),
     };
   }
@@ -145,11 +159,14 @@ class Normalizer {
     const items = this.#unlessBare(statements).flat();
     const ranges = items.flatMap((item) => (typeof item === "string" ? [] : shortest(item)));
     const names = items.filter((item) => typeof item === "string");
-    return [...ranges.sort((one, other) => one.first - other.first), ...names.sort()].map((item) => [item]);
+    return [...ranges.sort((one, other) => one.first - other.first), ...names.sort()].map(
+      (item) => [item],
+    );
   }
 
   #options(options: readonly ProtoOption[], scope: ProtoScope): ProtoOption[] {
-    const isKept = ({ name }: ProtoOption): boolean => this.#form.isBare !== true || WIRE_OPTIONS.includes(name);
+    const isKept = ({ name }: ProtoOption): boolean =>
+      this.#form.isBare !== true || WIRE_OPTIONS.includes(name);
     return normalizedOptions(options.filter(isKept), scope);
   }
 

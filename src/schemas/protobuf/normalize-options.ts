@@ -15,7 +15,10 @@ interface Declared {
 }
 
 /** Options in the order of their full names. The parts of a custom option that are set one by one become one message. */
-export function normalizedOptions(options: readonly ProtoOption[], scope: ProtoScope): ProtoOption[] {
+export function normalizedOptions(
+  options: readonly ProtoOption[],
+  scope: ProtoScope,
+): ProtoOption[] {
   if (options.length === 0) return [];
   const resolved = options.map((option) => {
     const found = option.isExtension ? scope.findExtension(option.name) : undefined;
@@ -28,15 +31,23 @@ export function normalizedOptions(options: readonly ProtoOption[], scope: ProtoS
     const group = groups.get(name) ?? [];
     const [first] = group;
     if (first?.declared === undefined || isRepeated(first.declared)) {
-      return group.map(({ option }) => ({ ...option, value: normalizedValue(option.value, scope) }));
+      return group.map(({ option }) => ({
+        ...option,
+        value: normalizedValue(option.value, scope),
+      }));
     }
     const values = group.map(({ option }) => option.value);
-    return { ...first.option, value: normalizedValue(merged(values, first.declared, scope), scope) };
+    return {
+      ...first.option,
+      value: normalizedValue(merged(values, first.declared, scope), scope),
+    };
   });
 }
 
 function extensionAt({ extension, parent }: ProtoScope): Declared | undefined {
-  return extension === undefined || parent === undefined ? undefined : { field: extension, scope: parent };
+  return extension === undefined || parent === undefined
+    ? undefined
+    : { field: extension, scope: parent };
 }
 
 function isRepeated({ field }: Declared): boolean {
@@ -44,19 +55,35 @@ function isRepeated({ field }: Declared): boolean {
 }
 
 /** The values of a repeated field add up, those of a message are merged, and otherwise the last one counts. */
-function merged(values: readonly OptionValue[], declared: Declared | undefined, scope: ProtoScope): OptionValue {
+function merged(
+  values: readonly OptionValue[],
+  declared: Declared | undefined,
+  scope: ProtoScope,
+): OptionValue {
   const last = values.at(-1)!;
   if (values.length === 1) return last;
-  if (declared === undefined || isRepeated(declared)) return { kind: "list", items: values.flatMap(itemsOf) };
+  if (declared === undefined || isRepeated(declared))
+    return { kind: "list", items: values.flatMap(itemsOf) };
   const type = declared.scope.findType(declared.field.type);
   if (type?.message === undefined) return last;
-  const known = new Map(allFields(type.message).map((field) => [field.name, { field, scope: type }]));
+  const known = new Map(
+    allFields(type.message).map((field) => [field.name, { field, scope: type }]),
+  );
   const entries = values.flatMap((value) => (value.kind === "message" ? [...value.fields] : []));
-  const fields = [...Map.groupBy(entries, ([name]) => fullKey(name, scope))].map(([name, parts]) => {
-    const extension = name.startsWith("[") ? scope.findExtension(name.slice(1, -1)) : undefined;
-    const inner = extension === undefined ? known.get(name) : extensionAt(extension);
-    return [name, merged(parts.map(([, value]) => value), inner, scope)] as const;
-  });
+  const fields = [...Map.groupBy(entries, ([name]) => fullKey(name, scope))].map(
+    ([name, parts]) => {
+      const extension = name.startsWith("[") ? scope.findExtension(name.slice(1, -1)) : undefined;
+      const inner = extension === undefined ? known.get(name) : extensionAt(extension);
+      return [
+        name,
+        merged(
+          parts.map(([, value]) => value),
+          inner,
+          scope,
+        ),
+      ] as const;
+    },
+  );
   return { kind: "message", fields: new Map(fields) };
 }
 
@@ -76,9 +103,15 @@ function normalizedValue(value: OptionValue, scope: ProtoScope): OptionValue {
     .filter(([, inner]) => itemsOf(inner).length > 0)
     .map(([name, inner]) => {
       const [only = inner, second] = itemsOf(inner);
-      return [fullKey(name, scope), normalizedValue(second === undefined ? only : inner, scope)] as const;
+      return [
+        fullKey(name, scope),
+        normalizedValue(second === undefined ? only : inner, scope),
+      ] as const;
     });
-  return { kind: "message", fields: new Map(fields.sort(([one], [other]) => (one < other ? -1 : 1))) };
+  return {
+    kind: "message",
+    fields: new Map(fields.sort(([one], [other]) => (one < other ? -1 : 1))),
+  };
 }
 
 /** A number in decimal digits, without needless zeros. Confluent rounds to three digits after the point; that would change it. */
@@ -87,5 +120,7 @@ export function normalizedNumber(text: string): string {
   if (whole !== undefined) return String(whole);
   const number = /^-?[\d.]/.test(text) ? Number(text.replace(/f$/i, "")) : Number.NaN;
   if (!Number.isFinite(number)) return text;
-  return Number.isInteger(number) && Math.abs(number) < 1e21 ? String(BigInt(number)) : String(number).replace("+", "");
+  return Number.isInteger(number) && Math.abs(number) < 1e21
+    ? String(BigInt(number))
+    : String(number).replace("+", "");
 }

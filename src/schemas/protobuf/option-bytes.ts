@@ -24,7 +24,9 @@ export function optionBytes(
   const writer = new BinaryWriter();
   for (const option of options) {
     // The name of a standard option may have a path too: `features.field_presence`.
-    const [name = "", ...inner] = option.isExtension ? [`[${option.name}]`] : option.name.split(".", NESTING_MAX);
+    const [name = "", ...inner] = option.isExtension
+      ? [`[${option.name}]`]
+      : option.name.split(".", NESTING_MAX);
     const path = [...inner.map((part) => ({ name: part, isExtension: false })), ...option.path];
     const fields = new Map([[name, wholeValue({ ...option, path })]]);
     writeFields(writer, type, fields, findExtension);
@@ -90,16 +92,23 @@ function writeValue(
   }
 }
 
-function writeScalar(writer: BinaryWriter, number: number, type: ScalarType, value: OptionValue): void {
+function writeScalar(
+  writer: BinaryWriter,
+  number: number,
+  type: ScalarType,
+  value: OptionValue,
+): void {
   if (!("text" in value)) return;
   const { text } = value;
   if (type === ScalarType.STRING) writer.tag(number, WireType.LengthDelimited).string(text);
-  else if (type === ScalarType.BYTES) writer.tag(number, WireType.LengthDelimited).bytes(bytesIn(text));
+  else if (type === ScalarType.BYTES)
+    writer.tag(number, WireType.LengthDelimited).bytes(bytesIn(text));
   else if (type === ScalarType.BOOL) {
     writer.tag(number, WireType.Varint).bool(/^(?:true|True|t|1)$/.test(text));
   } else if (type === ScalarType.FLOAT) {
     writer.tag(number, WireType.Bit32).float(Math.fround(floatingIn(text)));
-  } else if (type === ScalarType.DOUBLE) writer.tag(number, WireType.Bit64).double(floatingIn(text));
+  } else if (type === ScalarType.DOUBLE)
+    writer.tag(number, WireType.Bit64).double(floatingIn(text));
   else {
     const whole = wholeNumberIn(text);
     if (whole !== undefined) writeWhole(writer, number, type, BigInt.asIntN(64, whole));
@@ -122,11 +131,17 @@ export function bytesIn(text: string): Buffer {
 }
 
 function floatingIn(text: string): number {
-  return Number(wholeNumberIn(text) ?? text.replace(/inf(?:inity)?/i, "Infinity").replace(/f$/i, ""));
+  return Number(
+    wholeNumberIn(text) ?? text.replace(/inf(?:inity)?/i, "Infinity").replace(/f$/i, ""),
+  );
 }
 
 /** The options in the bytes of a message such as `FieldOptions`, in the order of Confluent's text. */
-export function optionsIn(bytes: Uint8Array, type: DescMessage, registry: Registry | undefined): ProtoOption[] {
+export function optionsIn(
+  bytes: Uint8Array,
+  type: DescMessage,
+  registry: Registry | undefined,
+): ProtoOption[] {
   const fields = readFields(bytes, type, registry, 0);
   const custom = [...fields.keys()].filter((name) => name.startsWith("["));
   const names = [
@@ -162,11 +177,14 @@ function readFields(
     // The parts of a single message are merged.
     const whole = field.fieldKind === "message" ? [Buffer.concat(chunks)] : chunks;
     const items = whole.flatMap((data) =>
-      field.fieldKind === "map" ? readEntry(data, field, readMessage) : readValues(data, field, readMessage),
+      field.fieldKind === "map"
+        ? readEntry(data, field, readMessage)
+        : readValues(data, field, readMessage),
     );
     const isRepeated = field.fieldKind === "list" || field.fieldKind === "map";
     const value = isRepeated ? { kind: "list" as const, items } : items.at(-1);
-    if (value !== undefined) fields.set(field.kind === "extension" ? `[${field.typeName}]` : field.name, value);
+    if (value !== undefined)
+      fields.set(field.kind === "extension" ? `[${field.typeName}]` : field.name, value);
   }
   return fields;
 }
@@ -179,7 +197,8 @@ export function partsOf(bytes: Uint8Array): Map<number, Uint8Array[]> {
     const [number, wireType] = reader.tag();
     // The bytes of a group include its end.
     if (wireType === WireType.EndGroup) continue;
-    const data = wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, number);
+    const data =
+      wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, number);
     const chunks = parts.get(number) ?? [];
     chunks.push(data);
     parts.set(number, chunks);
@@ -219,7 +238,10 @@ function readValues(data: Uint8Array, field: Field, readMessage: ReadMessage): O
 }
 
 /** Numbers may be packed, so there may be several. */
-function readScalars(data: Uint8Array, type: ScalarType): (OptionValue & { readonly text: string })[] {
+function readScalars(
+  data: Uint8Array,
+  type: ScalarType,
+): (OptionValue & { readonly text: string })[] {
   if (type === ScalarType.STRING || type === ScalarType.BYTES) {
     const text = Buffer.from(data).toString(type === ScalarType.STRING ? "utf8" : "latin1");
     return [{ kind: "text", text }];
@@ -229,7 +251,10 @@ function readScalars(data: Uint8Array, type: ScalarType): (OptionValue & { reado
   while (reader.pos < reader.len) {
     const value = reader[READERS[type]]();
     const text = type === ScalarType.FLOAT ? shortestFloat(Number(value)) : String(value);
-    values.push({ kind: "word", text: text.replace("Infinity", "inf").replace("NaN", "nan").replace("+", "") });
+    values.push({
+      kind: "word",
+      text: text.replace("Infinity", "inf").replace("NaN", "nan").replace("+", ""),
+    });
   }
   return values;
 }

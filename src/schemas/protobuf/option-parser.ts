@@ -29,14 +29,17 @@ function readOption(tokens: ProtoTokens): ProtoOption {
     const hasDot = tokens.accept(".") || tokens.next.text.startsWith(".");
     if (!hasDot || path.length > NESTING_MAX) tokens.fail('expected "="');
     const part = readName(tokens);
-    const names = part.isExtension ? [part.name] : part.name.replace(/^\./, "").split(".", NESTING_MAX);
+    const names = part.isExtension
+      ? [part.name]
+      : part.name.replace(/^\./, "").split(".", NESTING_MAX);
     for (const name of names) path.push({ name, isExtension: part.isExtension });
   }
   return { ...first, path, value: readValue(tokens, 0) };
 }
 
 function readName(tokens: ProtoTokens): OptionName {
-  if (!tokens.accept("(")) return { name: tokens.word("the name of an option"), isExtension: false };
+  if (!tokens.accept("("))
+    return { name: tokens.word("the name of an option"), isExtension: false };
   const name = tokens.dottedName("the name of an option");
   tokens.expect(")");
   return { name, isExtension: true };

@@ -1,4 +1,10 @@
-import { create, createFileRegistry, fromBinary, type DescFile, type FileRegistry } from "@bufbuild/protobuf";
+import {
+  create,
+  createFileRegistry,
+  fromBinary,
+  type DescFile,
+  type FileRegistry,
+} from "@bufbuild/protobuf";
 import {
   FileDescriptorProtoSchema,
   FileDescriptorSetSchema,
@@ -31,7 +37,11 @@ export interface ProtoFiles {
 }
 
 /** Parses the text of a .proto file, or a `FileDescriptorProto` in base64 as Python's client sends it, with its imports. */
-export function protobufFiles(text: string, references: readonly ReferencedSchema[], isNew = false): ProtoFiles {
+export function protobufFiles(
+  text: string,
+  references: readonly ReferencedSchema[],
+  isNew = false,
+): ProtoFiles {
   return asInvalid(() => {
     const descriptor = descriptorIn(text);
     if (descriptor === undefined) {
@@ -45,19 +55,20 @@ export function protobufFiles(text: string, references: readonly ReferencedSchem
 }
 
 /** The descriptor of a schema with all its options. */
-export function wholeDescriptor({ source, scope, file, registry }: ProtoFiles): FileDescriptorProto {
+export function wholeDescriptor({
+  source,
+  scope,
+  file,
+  registry,
+}: ProtoFiles): FileDescriptorProto {
   const options = { isNew: false, extensions: withMeta(registry) };
   return asInvalid(() => toDescriptor(file.proto.name, source, scope, options));
 }
 
-/** The names of the files that a schema imports. */
+/** The names of the files that a schema imports, without the built-in ones. */
 export function importsOf(text: string): readonly string[] {
-  return asInvalid(() => sourceOf(text).imports.map(({ name }) => name));
-}
-
-/** Whether a file needs no reference. */
-export function isBuiltIn(name: string): boolean {
-  return STANDARD_FILES.has(name) || builtInText(name) !== undefined;
+  const names = asInvalid(() => sourceOf(text).imports.map(({ name }) => name));
+  return names.filter((name) => !STANDARD_FILES.has(name) && builtInText(name) === undefined);
 }
 
 function link(
@@ -69,7 +80,9 @@ function link(
   let name = MAIN_FILE;
   while (linker.texts.has(name)) name = `_${name}`;
   const scope = linker.add(name, source, isNew);
-  const registry = createFileRegistry(create(FileDescriptorSetSchema, { file: [...linker.done.values()] }));
+  const registry = createFileRegistry(
+    create(FileDescriptorSetSchema, { file: [...linker.done.values()] }),
+  );
   return { source, scope, registry, file: registry.getFile(name)! };
 }
 
@@ -98,7 +111,8 @@ class Linker {
     if (this.#open.has(name)) throw invalidProto(`"${name}" imports itself`);
     const text = this.texts.get(name) ?? builtInText(name);
     const source = standardSource(name) ?? (text === undefined ? undefined : sourceOf(text));
-    if (source === undefined) throw invalidProto(`it imports "${name}", which is not among its references`);
+    if (source === undefined)
+      throw invalidProto(`it imports "${name}", which is not among its references`);
     this.add(name, source, false);
   }
 }

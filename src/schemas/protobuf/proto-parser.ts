@@ -139,7 +139,11 @@ class ProtoParser {
   }
 
   #oneof(): ProtoOneof {
-    const oneof: ProtoOneof = { name: this.#tokens.name("the name of the oneof"), options: [], fields: [] };
+    const oneof: ProtoOneof = {
+      name: this.#tokens.name("the name of the oneof"),
+      options: [],
+      fields: [],
+    };
     this.#statements("the type of a field", (start) => {
       if (start.text === "option") oneof.options.push(readOptionStatement(this.#tokens));
       else oneof.fields.push(this.#field(start, true));
@@ -151,7 +155,10 @@ class ProtoParser {
   #field(start: Token, isInOneof: boolean): ProtoField {
     const tokens = this.#tokens;
     const label = isInOneof ? undefined : LABELS.find((one) => one === start.text);
-    let type = tokens.dottedName("the type of the field", label === undefined ? start.text : undefined);
+    let type = tokens.dottedName(
+      "the type of the field",
+      label === undefined ? start.text : undefined,
+    );
     let mapKey: string | undefined;
     if (type === "map" && tokens.accept("<")) {
       if (label !== undefined || isInOneof) tokens.fail("a map has no label and no oneof", start);
@@ -173,7 +180,12 @@ class ProtoParser {
       options,
     };
     if (type === "group" && tokens.sees("{")) {
-      return { ...field, name: name.toLowerCase(), type: name, group: this.#message(name, undefined) };
+      return {
+        ...field,
+        name: name.toLowerCase(),
+        type: name,
+        group: this.#message(name, undefined),
+      };
     }
     tokens.expect(";");
     return { ...field, name, type, mapKey };
@@ -219,7 +231,11 @@ class ProtoParser {
         made.reserved.push(this.#reserved(ENUM_NUMBER_MAX));
       } else {
         tokens.expect("=");
-        made.values.push({ name: text, number: tokens.whole("a number"), options: readOptionList(tokens) });
+        made.values.push({
+          name: text,
+          number: tokens.whole("a number"),
+          options: readOptionList(tokens),
+        });
         tokens.expect(";");
       }
     });
@@ -228,7 +244,11 @@ class ProtoParser {
 
   #service(): ProtoService {
     const tokens = this.#tokens;
-    const service: ProtoService = { name: tokens.name("the name of a service"), options: [], methods: [] };
+    const service: ProtoService = {
+      name: tokens.name("the name of a service"),
+      options: [],
+      methods: [],
+    };
     this.#statements('"rpc"', (start) => {
       if (start.text === "option") service.options.push(readOptionStatement(tokens));
       else if (start.text === "rpc") service.methods.push(this.#method());

@@ -24,7 +24,8 @@ export class ProtoScope {
 
   constructor(parent?: ProtoScope, name = "") {
     this.parent = parent;
-    this.fullName = parent === undefined || parent.fullName === "" ? name : `${parent.fullName}.${name}`;
+    this.fullName =
+      parent === undefined || parent.fullName === "" ? name : `${parent.fullName}.${name}`;
     if (this.fullName.length > NAME_LENGTH_MAX) {
       throw invalidProto(`a full name has more than ${NAME_LENGTH_MAX} characters`);
     }

@@ -131,7 +131,9 @@ export function allFields({ fields, oneofs }: ProtoMessage): readonly ProtoField
 /** The message types that the groups of a file or message declare. */
 export function groupsOf(block: ProtoBlock | ProtoMessage): readonly ProtoMessage[] {
   const own = "fields" in block ? allFields(block) : [];
-  return [...own, ...block.extends.flatMap(({ fields }) => fields)].flatMap(({ group }) => group ?? []);
+  return [...own, ...block.extends.flatMap(({ fields }) => fields)].flatMap(
+    ({ group }) => group ?? [],
+  );
 }
 
 /** Whether a message stands for the entries of a map, as descriptors have them. */

@@ -47,9 +47,13 @@ class Printer {
     const lines = [
       ...(file.syntax === undefined ? [] : [`${keyword} = "${file.syntax}";`]),
       ...(file.package === "" ? [] : [`package ${file.package};`]),
-      ...[imports, statements(file.options), this.#types(file), this.#extends(file.extends), services].flatMap(
-        (section) => (section.length === 0 ? [] : ["", ...section]),
-      ),
+      ...[
+        imports,
+        statements(file.options),
+        this.#types(file),
+        this.#extends(file.extends),
+        services,
+      ].flatMap((section) => (section.length === 0 ? [] : ["", ...section])),
     ];
     return lines.map((line) => `${line}\n`).join("");
   }
@@ -90,11 +94,16 @@ class Printer {
       const head = fieldLines({ ...field, type: "group", name: field.type }, "");
       return [...head.slice(0, -1), ...this.#message(head.at(-1) ?? "", field.group)];
     });
-    return [fields.flatMap((field) => (field.group === undefined ? fieldLines(field, ";") : [])), groups];
+    return [
+      fields.flatMap((field) => (field.group === undefined ? fieldLines(field, ";") : [])),
+      groups,
+    ];
   }
 
   #enum({ name, reserved, options, values }: ProtoEnum): Lines {
-    const lines = values.flatMap((one) => withOptions(`${one.name} = ${one.number}`, one.options, ";"));
+    const lines = values.flatMap((one) =>
+      withOptions(`${one.name} = ${one.number}`, one.options, ";"),
+    );
     return block(`enum ${name}`, [[...this.#reserved(reserved), ...statements(options), ...lines]]);
   }
 
@@ -121,7 +130,9 @@ function indented(lines: Lines): Lines {
 }
 
 function methodLines({ name, request, response, options }: ProtoMethod): Lines {
-  const [from, to] = [request, response].map(({ type, isStream }) => `(${isStream ? "stream " : ""}${type})`);
+  const [from, to] = [request, response].map(
+    ({ type, isStream }) => `(${isStream ? "stream " : ""}${type})`,
+  );
   const head = `rpc ${name} ${from} returns ${to}`;
   return options.length === 0 ? [`${head};`] : around("", block(head, [statements(options)]), ";");
 }
@@ -130,17 +141,25 @@ function fieldLines(field: ProtoField, end: string): Lines {
   const { label, type, mapKey, name, number } = field;
   const options = [...field.options];
   const add = (attribute: string, kind: "text" | "word", text: string | undefined): void => {
-    if (text !== undefined) options.push({ name: attribute, isExtension: false, path: [], value: { kind, text } });
+    if (text !== undefined)
+      options.push({ name: attribute, isExtension: false, path: [], value: { kind, text } });
   };
-  const isWord = type !== "string" && type !== "bytes" && /^-?[\w.][\w.+-]*$/.test(field.default ?? "");
+  const isWord =
+    type !== "string" && type !== "bytes" && /^-?[\w.][\w.+-]*$/.test(field.default ?? "");
   add("default", isWord ? "word" : "text", field.default);
   add("json_name", "text", field.jsonName);
   const typeText = mapKey === undefined ? type : `map<${mapKey}, ${type}>`;
-  return withOptions(`${label === undefined ? "" : `${label} `}${typeText} ${name} = ${number}`, options, end);
+  return withOptions(
+    `${label === undefined ? "" : `${label} `}${typeText} ${name} = ${number}`,
+    options,
+    end,
+  );
 }
 
 function rangeText({ first, last }: Range): string {
-  return last === undefined ? String(first) : `${first} to ${last < FIELD_NUMBER_MAX ? last : "max"}`;
+  return last === undefined
+    ? String(first)
+    : `${first} to ${last < FIELD_NUMBER_MAX ? last : "max"}`;
 }
 
 function statements(options: readonly ProtoOption[]): Lines {
@@ -168,7 +187,9 @@ function valueLines(value: OptionValue): Lines {
     case "list":
       return ["[", ...separated(value.items.map(valueLines)), "]"];
     case "message": {
-      const fields = [...value.fields].map(([name, inner]) => around(`${name}: `, valueLines(inner), ""));
+      const fields = [...value.fields].map(([name, inner]) =>
+        around(`${name}: `, valueLines(inner), ""),
+      );
       return ["{", ...separated(fields), "}"];
     }
   }
@@ -182,12 +203,17 @@ function bracketed(items: readonly Lines[]): Lines {
 }
 
 function separated(items: readonly Lines[]): Lines {
-  return indented(items.flatMap((item, index) => around("", item, index < items.length - 1 ? "," : "")));
+  return indented(
+    items.flatMap((item, index) => around("", item, index < items.length - 1 ? "," : "")),
+  );
 }
 
 /** Puts text before the first line and behind the last one. */
 function around(before: string, lines: Lines, after: string): Lines {
-  return lines.map((line, index) => `${index === 0 ? before : ""}${line}${index === lines.length - 1 ? after : ""}`);
+  return lines.map(
+    (line, index) =>
+      `${index === 0 ? before : ""}${line}${index === lines.length - 1 ? after : ""}`,
+  );
 }
 
 const LETTERS = new Map([...ESCAPES].map(([letter, character]) => [character, letter]));

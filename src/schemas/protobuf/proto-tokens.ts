@@ -71,7 +71,8 @@ export class ProtoTokens {
     let name = start ?? `${this.accept(".") ? "." : ""}${this.word(what)}`;
     for (;;) {
       if (this.accept(".")) name += `.${this.word(what)}`;
-      else if (this.#next.kind === "word" && this.#next.text.startsWith(".")) name += this.take().text;
+      else if (this.#next.kind === "word" && this.#next.text.startsWith("."))
+        name += this.take().text;
       else return name;
     }
   }
@@ -106,12 +107,14 @@ export class ProtoTokens {
     if (first === undefined) return { kind: "end", text: "", at };
     if (first === '"' || first === "'") {
       this.#end = stringEnd(this.#source, at);
-      if (this.#end > this.#source.length) this.fail("a text has no end", { kind: "sign", text: first, at });
+      if (this.#end > this.#source.length)
+        this.fail("a text has no end", { kind: "sign", text: first, at });
       return { kind: "text", text: unescaped(this.#source.slice(at + 1, this.#end - 1)), at };
     }
     TOKEN.lastIndex = at;
     const [text, word, number] =
-      TOKEN.exec(this.#source) ?? this.fail("unexpected character", { kind: "sign", text: first, at });
+      TOKEN.exec(this.#source) ??
+      this.fail("unexpected character", { kind: "sign", text: first, at });
     this.#end = TOKEN.lastIndex;
     const kind = word !== undefined ? "word" : number !== undefined ? "number" : "sign";
     return { kind, text, at, doc };
@@ -169,7 +172,10 @@ export function unescaped(text: string): string {
   return text.replace(ESCAPE, (_all, ...groups: (string | undefined)[]) => {
     const [octal, byte, unit, point, letter] = groups;
     if (letter !== undefined) return ESCAPES.get(letter) ?? letter;
-    const number = Number.parseInt(octal ?? byte ?? unit ?? point ?? "", octal === undefined ? 16 : 8);
+    const number = Number.parseInt(
+      octal ?? byte ?? unit ?? point ?? "",
+      octal === undefined ? 16 : 8,
+    );
     return String.fromCodePoint(number);
   });
 }

@@ -59,7 +59,9 @@ export class ProtoValues {
     if (hasCustomJsonRepresentation(type) || !isObject(json)) return json;
     if (type.typeName === PLAIN_ANY) return this.#unpacked(json, reading, depth);
     return this.#mapFields(type, json, (field, value) =>
-      field.message === undefined ? value : this.#finished(field.message, value, reading, depth + 1),
+      field.message === undefined
+        ? value
+        : this.#finished(field.message, value, reading, depth + 1),
     );
   }
 
@@ -76,18 +78,23 @@ export class ProtoValues {
   #prepared(type: DescMessage, value: unknown, depth: number): unknown {
     checkDepth(depth);
     if (value instanceof Date) {
-      if (Number.isNaN(value.getTime())) throw new Error(`cannot encode ${type.typeName}: the Date is invalid`);
+      if (Number.isNaN(value.getTime()))
+        throw new Error(`cannot encode ${type.typeName}: the Date is invalid`);
       // Any other message would take it for an object without fields.
       return value.toISOString();
     }
     if (hasCustomJsonRepresentation(type)) {
       const [field, second] = type.fields;
-      return field?.scalar === undefined || second !== undefined ? freeJson(value) : scalarJson(field.scalar, value);
+      return field?.scalar === undefined || second !== undefined
+        ? freeJson(value)
+        : scalarJson(field.scalar, value);
     }
     if (!isObject(value)) return value;
     if (type.typeName === PLAIN_ANY) return this.#packed(value, depth);
     return this.#mapFields(type, value, (field, inner) =>
-      field.message === undefined ? scalarJson(field.scalar, inner) : this.#prepared(field.message, inner, depth + 1),
+      field.message === undefined
+        ? scalarJson(field.scalar, inner)
+        : this.#prepared(field.message, inner, depth + 1),
     );
   }
 
@@ -100,8 +107,11 @@ export class ProtoValues {
       const bytes = this.write(type, isWrapped(type) ? fields["value"] : fields, depth + 1);
       return { type_url: url, value: scalarJson(ScalarType.BYTES, bytes) };
     }
-    if (names.join() === "value") return { type_url: url, value: scalarJson(ScalarType.BYTES, fields["value"]) };
-    throw new Error(`cannot encode ${ANY}: the schema has no type "${url}"; give its bytes as "value"`);
+    if (names.join() === "value")
+      return { type_url: url, value: scalarJson(ScalarType.BYTES, fields["value"]) };
+    throw new Error(
+      `cannot encode ${ANY}: the schema has no type "${url}"; give its bytes as "value"`,
+    );
   }
 
   #packedType(url: string): DescMessage | undefined {
@@ -109,7 +119,11 @@ export class ProtoValues {
   }
 
   /** A copy of a message with each value converted, also in lists and maps, and without those that are `undefined`. */
-  #mapFields(type: DescMessage, message: JsonObject, convert: (field: Field, value: unknown) => unknown): unknown {
+  #mapFields(
+    type: DescMessage,
+    message: JsonObject,
+    convert: (field: Field, value: unknown) => unknown,
+  ): unknown {
     return mapValues(message, (value, key) => {
       const field = this.#fieldOf(type, key);
       if (field === undefined || value === null) return value;
@@ -142,7 +156,10 @@ function isWrapped(type: DescMessage): boolean {
   return type.typeName === PLAIN_ANY || hasCustomJsonRepresentation(type);
 }
 
-function mapValues(object: JsonObject, convert: (value: unknown, key: string) => unknown): JsonObject {
+function mapValues(
+  object: JsonObject,
+  convert: (value: unknown, key: string) => unknown,
+): JsonObject {
   const made: Record<string, unknown> = {};
   for (const key of Object.keys(object)) {
     if (object[key] !== undefined) define(made, key, convert(object[key], key));
@@ -152,9 +169,11 @@ function mapValues(object: JsonObject, convert: (value: unknown, key: string) =>
 
 function scalarJson(type: ScalarType | undefined, value: unknown): unknown {
   if (type === undefined || type === ScalarType.STRING) return value;
-  if (type === ScalarType.BYTES) return value instanceof Uint8Array ? Buffer.from(value).toString("base64") : value;
+  if (type === ScalarType.BYTES)
+    return value instanceof Uint8Array ? Buffer.from(value).toString("base64") : value;
   if (JSON.isRawJSON(value)) return JSON.stringify(value);
-  const isText = typeof value === "bigint" || (typeof value === "number" && !Number.isFinite(value));
+  const isText =
+    typeof value === "bigint" || (typeof value === "number" && !Number.isFinite(value));
   return isText ? String(value) : value;
 }
 

@@ -18,7 +18,10 @@ interface Parsed {
 const parsedSchemas = new WeakMap<MessageSchema, Parsed>();
 
 /** Parses a Protobuf schema: the text of a .proto file, or a base64 `FileDescriptorProto` as Python's client sends it. */
-export function parseProtobuf(text: string, references: readonly ReferencedSchema[]): MessageSchema {
+export function parseProtobuf(
+  text: string,
+  references: readonly ReferencedSchema[],
+): MessageSchema {
   const files = protobufFiles(text, references);
   const own = { files, values: new ProtoValues(files.registry) };
   const texts = [text, ...references.map((reference) => reference.schema)];
@@ -51,10 +54,17 @@ export function protobufDescriptor(text: string, references: readonly Referenced
 }
 
 /** A topic may have several types of messages. One that the reader does not have is read as it was written. */
-function decode(writer: Parsed, written: DescMessage, reader: Parsed | undefined, bytes: Buffer, dates: boolean): unknown {
+function decode(
+  writer: Parsed,
+  written: DescMessage,
+  reader: Parsed | undefined,
+  bytes: Buffer,
+  dates: boolean,
+): unknown {
   const wanted = reader?.files.registry.getMessage(written.typeName);
   try {
-    if (reader === undefined || wanted === undefined) return writer.values.read(written, bytes, { dates });
+    if (reader === undefined || wanted === undefined)
+      return writer.values.read(written, bytes, { dates });
     checkForms(wanted, written, bytes);
     return reader.values.read(wanted, bytes, { dates, fallback: writer.values });
   } catch (thrown) {
@@ -64,7 +74,10 @@ function decode(writer: Parsed, written: DescMessage, reader: Parsed | undefined
 }
 
 /** As in Confluent's serializers, positions count the messages that the text declares with `message`. */
-function messageAt({ source, scope, registry }: ProtoFiles, indexes: readonly number[]): DescMessage {
+function messageAt(
+  { source, scope, registry }: ProtoFiles,
+  indexes: readonly number[],
+): DescMessage {
   let block: ProtoBlock | undefined = source;
   let at = scope;
   for (const index of indexes) {
@@ -101,6 +114,7 @@ function hasOtherWords(texts: readonly string[]): boolean {
   return texts.some(
     (text) =>
       // A descriptor in Base64 has no names to search.
-      !text.includes("{") || /\b(?:import|group)\b|bytes/i.test(text.replaceAll(NAMELESS_IMPORT, "")),
+      !text.includes("{") ||
+      /\b(?:import|group)\b|bytes/i.test(text.replaceAll(NAMELESS_IMPORT, "")),
   );
 }

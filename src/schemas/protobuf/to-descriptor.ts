@@ -95,7 +95,9 @@ class Builder {
     return {
       name,
       ...(file.package === "" ? {} : { package: file.package }),
-      ...(edition === undefined ? { syntax: file.syntax ?? "proto2" } : { syntax: "editions", edition }),
+      ...(edition === undefined
+        ? { syntax: file.syntax ?? "proto2" }
+        : { syntax: "editions", edition }),
       dependency: imports.map((one) => one.name),
       publicDependency: positions("public"),
       weakDependency: positions("weak"),
@@ -158,7 +160,9 @@ class Builder {
         : { type: FieldType.MESSAGE, typeName: `.${scope.fullName}.${entryName(name)}` }),
       jsonName: field.jsonName ?? jsonNameOf(name),
       ...(isOptional ? { proto3Optional: true } : {}),
-      ...(field.default === undefined ? {} : { defaultValue: defaultOf(field.type, field.default) }),
+      ...(field.default === undefined
+        ? {}
+        : { defaultValue: defaultOf(field.type, field.default) }),
       ...this.#options(FieldOptionsSchema, field.options, scope),
     };
   }
@@ -168,7 +172,9 @@ class Builder {
     const { mapKey } = field;
     if (mapKey === undefined) return undefined;
     if (!SCALAR_TYPES.has(mapKey) || ["float", "double", "bytes"].includes(mapKey)) {
-      throw invalidProto(`the map ${scope.fullName}.${field.name} cannot have keys of type ${mapKey}`);
+      throw invalidProto(
+        `the map ${scope.fullName}.${field.name} cannot have keys of type ${mapKey}`,
+      );
     }
     const part = (name: string, number: number, type: string): FieldInit => ({
       name,
@@ -186,13 +192,17 @@ class Builder {
       const target = this.#messageName(extendee, scope);
       if (target === undefined) return [];
       const isKnown = ({ type, mapKey }: ProtoField): boolean =>
-        mapKey === undefined && (this.#isNew || SCALAR_TYPES.has(type) || scope.findType(type) !== undefined);
-      return fields.filter(isKnown).map((field) => ({ ...this.#field(field, scope), extendee: target }));
+        mapKey === undefined &&
+        (this.#isNew || SCALAR_TYPES.has(type) || scope.findType(type) !== undefined);
+      return fields
+        .filter(isKnown)
+        .map((field) => ({ ...this.#field(field, scope), extendee: target }));
     });
   }
 
   #enum(made: ProtoEnum, scope: ProtoScope): Init<typeof EnumDescriptorProtoSchema> {
-    if (this.#isNew && made.values.length === 0) throw invalidProto(`the enum ${made.name} has no values`);
+    if (this.#isNew && made.values.length === 0)
+      throw invalidProto(`the enum ${made.name} has no values`);
     return {
       name: made.name,
       value: made.values.map(({ name, number, options }) => ({
@@ -219,7 +229,11 @@ class Builder {
         ...this.#options(MethodOptionsSchema, options, scope),
       };
     });
-    return { name: service.name, method, ...this.#options(ServiceOptionsSchema, service.options, scope) };
+    return {
+      name: service.name,
+      method,
+      ...this.#options(ServiceOptionsSchema, service.options, scope),
+    };
   }
 
   #messageName(name: string, scope: ProtoScope): string | undefined {
@@ -244,7 +258,11 @@ class Builder {
 
 const IMPORT_REMEDY = "Import the file that declares it, and name that file in the references.";
 
-function typeOf(field: ProtoField, name: string, scope: ProtoScope): Pick<FieldInit, "type" | "typeName"> {
+function typeOf(
+  field: ProtoField,
+  name: string,
+  scope: ProtoScope,
+): Pick<FieldInit, "type" | "typeName"> {
   const scalar = SCALAR_TYPES.get(name);
   if (scalar !== undefined) return { type: scalar };
   const found = scope.findType(name);
@@ -253,14 +271,18 @@ function typeOf(field: ProtoField, name: string, scope: ProtoScope): Pick<FieldI
     throw invalidProto(reason, IMPORT_REMEDY);
   }
   const message = field.group === undefined ? FieldType.MESSAGE : FieldType.GROUP;
-  return { type: found.enum === undefined ? message : FieldType.ENUM, typeName: `.${found.fullName}` };
+  return {
+    type: found.enum === undefined ? message : FieldType.ENUM,
+    typeName: `.${found.fullName}`,
+  };
 }
 
 function checkFields(message: ProtoMessage): void {
   const used = new Set<string | number>();
   for (const { name, number } of allFields(message)) {
     const where = `${message.name}.${name}`;
-    if (number < 1 || number > FIELD_NUMBER_MAX) throw invalidProto(`${where} has the invalid number ${number}`);
+    if (number < 1 || number > FIELD_NUMBER_MAX)
+      throw invalidProto(`${where} has the invalid number ${number}`);
     if (used.has(number)) throw invalidProto(`${where} has the number ${number} of another field`);
     if (used.has(name)) throw invalidProto(`${where} is declared twice`);
     used.add(number).add(name);

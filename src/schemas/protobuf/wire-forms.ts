@@ -73,16 +73,24 @@ function formsAgree(reader: DescMessage, writer: DescMessage): boolean {
 /** The library refuses deeper messages. */
 const DEPTH_MAX = 100;
 
-function checkFields(reader: DescMessage, writer: DescMessage, bytes: Uint8Array, depth: number): void {
+function checkFields(
+  reader: DescMessage,
+  writer: DescMessage,
+  bytes: Uint8Array,
+  depth: number,
+): void {
   if (depth > DEPTH_MAX) return;
   for (const [number, chunks] of partsOf(bytes)) {
     const [field, other] = [fieldOf(reader, number), fieldOf(writer, number)];
     if (field === undefined || other === undefined) continue;
     if (!canRead(field, other)) {
-      throw new Error(`field ${field.name} (number ${number}) was written as ${formOf(other)}, not as ${formOf(field)}`);
+      throw new Error(
+        `field ${field.name} (number ${number}) was written as ${formOf(other)}, not as ${formOf(field)}`,
+      );
     }
     if (field.message === undefined || other.message === undefined) continue;
-    const values = field.fieldKind === "map" ? chunks.flatMap((entry) => partsOf(entry).get(2) ?? []) : chunks;
+    const values =
+      field.fieldKind === "map" ? chunks.flatMap((entry) => partsOf(entry).get(2) ?? []) : chunks;
     for (const value of values) checkFields(field.message, other.message, value, depth + 1);
   }
 }

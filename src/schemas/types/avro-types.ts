@@ -1,7 +1,13 @@
 import { hasUsableDefault } from "../avro/avro-defaults.ts";
 import { logicalOf } from "../avro/avro-logical.ts";
-import { branchName, lastPart, type AvroNode, type AvroRecord, type AvroUnion } from "../avro/avro-node.ts";
-import { avroNode } from "../avro/avro-parser.ts";
+import {
+  branchName,
+  lastPart,
+  type AvroNode,
+  type AvroRecord,
+  type AvroUnion,
+} from "../avro/avro-node.ts";
+import { avroNames, avroNode } from "../avro/avro-parser.ts";
 import {
   aliasText,
   arrayOf,
@@ -18,10 +24,18 @@ import {
 } from "./declarations.ts";
 
 /** Declares the types of values that `avro(…)` reads and writes. */
-export function declareAvro({ schema, references, name }: NamedSchema, declarations: Declarations, options: TypeOptions): void {
+export function declareAvro(
+  { schema, references, name }: NamedSchema,
+  declarations: Declarations,
+  options: TypeOptions,
+): void {
   const { node } = avroNode(schema, references);
+  const texts = [schema, ...references.map((reference) => reference.schema)];
+  const sources = new Map(
+    texts.flatMap((text) => avroNames(text).declared.map((type) => [type, text] as const)),
+  );
   for (const side of ["read", "input"] as const) {
-    const type = new AvroTypes(declarations, side, options).of(node);
+    const type = new AvroTypes(declarations, side, sources, options).of(node);
     if (node.kind === "record" || node.kind === "enum") continue;
     declarations.nameOf(node, name, side, (own) => aliasText(own, type));
   }
@@ -30,9 +44,17 @@ export function declareAvro({ schema, references, name }: NamedSchema, declarati
 class AvroTypes {
   readonly #declarations: Declarations;
   readonly #side: Side;
+  /** The text that declares each named type. */
+  readonly #sources: ReadonlyMap<string, string>;
   readonly #dates: boolean;
 
-  constructor(declarations: Declarations, side: Side, { dates }: TypeOptions) {
+  constructor(
+    declarations: Declarations,
+    side: Side,
+    sources: ReadonlyMap<string, string>,
+    { dates }: TypeOptions,
+  ) {
+    this.#sources = sources;
     this.#declarations = declarations;
     this.#side = side;
     this.#dates = dates;
@@ -64,7 +86,12 @@ class AvroTypes {
       case "enum": {
         const symbols = unionOf(node.symbols.map((symbol) => JSON.stringify(symbol)));
         const declare = (name: string): string => aliasText(name, symbols, node.doc);
-        return this.#declarations.nameOf(`${node.name} ${symbols}`, lastPart(node.name), "read", declare);
+        return this.#declarations.nameOf(
+          `${node.name} ${symbols}`,
+          lastPart(node.name),
+          "read",
+          declare,
+        );
       }
       case "record":
         return this.#record(node);
@@ -76,15 +103,20 @@ class AvroTypes {
   #long(node: AvroNode): string {
     const logical = logicalOf(node);
     const isTimestamp = logical?.name === "timestamp";
-    if (this.#side === "input") return isTimestamp ? `${DATE} | number | bigint` : "number | bigint";
+    if (this.#side === "input")
+      return isTimestamp ? `${DATE} | number | bigint` : "number | bigint";
     if (isTimestamp && this.#dates) return DATE;
     // 2^53 milliseconds are 285,000 years.
-    const isSmall = logical !== undefined && "perMs" in logical && (logical.perMs === 1 || logical.name === "time");
+    const isSmall =
+      logical !== undefined &&
+      "perMs" in logical &&
+      (logical.perMs === 1 || logical.name === "time");
     return isSmall ? "number" : "number | bigint";
   }
 
   #record(node: AvroRecord): string {
-    return this.#declarations.nameOf(node, lastPart(node.name), this.#side, (name) => {
+    const key = `${this.#declarations.keyOf(this.#sources.get(node.name) ?? "")} ${node.name}`;
+    return this.#declarations.nameOf(key, lastPart(node.name), this.#side, (name) => {
       const fields = node.fields.map((field) => ({
         name: field.name,
         doc: field.doc,
@@ -100,7 +132,9 @@ class AvroTypes {
     return unionOf(
       branches.map((branch) => {
         const type = this.of(branch);
-        return isAmbiguous && branch.kind !== "null" ? `{ ${JSON.stringify(branchName(branch))}: ${type} }` : type;
+        return isAmbiguous && branch.kind !== "null"
+          ? `{ ${JSON.stringify(branchName(branch))}: ${type} }`
+          : type;
       }),
     );
   }

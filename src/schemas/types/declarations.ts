@@ -23,6 +23,7 @@ const GLOBAL_NAMES = ["Buffer", "Date", "Record", "Uint8Array"];
 export class Declarations {
   readonly #names = new Map<unknown, string>();
   readonly #inputNames = new Map<unknown, string>();
+  readonly #sources = new Map<string, number>();
   readonly #numbers = new Map<string, number>();
   readonly #used = new Set<string>();
   readonly #texts: string[] = [];
@@ -32,7 +33,8 @@ export class Declarations {
     const names = side === "read" ? this.#names : this.#inputNames;
     const known = names.get(type);
     if (known !== undefined) return known;
-    const base = side === "read" ? typeName(wanted) : `${this.#names.get(type) ?? typeName(wanted)}Input`;
+    const base =
+      side === "read" ? typeName(wanted) : `${this.#names.get(type) ?? typeName(wanted)}Input`;
     let name = base;
     while (this.#used.has(name)) {
       const number = (this.#numbers.get(base) ?? 1) + 1;
@@ -43,6 +45,12 @@ export class Declarations {
     names.set(type, name);
     this.#texts.push(declare(name));
     return name;
+  }
+
+  /** A short name for the text of a schema. With it in their keys, the types of a file that several use are declared once. */
+  keyOf(text: string): number {
+    if (!this.#sources.has(text)) this.#sources.set(text, this.#sources.size);
+    return this.#sources.get(text)!;
   }
 
   /** A schema may have a type with the name of a global one, such as `google.type.Date`. */
@@ -88,10 +96,18 @@ export interface TypedField {
 }
 
 /** In values that are sent, a field that may be left out may also be `undefined`. */
-export function interfaceText(name: string, side: Side, fields: readonly TypedField[], doc?: string): string {
+export function interfaceText(
+  name: string,
+  side: Side,
+  fields: readonly TypedField[],
+  doc?: string,
+): string {
   const lines = fields.map((field) => {
     const isOptional = field.isOptional === true;
-    const type = isOptional && side === "input" && field.type !== "unknown" ? `${field.type} | undefined` : field.type;
+    const type =
+      isOptional && side === "input" && field.type !== "unknown"
+        ? `${field.type} | undefined`
+        : field.type;
     return `${docText(field.doc, "  ")}  ${propertyName(field.name)}${isOptional ? "?" : ""}: ${type};\n`;
   });
   return `${docText(doc, "")}export interface ${name} {\n${lines.join("")}}\n`;

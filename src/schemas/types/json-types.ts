@@ -1,4 +1,11 @@
-import { ALL_TYPES, NUMBER, TYPE, typeNames, typeOfValue, type JsonNode } from "../json/json-node.ts";
+import {
+  ALL_TYPES,
+  NUMBER,
+  TYPE,
+  typeNames,
+  typeOfValue,
+  type JsonNode,
+} from "../json/json-node.ts";
 import { jsonDocument } from "../json/json-parser.ts";
 import {
   aliasText,
@@ -13,9 +20,13 @@ import {
 } from "./declarations.ts";
 
 /** Declares the types of values that `jsonSchema(…)` reads and writes. */
-export function declareJson({ schema, references, name }: NamedSchema, declarations: Declarations): void {
+export function declareJson(
+  { schema, references, name }: NamedSchema,
+  declarations: Declarations,
+): void {
   const { root } = jsonDocument(schema, references);
-  for (const side of ["read", "input"] as const) new JsonTypes(declarations, side).named(root, name);
+  for (const side of ["read", "input"] as const)
+    new JsonTypes(declarations, side).named(root, name);
 }
 
 class JsonTypes {
@@ -31,11 +42,16 @@ class JsonTypes {
   named(node: JsonNode, fallback: string): string {
     const name = textIn(node, "title") ?? fallback;
     const isPlainObject =
-      node.properties !== undefined && node.all.length === 0 && node.values === undefined && ownTypes(node) === TYPE.object;
+      node.properties !== undefined &&
+      node.all.length === 0 &&
+      node.values === undefined &&
+      ownTypes(node) === TYPE.object;
     if (isPlainObject) return this.#object(node, name);
     const [target, second] = node.all;
-    const isOnlyReference = target?.name !== undefined && second === undefined && ownTypes(node) === ALL_TYPES;
-    if (isOnlyReference && node.name === undefined && textIn(node, "title") === undefined) return this.#of(target, name);
+    const isOnlyReference =
+      target?.name !== undefined && second === undefined && ownTypes(node) === ALL_TYPES;
+    if (isOnlyReference && node.name === undefined && textIn(node, "title") === undefined)
+      return this.#of(target, name);
     // The key differs from that of an interface for the node's own properties.
     return this.#declarations.nameOf(`alias ${node.id}`, name, this.#side, (own) =>
       aliasText(own, this.#unnamed(node, name, `${name} fields`), textIn(node, "description")),
@@ -51,12 +67,18 @@ class JsonTypes {
 
   #unnamed(node: JsonNode, name: string, objectName: string): string {
     if (node.values !== undefined) {
-      const values = [...node.values].filter(([, value]) => (typeOfValue(value) & node.types) !== 0);
+      const values = [...node.values].filter(
+        ([, value]) => (typeOfValue(value) & node.types) !== 0,
+      );
       return unionOf(values.map(([text]) => text));
     }
-    const options = node.choice?.options.map((option, index) => this.#of(option, `${name} ${index + 1}`));
+    const options = node.choice?.options.map((option, index) =>
+      this.#of(option, `${name} ${index + 1}`),
+    );
     if (options !== undefined) return options.includes("unknown") ? "unknown" : unionOf(options);
-    const inner = node.all.map((one, index) => this.#of(one, one.choice ? name : `${name} ${index + 1}`));
+    const inner = node.all.map((one, index) =>
+      this.#of(one, one.choice ? name : `${name} ${index + 1}`),
+    );
     const known = inner.filter((type) => type !== "unknown");
     const hasOwn = (node.properties ?? node.items ?? node.prefixItems) !== undefined;
     const own = known.length > 0 && !hasOwn ? "unknown" : this.#own(node, name, objectName);
@@ -71,7 +93,8 @@ class JsonTypes {
     const texts = typeNames((types & NUMBER) === 0 ? types : types | NUMBER).map((type) => {
       if (type === "array") return this.#array(node, name);
       if (type === "object") return this.#object(node, objectName);
-      const takesDate = type === "string" && this.#side === "input" && node.source["format"] === "date-time";
+      const takesDate =
+        type === "string" && this.#side === "input" && node.source["format"] === "date-time";
       return takesDate ? `${DATE} | string` : type;
     });
     return unionOf(texts);
@@ -95,9 +118,15 @@ class JsonTypes {
   #object(node: JsonNode, name: string): string {
     const { properties, patternProperties, additionalProperties, required } = node;
     if (properties === undefined) {
-      const schemas = [...(patternProperties?.values() ?? []), ...(additionalProperties ? [additionalProperties] : [])];
+      const schemas = [
+        ...(patternProperties?.values() ?? []),
+        ...(additionalProperties ? [additionalProperties] : []),
+      ];
       const types = schemas.map((schema) => this.#of(schema, `${name} value`));
-      const values = additionalProperties === undefined ? "unknown" : unionOf(types.filter((type) => type !== "never"));
+      const values =
+        additionalProperties === undefined
+          ? "unknown"
+          : unionOf(types.filter((type) => type !== "never"));
       // A type that contains itself cannot do so through `Record`.
       return node.name === undefined && /^(?:string|number|boolean|unknown|never)$/.test(values)
         ? recordOf(values)
@@ -118,7 +147,11 @@ class JsonTypes {
 /** A schema without `type` means an object if it has properties, and an array if it has items. */
 function ownTypes({ types, properties, items, prefixItems }: JsonNode): number {
   if (types !== ALL_TYPES) return types;
-  return properties !== undefined ? TYPE.object : (items ?? prefixItems) !== undefined ? TYPE.array : types;
+  return properties !== undefined
+    ? TYPE.object
+    : (items ?? prefixItems) !== undefined
+      ? TYPE.array
+      : types;
 }
 
 function textIn({ source }: JsonNode, keyword: string): string | undefined {

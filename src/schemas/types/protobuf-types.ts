@@ -18,10 +18,17 @@ import {
 } from "./declarations.ts";
 
 /** Declares the types of values that `protobuf(…)` reads and writes: the JSON form, with the names of the .proto file. */
-export function declareProtobuf({ schema, references }: NamedSchema, declarations: Declarations, options: TypeOptions): void {
+export function declareProtobuf(
+  { schema, references }: NamedSchema,
+  declarations: Declarations,
+  options: TypeOptions,
+): void {
   const { file, scope } = protobufFiles(schema, references);
+  const sources = new Map(
+    [{ name: file.proto.name, schema }, ...references].map((one) => [one.name, one.schema]),
+  );
   for (const side of ["read", "input"] as const) {
-    const types = new ProtobufTypes(declarations, side, scope, options);
+    const types = new ProtobufTypes(declarations, side, { scope, sources }, options);
     for (const message of file.messages) types.message(message);
     for (const one of file.enums) types.enum(one);
   }
@@ -46,17 +53,23 @@ const BIG_NUMBERS: ReadonlySet<ScalarType> = new Set([
   ScalarType.SFIXED64,
 ]);
 
+interface Files {
+  /** Has the comments. */
+  readonly scope: ProtoScope;
+  /** The text of each file that is not built in. */
+  readonly sources: ReadonlyMap<string, string>;
+}
+
 class ProtobufTypes {
   readonly #declarations: Declarations;
   readonly #side: Side;
-  /** Has the comments. */
-  readonly #scope: ProtoScope;
+  readonly #files: Files;
   readonly #dates: boolean;
 
-  constructor(declarations: Declarations, side: Side, scope: ProtoScope, { dates }: TypeOptions) {
+  constructor(declarations: Declarations, side: Side, files: Files, { dates }: TypeOptions) {
     this.#declarations = declarations;
     this.#side = side;
-    this.#scope = scope;
+    this.#files = files;
     this.#dates = dates;
   }
 
@@ -65,17 +78,22 @@ class ProtobufTypes {
     if (message.typeName === "google.protobuf.Timestamp") {
       return isInput ? `${DATE} | string` : this.#dates ? DATE : "string";
     }
-    const standard = isWrapperDesc(message) ? this.#scalar(message.fields[0].scalar) : STANDARD_TYPES.get(message.typeName);
+    const standard = isWrapperDesc(message)
+      ? this.#scalar(message.fields[0].scalar)
+      : STANDARD_TYPES.get(message.typeName);
     if (standard !== undefined) return standard;
-    return this.#declarations.nameOf(message, message.name, this.#side, (name) => {
-      const source = this.#scope.findType(`.${message.typeName}`)?.message;
+    const text = this.#files.sources.get(message.file.proto.name) ?? "";
+    const key = `${this.#declarations.keyOf(text)} ${message.typeName}`;
+    return this.#declarations.nameOf(key, message.name, this.#side, (name) => {
+      const source = this.#files.scope.findType(`.${message.typeName}`)?.message;
       const docs = new Map(source && allFields(source).map((field) => [field.number, field.doc]));
       const fields = message.fields.map((field) => ({
         name: field.name,
         doc: docs.get(field.number),
         type: this.#field(field),
         // A field without presence is read as its default if it was not set.
-        isOptional: field.presence === Presence.EXPLICIT || (isInput && field.presence === Presence.IMPLICIT),
+        isOptional:
+          field.presence === Presence.EXPLICIT || (isInput && field.presence === Presence.IMPLICIT),
       }));
       for (const nested of message.nestedMessages) this.message(nested);
       return interfaceText(name, this.#side, fields, source?.doc);
@@ -85,8 +103,10 @@ class ProtobufTypes {
   enum(type: DescEnum): string {
     if (type.typeName === "google.protobuf.NullValue") return "null";
     const names = unionOf(type.values.map((value) => JSON.stringify(value.name)));
-    const { doc } = this.#scope.findType(`.${type.typeName}`)?.enum ?? {};
-    return this.#declarations.nameOf(`${type.typeName} ${names}`, type.name, "read", (name) => aliasText(name, names, doc));
+    const { doc } = this.#files.scope.findType(`.${type.typeName}`)?.enum ?? {};
+    return this.#declarations.nameOf(`${type.typeName} ${names}`, type.name, "read", (name) =>
+      aliasText(name, names, doc),
+    );
   }
 
   #field(field: DescField): string {

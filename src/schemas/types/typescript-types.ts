@@ -2,10 +2,15 @@ import { withinLimits } from "../schema-format.ts";
 import { Declarations, type NamedSchema, type TypeOptions } from "./declarations.ts";
 
 /** The TypeScript types of the schemas' values: `Order` for reading and `OrderInput` for sending. */
-export async function typescriptTypes(schemas: readonly NamedSchema[], options: TypeOptions): Promise<string> {
+export async function typescriptTypes(
+  schemas: readonly NamedSchema[],
+  options: TypeOptions,
+): Promise<string> {
   const declarations = new Declarations();
   for (const schema of schemas) {
-    await withinLimits(schema.schema, async () => (await declarerOf(schema))(schema, declarations, options));
+    await withinLimits(schema.schema, async () =>
+      (await declarerOf(schema))(schema, declarations, options),
+    );
   }
   return declarations.text;
 }

@@ -1,28 +1,19 @@
-import {
-  COMPATIBILITY_LEVELS,
-  orMissing,
-  type RegistryClient,
-} from "../../../schemas/registry-client.ts";
-import { type SchemaReference, type SchemaText } from "../../../schemas/schema-format.ts";
+import { COMPATIBILITY_LEVELS } from "../../../schemas/registry-client.ts";
 import { neededRegistry } from "../../connection/registry.ts";
 import { printItems } from "../../output/listing.ts";
 import { wholeName } from "../../parsing/name-patterns.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type {
-  schemaCheck,
   schemaCompatibility,
   schemaDelete,
   schemaList,
-  schemaRegister,
   schemaShow,
-  schemaTypes,
 } from "../../specs/schema.ts";
-import { schemaInFile } from "../../records/schema-encoder.ts";
-import type { LevelRow, SchemaProblemRow, SchemaRow, SubjectRow } from "../../shapes/schema.ts";
+import type { LevelRow, SchemaRow, SubjectRow } from "../../shapes/schema.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
-import { carryOut, difference, type Change } from "../change-plan.ts";
+import { carryOut, difference } from "../change-plan.ts";
 import { parseExactJson } from "../../../core/exact-json.ts";
 
 /** Requests at the same time. */
@@ -69,7 +60,7 @@ export async function runShow(
   options: Options<typeof schemaShow>,
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
-  const { schemaType: type, ...found } = await client.version(subject, versionOf(options));
+  const { schemaType: type, ...found } = await client.version(subject, options.version ?? "latest");
   const row: SchemaRow = { ...found, type, references: [...found.references] };
   const listing = {
     items: [row],
@@ -100,87 +91,6 @@ export async function runShow(
 /** JSON with line breaks; the text of a .proto file has them already. */
 function readable({ type, schema }: SchemaRow): string {
   return type === "PROTOBUF" ? schema.trimEnd() : JSON.stringify(parseExactJson(schema), null, 2);
-}
-
-function versionOf(options: Options<typeof schemaShow | typeof schemaTypes>): number | "latest" {
-  return options.version ?? "latest";
-}
-
-/** `moldau schema register`. */
-export async function runRegister(
-  terminal: Terminal,
-  [subject = "", file = ""]: readonly string[],
-  options: Options<typeof schemaRegister>,
-): Promise<ExitCode> {
-  const client = await neededRegistry(terminal, options);
-  const schema = schemaOf(file, options);
-  const before = await latestOf(client, subject);
-  const known = before === undefined ? undefined : await versionWith(client, subject, schema);
-  const next = known ?? "new";
-  const change: Change = {
-    kind: "schema",
-    name: subject,
-    action: before === undefined ? "create" : "alter",
-    differences: [difference("version", before, next)],
-    ...(known === undefined ? {} : { settled: { result: "unchanged" } }),
-  };
-  return carryOut(terminal, options, {
-    changes: [change],
-    apply: async () => {
-      const id = await client.register(subject, schema);
-      const version = await versionWith(client, subject, schema);
-      return [
-        { differences: [difference("version", before, version), difference("id", null, id)] },
-      ];
-    },
-  });
-}
-
-async function latestOf(client: RegistryClient, subject: string): Promise<number | undefined> {
-  return orMissing(async () => (await client.version(subject, "latest")).version);
-}
-
-async function versionWith(
-  client: RegistryClient,
-  subject: string,
-  schema: SchemaText,
-): Promise<number | undefined> {
-  return orMissing(async () => (await client.lookup(subject, schema)).version);
-}
-
-function schemaOf(
-  file: string,
-  options: Options<typeof schemaCheck | typeof schemaRegister>,
-): SchemaText {
-  const type = options.type;
-  const references = options.reference.map((text): SchemaReference => {
-    const [, name, subject, version] = /^([^=]+)=(.+):(\d+)$/.exec(text) ?? [];
-    if (name === undefined || subject === undefined) {
-      throw usageProblem(`--reference takes name=subject:version, not "${text}"`);
-    }
-    return { name, subject, version: Number(version) };
-  });
-  return { ...schemaInFile(file, type), references };
-}
-
-/** `moldau schema check`. */
-export async function runCheck(
-  terminal: Terminal,
-  [subject = "", file = ""]: readonly string[],
-  options: Options<typeof schemaCheck>,
-): Promise<ExitCode> {
-  const client = await neededRegistry(terminal, options);
-  const problems = await client.incompatibilities(subject, schemaOf(file, options));
-  await printItems<SchemaProblemRow>(terminal, options, {
-    items: problems.map((problem) => ({ subject, problem })),
-    id: ({ problem }) => problem,
-    empty: `The schema is compatible with ${subject}.`,
-    columns: [
-      { title: "subject", of: () => subject },
-      { title: "problem", of: ({ problem }) => problem },
-    ],
-  });
-  return problems.length === 0 ? ExitCode.ok : ExitCode.failed;
 }
 
 /** `moldau schema delete`. */
@@ -244,27 +154,5 @@ export async function runCompatibility(
       { title: "compatibility", of: ({ compatibility }) => compatibility },
     ],
   });
-  return ExitCode.ok;
-}
-
-/** `moldau schema types`. */
-export async function runTypes(
-  terminal: Terminal,
-  [subject = ""]: readonly string[],
-  options: Options<typeof schemaTypes>,
-): Promise<ExitCode> {
-  const client = await neededRegistry(terminal, options);
-  const [{ SchemaSerde }, { typescriptTypes }] = await Promise.all([
-    import("../../../schemas/schema-serde.ts"),
-    import("../../../schemas/types/typescript-types.ts"),
-  ]);
-  const found = await client.version(subject, versionOf(options));
-  const references = await new SchemaSerde(client).references(found.references);
-  const name = subject.replace(/-(?:value|key)$/, "");
-  const types = await typescriptTypes(found.schemaType, found.schema, references, name);
-  await write(
-    terminal.stdout,
-    `// ${subject}, version ${found.version}: moldau schema types\n\n${types}`,
-  );
   return ExitCode.ok;
 }

@@ -21,7 +21,8 @@ export function* arrayProblems(goal: Goal): Proof {
   if (reader.uniqueItems && longest > 1 && !writer.members.some(({ uniqueItems }) => uniqueItems)) {
     found.push(problem("UNIQUE_ITEMS_ADDED", "/uniqueItems", "items must be unique now"));
   }
-  if (reader.contains !== undefined) addAll(found, "", yield* containsProblems(goal, reader.contains));
+  if (reader.contains !== undefined)
+    addAll(found, "", yield* containsProblems(goal, reader.contains));
   return found;
 }
 
@@ -39,7 +40,10 @@ function* containsProblems(goal: Goal, contains: JsonNode): Proof {
     }
     if (maxContains !== undefined && (limits.maxContains ?? Infinity) > maxContains) {
       found.push(limitProblem("maxContains", limits.maxContains, maxContains));
-    } else if (maxContains !== undefined && !(yield* fits(goal, before, terms.of(contains), true))) {
+    } else if (
+      maxContains !== undefined &&
+      !(yield* fits(goal, before, terms.of(contains), true))
+    ) {
       found.push(problem("CONTAINS_EXTENDED", "/contains", "more items count for maxContains now"));
     }
     if (found.length === 0) break;

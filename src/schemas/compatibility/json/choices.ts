@@ -7,7 +7,9 @@ import { literalsOf } from "./literals.ts";
 import { addAll, fit, fits, problem, type Goal, type Problems, type Proof } from "./proof.ts";
 
 /** A schema for each type, by which a term of several types is split. */
-const ONE_TYPE = [TYPE.null, TYPE.boolean, NUMBER, TYPE.string, TYPE.object, TYPE.array].map((types) => newNode({ types }));
+const ONE_TYPE = [TYPE.null, TYPE.boolean, NUMBER, TYPE.string, TYPE.object, TYPE.array].map(
+  (types) => newNode({ types }),
+);
 
 /**
  * Proves a goal for each option of one of the writer's choices; `undefined` if it has none. The other choices are left out,
@@ -35,7 +37,9 @@ const anyOfs = new WeakMap<Choice, JsonNode>();
 /** The reasons why values of the writer do not fit the reader's `anyOf` or `oneOf`. */
 export function* choiceProblems(goal: Goal, choice: Choice): Proof {
   if (choice.keyword === "anyOf") return yield* coverProblems(goal, choice);
-  const anyOf = anyOfs.get(choice) ?? newNode({ choice: { ...choice, keyword: "anyOf" }, source: { oneOf: [] } });
+  const anyOf =
+    anyOfs.get(choice) ??
+    newNode({ choice: { ...choice, keyword: "anyOf" }, source: { oneOf: [] } });
   anyOfs.set(choice, anyOf);
   const found = yield { ...goal, reader: anyOf };
   return found.length > 0 ? found : yield* overlapProblems(goal, choice);
@@ -48,7 +52,9 @@ function* coverProblems(goal: Goal, choice: Choice): Proof {
   if (split?.length === 0) return split;
   const keyword = "oneOf" in reader.source ? "oneOf" : "anyOf";
   const type = (origin ?? split) ? "COMBINED_TYPE_SUBSCHEMAS_CHANGED" : "COMBINED_TYPE_CHANGED";
-  const found: Incompatibility[] = [problem(type, "", `values that were allowed fit no schema of ${keyword}`)];
+  const found: Incompatibility[] = [
+    problem(type, "", `values that were allowed fit no schema of ${keyword}`),
+  ];
   for (const index of candidates(terms, choice, writer, origin)) {
     const option = choice.options[index]!;
     if (areDisjoint(terms, terms.of(option), writer) && !isLikely(option, origin?.option)) continue;
@@ -58,7 +64,10 @@ function* coverProblems(goal: Goal, choice: Choice): Proof {
     if (found.length === 1) addAll(found, `/${keyword}/${index}`, problems);
   }
   const types = ONE_TYPE.filter((one) => writer.has(one.types));
-  const parts = types.length > 1 ? types.map((one) => terms.ofAll([one], writer.members)) : literalsOf(terms, writer);
+  const parts =
+    types.length > 1
+      ? types.map((one) => terms.ofAll([one], writer.members))
+      : literalsOf(terms, writer);
   if (parts === undefined) return split ?? found;
   for (const part of parts) if ((yield { ...goal, writer: part }).length > 0) return split ?? found;
   return [];
@@ -77,7 +86,9 @@ function labelOf(node: JsonNode): string {
     const { $ref, title, type, properties } = node.source;
     const constants = [...(node.properties?.values() ?? [])].flatMap(onlyValue);
     const names = isObject(properties) ? Object.keys(properties) : type;
-    label = onlyValue(node)[0] ?? orderedText($ref ?? title ?? (constants.length > 0 ? constants : names) ?? null);
+    label =
+      onlyValue(node)[0] ??
+      orderedText($ref ?? title ?? (constants.length > 0 ? constants : names) ?? null);
     labels.set(node, label);
   }
   return label;
@@ -99,7 +110,12 @@ function positionsOf({ options }: Choice, label: string | undefined): readonly n
 }
 
 /** The positions of all options, the likely ones first, so that long lists need not be compared each with each. */
-function* candidates(terms: Terms, choice: Choice, writer: Term, origin: Goal["origin"]): Generator<number> {
+function* candidates(
+  terms: Terms,
+  choice: Choice,
+  writer: Term,
+  origin: Goal["origin"],
+): Generator<number> {
   const labelled = positionsOf(choice, onlyValue(writer)[0] ?? (origin && labelOf(origin.option)));
   const near = origin === undefined ? [] : [origin.index, origin.index + 1, origin.index - 1];
   const groups = [labelled.length > 1 ? near : [], labelled, near, choice.options.keys()];
@@ -120,13 +136,18 @@ function* overlapProblems(goal: Goal, choice: Choice): Proof {
   const options = choice.options.map((option) => terms.of(option));
   const live = [...options.keys()].filter((index) => !areDisjoint(terms, options[index]!, writer));
   // As in Confluent's registry, the types of events in one topic need not exclude each other.
-  const isTolerated = (index: number): boolean => !isExact && describesObjects(options[index]!, writer);
+  const isTolerated = (index: number): boolean =>
+    !isExact && describesObjects(options[index]!, writer);
   if (live.every(isTolerated)) return [];
   const old = yield* unchangedOptions(goal, choice);
   const listed = new Map<string, number>();
   const unlisted = live.filter((index) => options[index]!.values === undefined);
   const overlap = (one: number, other: number): Problems => [
-    problem("ONE_OF_OVERLAPS", "/oneOf", `values that were allowed could fit both schema ${one} and schema ${other} of oneOf`),
+    problem(
+      "ONE_OF_OVERLAPS",
+      "/oneOf",
+      `values that were allowed could fit both schema ${one} and schema ${other} of oneOf`,
+    ),
   ];
   for (const index of live) {
     const { values } = options[index]!;
@@ -166,7 +187,8 @@ function* unchangedOptions(goal: Goal, { options }: Choice): Proof<ReadonlySet<n
     for (const [index, option] of options.entries()) {
       for (const other of new Set([index, ...positionsOf(before, labelOf(option)).slice(0, 3)])) {
         const counterpart = taken.has(other) ? undefined : before.options[other];
-        if (counterpart === undefined || !(yield* fits(goal, counterpart, terms.of(option), true))) continue;
+        if (counterpart === undefined || !(yield* fits(goal, counterpart, terms.of(option), true)))
+          continue;
         old.add(index);
         taken.add(other);
         break;

@@ -23,15 +23,27 @@ export function* conditionProblems(goal: Goal, { test, ifTrue, ifFalse }: Condit
   const { terms, writer } = goal;
   const same = conditionsOf(terms, writer).get(fingerprint(terms, [test])) ?? [];
   const found: Incompatibility[] = [];
-  const branch = function* (schema: JsonNode, before: readonly JsonNode[], path: string): Proof<void> {
+  const branch = function* (
+    schema: JsonNode,
+    before: readonly JsonNode[],
+    path: string,
+  ): Proof<void> {
     if (yield* fits(goal, schema, terms.ofAll(before))) return;
     addAll(found, path, yield* fit(goal, schema, terms.ofAll(before, writer.members)));
   };
-  yield* branch(ifTrue, [...same.map((one) => one.test), ...same.map((one) => one.ifTrue)], "/then");
+  yield* branch(
+    ifTrue,
+    [...same.map((one) => one.test), ...same.map((one) => one.ifTrue)],
+    "/then",
+  );
   if (found.length > 0 && areDisjoint(terms, terms.of(test), writer)) found.length = 0;
   const hasElse = terms.of(ifFalse).members.length > 0;
   if (hasElse && !(yield* fits(goal, test, writer, true))) {
-    yield* branch(ifFalse, same.map((one) => one.ifFalse), "/else");
+    yield* branch(
+      ifFalse,
+      same.map((one) => one.ifFalse),
+      "/else",
+    );
   }
   return found;
 }
@@ -60,9 +72,15 @@ export function* unevaluatedProblems(goal: Goal): Proof {
   };
   const own = conditionalParts(terms, reader);
   const alike = writer.members.filter(
-    (member) => (member.unevaluatedProperties ?? member.unevaluatedItems) && conditionalParts(terms, member) === own,
+    (member) =>
+      (member.unevaluatedProperties ?? member.unevaluatedItems) &&
+      conditionalParts(terms, member) === own,
   );
-  const inner = { ...goal, reader: always(reader), writer: terms.ofAll(alike.map(always), writer.members) };
+  const inner = {
+    ...goal,
+    reader: always(reader),
+    writer: terms.ofAll(alike.map(always), writer.members),
+  };
   const found: Incompatibility[] = [];
   if (writer.has(TYPE.object)) addAll(found, "", yield* objectProblems(inner));
   if (writer.has(TYPE.array)) addAll(found, "", yield* arrayProblems(inner));
@@ -81,7 +99,9 @@ function conditionalParts(terms: Terms, node: JsonNode): string {
       ...dependentSchemas.values(),
     ];
   });
-  const triggers = terms.of(node).members.flatMap(({ dependentSchemas }) => [...(dependentSchemas?.keys() ?? [])]);
+  const triggers = terms
+    .of(node)
+    .members.flatMap(({ dependentSchemas }) => [...(dependentSchemas?.keys() ?? [])]);
   return orderedText(triggers) + fingerprint(terms, parts);
 }
 

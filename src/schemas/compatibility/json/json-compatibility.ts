@@ -43,7 +43,10 @@ function linearMatcher(count: (steps: number) => void): Matcher {
     if (!compiled.has(pattern)) {
       count(pattern.length);
       try {
-        compiled.set(pattern, pattern.length > PATTERN_LENGTH_MAX ? undefined : RE2JS.compile(pattern));
+        compiled.set(
+          pattern,
+          pattern.length > PATTERN_LENGTH_MAX ? undefined : RE2JS.compile(pattern),
+        );
       } catch {
         compiled.set(pattern, undefined);
       }
@@ -77,7 +80,8 @@ function* keywordProblems(goal: Goal): Proof {
   if (writer.has(TYPE.object)) addAll(found, "", yield* objectProblems(goal));
   if (writer.has(TYPE.array)) addAll(found, "", yield* arrayProblems(goal));
   if (reader.not !== undefined) addAll(found, "", yield* notProblems(goal, reader.not));
-  if (reader.condition !== undefined) addAll(found, "", yield* conditionProblems(goal, reader.condition));
+  if (reader.condition !== undefined)
+    addAll(found, "", yield* conditionProblems(goal, reader.condition));
   if ((reader.unevaluatedProperties ?? reader.unevaluatedItems) !== undefined) {
     addAll(found, "", yield* unevaluatedProblems(goal));
   }

@@ -19,15 +19,21 @@ export function limitProblems(goal: Goal): Problems {
   const found: Incompatibility[] = [];
   for (const keyword of reader.limits === undefined ? [] : MEASURES.flat()) {
     const now = reader.limits?.[keyword];
-    if (now === undefined || !writer.has(LIMITS[keyword]) || isWithin(writer, keyword, now)) continue;
+    if (now === undefined || !writer.has(LIMITS[keyword]) || isWithin(writer, keyword, now))
+      continue;
     found.push(limitProblem(keyword, limitOf(writer, keyword), now));
   }
   return [...found, ...factorProblems(goal), ...patternProblems(goal)];
 }
 
-export function limitProblem(keyword: LimitKeyword, before: number | undefined, now: number): Incompatibility {
+export function limitProblem(
+  keyword: LimitKeyword,
+  before: number | undefined,
+  now: number,
+): Incompatibility {
   const name = keyword.replace(/[A-Z]/g, "_$&").toUpperCase();
-  if (before === undefined) return problem(`${name}_ADDED`, `/${keyword}`, `${keyword} is ${now} now`);
+  if (before === undefined)
+    return problem(`${name}_ADDED`, `/${keyword}`, `${keyword} is ${now} now`);
   const type = `${name}_${now < before ? "DECREASED" : "INCREASED"}`;
   return problem(type, `/${keyword}`, `${keyword} was ${before} and is ${now}`);
 }
@@ -38,22 +44,27 @@ function isUpper(keyword: Bound): boolean {
 
 /** The narrowest limit among the members of a term. */
 export function limitOf({ members }: Term, keyword: Bound): number | undefined {
-  const limits = members.flatMap((member) => member.limits?.[keyword] ?? []).sort((one, other) => one - other);
+  const limits = members
+    .flatMap((member) => member.limits?.[keyword] ?? [])
+    .sort((one, other) => one - other);
   return limits.at(isUpper(keyword) ? 0 : -1);
 }
 
 /** Whether all values of a term keep a limit. */
 function isWithin(term: Term, keyword: Bound, limit: number): boolean {
   const sign = isUpper(keyword) ? 1 : -1;
-  const keeps = (own: number | undefined): boolean => own !== undefined && sign * own <= sign * limit;
+  const keeps = (own: number | undefined): boolean =>
+    own !== undefined && sign * own <= sign * limit;
   if (LIMITS[keyword] !== NUMBER) {
     const least = keyword === "minProperties" ? term.required.size : 0;
     return keeps(limitOf(term, keyword)) || (sign < 0 && keeps(least));
   }
   const inclusive = limitOf(term, sign > 0 ? "maximum" : "minimum");
   const exclusive = limitOf(term, sign > 0 ? "exclusiveMaximum" : "exclusiveMinimum");
-  if (keyword.startsWith("exclusive")) return keeps(exclusive) || (keeps(inclusive) && inclusive !== limit);
-  const isWhole = !term.has(TYPE.fraction) && exclusive !== undefined && Number.isSafeInteger(exclusive);
+  if (keyword.startsWith("exclusive"))
+    return keeps(exclusive) || (keeps(inclusive) && inclusive !== limit);
+  const isWhole =
+    !term.has(TYPE.fraction) && exclusive !== undefined && Number.isSafeInteger(exclusive);
   return keeps(inclusive) || keeps(isWhole ? exclusive - sign : exclusive);
 }
 

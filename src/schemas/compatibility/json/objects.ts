@@ -1,4 +1,11 @@
-import { ANYTHING, defaultOf, newNode, TYPE, valuesByText, type JsonNode } from "../../json/json-node.ts";
+import {
+  ANYTHING,
+  defaultOf,
+  newNode,
+  TYPE,
+  valuesByText,
+  type JsonNode,
+} from "../../json/json-node.ts";
 import { listText, type Incompatibility } from "../incompatibility.ts";
 import { addAll, fit, fits, problem, type Goal, type Problems, type Proof } from "./proof.ts";
 
@@ -8,10 +15,12 @@ const TEXT = newNode({ types: TYPE.string });
 export function* objectProblems(goal: Goal): Proof {
   const { reader, writer } = goal;
   const found: Incompatibility[] = [];
-  for (const name of reader.properties?.keys() ?? []) addAll(found, "", yield* propertyProblems(goal, name));
+  for (const name of reader.properties?.keys() ?? [])
+    addAll(found, "", yield* propertyProblems(goal, name));
   if ((reader.additionalProperties ?? reader.patternProperties) !== undefined) {
     for (const name of writer.declared.keys()) {
-      if (reader.properties?.has(name) !== true) addAll(found, "", yield* propertyProblems(goal, name));
+      if (reader.properties?.has(name) !== true)
+        addAll(found, "", yield* propertyProblems(goal, name));
     }
   }
   addAll(found, "", requiredProblems(goal));
@@ -39,7 +48,13 @@ function* propertyProblems(goal: Goal, name: string): Proof {
   if (found.length === 0) return found;
   if (reader.properties?.has(name) !== true) {
     if (schemas.some(({ types }) => types === 0)) {
-      return [problem("PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL", path, `"${name}" is not allowed any more`)];
+      return [
+        problem(
+          "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL",
+          path,
+          `"${name}" is not allowed any more`,
+        ),
+      ];
     }
     const message = `"${name}" was removed and does not fit the schema for other properties`;
     return [problem("PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", path, message)];
@@ -63,10 +78,14 @@ function schemasFor({ terms, reader, writer }: Goal, name: string): readonly Jso
     const matches = terms.matches(pattern, name);
     isOther &&= matches !== true;
     // The schemas of a pattern that both have are compared with each other.
-    const isShared = writer.closing.some(({ patternProperties }) => patternProperties?.has(pattern));
+    const isShared = writer.closing.some(({ patternProperties }) =>
+      patternProperties?.has(pattern),
+    );
     if (matches ?? !isShared) schemas.push(schema);
   }
-  return isOther && reader.additionalProperties !== undefined ? [reader.additionalProperties, ...schemas] : schemas;
+  return isOther && reader.additionalProperties !== undefined
+    ? [reader.additionalProperties, ...schemas]
+    : schemas;
 }
 
 /**
@@ -79,12 +98,16 @@ function* undeclaredProblems(goal: Goal, schema: JsonNode, pattern: string | und
   const which = pattern === undefined ? "other properties" : `properties that match ${pattern}`;
   let found: Incompatibility[] = [];
   for (const member of [ANYTHING, ...writer.closing]) {
-    const { patternProperties = new Map<string, JsonNode>(), additionalProperties = ANYTHING } = member;
+    const { patternProperties = new Map<string, JsonNode>(), additionalProperties = ANYTHING } =
+      member;
     const same = pattern === undefined ? undefined : patternProperties.get(pattern);
     terms.count(same === undefined ? 1 + patternProperties.size : 1);
-    const others = same !== undefined ? [] : [...patternProperties].filter(
-      ([other]) => pattern !== undefined || reader.patternProperties?.has(other) !== true,
-    );
+    const others =
+      same !== undefined
+        ? []
+        : [...patternProperties].filter(
+            ([other]) => pattern !== undefined || reader.patternProperties?.has(other) !== true,
+          );
     const schemas = [same ?? additionalProperties, ...others.map(([, one]) => one)];
     found = [];
     for (const before of schemas) addAll(found, path, yield* fit(goal, schema, terms.of(before)));
@@ -104,18 +127,34 @@ function requiredProblems({ terms, reader, writer, isExact }: Goal): Problems {
     !isExact && defaultOf(reader.properties?.get(name) ?? ANYTHING) !== undefined;
   return [...(reader.required ?? [])]
     .filter((name) => !writer.required.has(name) && !hasDefault(name))
-    .map((name) => problem("REQUIRED_ATTRIBUTE_ADDED", `/required/${name}`, `"${name}" is required now, without a default`));
+    .map((name) =>
+      problem(
+        "REQUIRED_ATTRIBUTE_ADDED",
+        `/required/${name}`,
+        `"${name}" is required now, without a default`,
+      ),
+    );
 }
 
 function* dependencyProblems(goal: Goal): Proof {
   const { terms, reader, writer } = goal;
   const found: Incompatibility[] = [];
   for (const [name, needed] of reader.dependentRequired ?? []) {
-    const before = new Set(writer.members.flatMap((member) => member.dependentRequired?.get(name) ?? []));
+    const before = new Set(
+      writer.members.flatMap((member) => member.dependentRequired?.get(name) ?? []),
+    );
     terms.count(writer.members.length + before.size + needed.length);
-    const added = needed.filter((one) => one !== name && !before.has(one) && !writer.required.has(one));
+    const added = needed.filter(
+      (one) => one !== name && !before.has(one) && !writer.required.has(one),
+    );
     if (added.length === 0 || writer.property(name).types === 0) continue;
-    found.push(problem("DEPENDENCY_ARRAY_ADDED", `/dependencies/${name}`, `"${name}" needs ${listText(added)} now`));
+    found.push(
+      problem(
+        "DEPENDENCY_ARRAY_ADDED",
+        `/dependencies/${name}`,
+        `"${name}" needs ${listText(added)} now`,
+      ),
+    );
   }
   for (const [name, schema] of reader.dependentSchemas ?? []) {
     if (writer.property(name).types === 0) continue;
@@ -124,7 +163,13 @@ function* dependencyProblems(goal: Goal): Proof {
     const path = `/dependencies/${name}`;
     if (before.length > 0) addAll(found, path, problems);
     else if (problems.length > 0) {
-      found.push(problem("DEPENDENCY_SCHEMA_ADDED", path, `with "${name}" values must fit another schema now`));
+      found.push(
+        problem(
+          "DEPENDENCY_SCHEMA_ADDED",
+          path,
+          `with "${name}" values must fit another schema now`,
+        ),
+      );
     }
   }
   return found;
@@ -135,10 +180,14 @@ const OBJECT = newNode({ types: TYPE.object });
 function* nameProblems(goal: Goal, schema: JsonNode): Proof {
   const { terms, writer } = goal;
   const isClosed = writer.closing.some(
-    ({ additionalProperties, patternProperties }) => additionalProperties?.types === 0 && !patternProperties?.size,
+    ({ additionalProperties, patternProperties }) =>
+      additionalProperties?.types === 0 && !patternProperties?.size,
   );
   if (isClosed) {
-    const names = newNode({ types: TYPE.string, values: valuesByText([...writer.declared.keys()]) });
+    const names = newNode({
+      types: TYPE.string,
+      values: valuesByText([...writer.declared.keys()]),
+    });
     if (yield* fits(goal, schema, terms.of(names))) return [];
   }
   const before = writer.members.flatMap(({ propertyNames }) => propertyNames ?? []);

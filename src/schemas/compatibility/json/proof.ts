@@ -33,7 +33,12 @@ export function* fit(outer: Goal, reader: JsonNode, writer: Term, isExact = oute
   return found;
 }
 
-export function* fits(outer: Goal, reader: JsonNode, writer: Term, isExact = outer.isExact): Proof<boolean> {
+export function* fits(
+  outer: Goal,
+  reader: JsonNode,
+  writer: Term,
+  isExact = outer.isExact,
+): Proof<boolean> {
   return (yield* fit(outer, reader, writer, isExact)).length === 0;
 }
 
@@ -75,7 +80,8 @@ export function decide(first: Proof, prove: (goal: Goal) => Proof): Problems {
       open.delete(top.key);
       results.set(top.key, answer);
       if (answer.length === 0) proven.push(top.key);
-      else if (top.isAssumed) for (const key of proven.splice(top.provenBefore)) results.delete(key);
+      else if (top.isAssumed)
+        for (const key of proven.splice(top.provenBefore)) results.delete(key);
       continue;
     }
     const goal = step.value;

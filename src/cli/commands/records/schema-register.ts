@@ -1,0 +1,227 @@
+import { comparableSchema, levelIncompatibilities } from "../../../schemas/compare-schemas.ts";
+import {
+  COMPATIBILITY_LEVELS,
+  orMissing,
+  type RegistryClient,
+} from "../../../schemas/registry-client.ts";
+import type {
+  ReferencedSchema,
+  SchemaReference,
+  SchemaText,
+} from "../../../schemas/schema-format.ts";
+import { SchemaSerde } from "../../../schemas/schema-serde.ts";
+import { neededRegistry } from "../../connection/registry.ts";
+import { printItems } from "../../output/listing.ts";
+import {
+  inFile,
+  schemaInFile,
+  schemaWithImports,
+  type SchemaFile,
+} from "../../records/schema-files.ts";
+import type { SchemaProblemRow } from "../../shapes/schema.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { schemaCheck, schemaRegister } from "../../specs/schema.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
+
+type FileOptions = Options<typeof schemaCheck | typeof schemaRegister>;
+
+/** A file and its subject. An imported file has its own name as the subject, as with Confluent's serializers. */
+interface Entry extends Change {
+  readonly file: SchemaFile;
+  readonly before: number | undefined;
+}
+
+/** A schema and the files that it imports, beside what the registry has of them. */
+class Upload {
+  /** Each file comes before those that use it, so the schema itself is the last. */
+  readonly entries: Entry[] = [];
+  /** The texts of `--reference`, and of all imported files. */
+  texts: readonly ReferencedSchema[] = [];
+  readonly #client: RegistryClient;
+  readonly #given: readonly SchemaReference[];
+  readonly #references: Map<string, SchemaReference>;
+
+  constructor(client: RegistryClient, given: readonly SchemaReference[]) {
+    this.#client = client;
+    this.#given = given;
+    this.#references = new Map(given.map((reference) => [reference.name, reference]));
+  }
+
+  static async of(
+    client: RegistryClient,
+    subject: string,
+    path: string,
+    options: FileOptions,
+  ): Promise<Upload> {
+    const given = options.reference.map(referenceIn);
+    const upload = new Upload(client, given);
+    const texts = await new SchemaSerde(client).references(given);
+    const { main, imports } = await filesOf(path, options, texts);
+    upload.texts = [...texts, ...imports];
+    // Nothing is registered for a schema that cannot follow.
+    if (imports.length > 0) {
+      await inFile(path, () => comparableSchema(main.schemaType, main.schema, upload.texts));
+    }
+    for (const file of imports) await upload.#plan(file.name, file);
+    await upload.#plan(subject, {
+      ...main,
+      uses: [...new Set([...upload.#givenNames, ...main.uses])],
+    });
+    return upload;
+  }
+
+  get #givenNames(): readonly string[] {
+    return this.#given.map(({ name }) => name);
+  }
+
+  /** A file as the registry takes it; `undefined` while a file that it uses is not registered. */
+  textOf({ schemaType, schema, uses }: SchemaFile): SchemaText | undefined {
+    const references = uses.flatMap((name) => this.#references.get(name) ?? []);
+    return references.length < uses.length ? undefined : { schemaType, schema, references };
+  }
+
+  async register({ name, file, before }: Entry): Promise<Outcome> {
+    const text = this.textOf(file);
+    if (text === undefined)
+      throw usageProblem(`the registry does not find a file that ${file.path} uses`);
+    const id = await this.#client.register(name, text);
+    const version = await this.#find(name, file);
+    return { differences: [difference("version", before, version), difference("id", null, id)] };
+  }
+
+  async #plan(name: string, file: SchemaFile): Promise<void> {
+    const before = await orMissing(
+      async () => (await this.#client.version(name, "latest")).version,
+    );
+    const known = before === undefined ? undefined : await this.#find(name, file);
+    this.entries.push({
+      kind: "schema",
+      name,
+      action: before === undefined ? "create" : "alter",
+      differences: [difference("version", before, known ?? "new")],
+      ...(known === undefined ? {} : { settled: { result: "unchanged" } }),
+      file,
+      before,
+    });
+  }
+
+  /** The version of the subject that has the file. */
+  async #find(subject: string, file: SchemaFile): Promise<number | undefined> {
+    const text = this.textOf(file);
+    const found = text && (await orMissing(() => this.#client.lookup(subject, text)));
+    if (found !== undefined)
+      this.#references.set(file.name, { name: file.name, subject, version: found.version });
+    return found?.version;
+  }
+}
+
+function referenceIn(text: string): SchemaReference {
+  const [, name, subject, version] = /^([^=]+)=(.+):(\d+)$/.exec(text) ?? [];
+  if (name === undefined || subject === undefined) {
+    throw usageProblem(`--reference takes name=subject:version, not "${text}"`);
+  }
+  return { name, subject, version: Number(version) };
+}
+
+/** With `--reference` the user names all that an Avro or JSON schema uses: these may be known under other names. */
+function filesOf(
+  path: string,
+  { type, "import-path": folders }: FileOptions,
+  given: readonly ReferencedSchema[],
+): ReturnType<typeof schemaWithImports> {
+  const text = schemaInFile(path, type);
+  if (given.length > 0 && text.schemaType !== "PROTOBUF") {
+    return Promise.resolve({ main: { ...text, name: path, path, uses: [] }, imports: [] });
+  }
+  return schemaWithImports(path, { type, folders, given: new Set(given.map(({ name }) => name)) });
+}
+
+/** `moldau schema register`. */
+export async function runRegister(
+  terminal: Terminal,
+  [subject = "", file = ""]: readonly string[],
+  options: Options<typeof schemaRegister>,
+): Promise<ExitCode> {
+  const upload = await Upload.of(await neededRegistry(terminal, options), subject, file, options);
+  return carryOut(terminal, options, {
+    changes: upload.entries,
+    async apply(entries) {
+      const outcomes: Outcome[] = [];
+      for (const entry of entries) {
+        // After a failure the files that were registered before it are still shown.
+        const failed = outcomes.find(({ error }) => error !== undefined);
+        if (entries.length === 1) outcomes.push(await upload.register(entry));
+        else
+          outcomes.push(
+            failed ?? (await upload.register(entry).catch((error: unknown) => ({ error }))),
+          );
+      }
+      return outcomes;
+    },
+  });
+}
+
+/** `moldau schema check`. */
+export async function runCheck(
+  terminal: Terminal,
+  [subject = "", file = ""]: readonly string[],
+  options: Options<typeof schemaCheck>,
+): Promise<ExitCode> {
+  const client = await neededRegistry(terminal, options);
+  const upload = await Upload.of(client, subject, file, options);
+  const items: SchemaProblemRow[] = [];
+  for (const entry of upload.entries) {
+    if (
+      entry !== upload.entries.at(-1) &&
+      (entry.settled !== undefined || entry.before === undefined)
+    )
+      continue;
+    const text = upload.textOf(entry.file);
+    const problems =
+      text === undefined
+        ? await comparedHere(client, entry, upload)
+        : await client.incompatibilities(entry.name, text);
+    items.push(...problems.map((problem) => ({ subject: entry.name, problem })));
+  }
+  await printItems<SchemaProblemRow>(terminal, options, {
+    items,
+    id: ({ problem }) => problem,
+    empty: `The schema is compatible with ${subject}.`,
+    columns: [
+      { title: "subject", of: (row) => row.subject },
+      { title: "problem", of: ({ problem }) => problem },
+    ],
+  });
+  return items.length === 0 ? ExitCode.ok : ExitCode.failed;
+}
+
+/** A registry can only compare a schema whose imports it has, and a check must not register them. */
+async function comparedHere(
+  client: RegistryClient,
+  { name, file, before }: Entry,
+  upload: Upload,
+): Promise<string[]> {
+  if (before === undefined) return [];
+  const asked = await client.compatibility(name);
+  const level = COMPATIBILITY_LEVELS.find((one) => one === asked) ?? "FULL_TRANSITIVE";
+  const others = upload.texts.slice(
+    0,
+    upload.texts.includes(file) ? upload.texts.indexOf(file) : undefined,
+  );
+  const schema = await comparableSchema(file.schemaType, file.schema, others);
+  const problems: string[] = [];
+  for (const version of level.endsWith("_TRANSITIVE") ? await client.versions(name) : [before]) {
+    const stored = await client.version(name, version);
+    const references = await new SchemaSerde(client).references(stored.references);
+    const previous = await comparableSchema(stored.schemaType, stored.schema, references, {
+      isNew: false,
+    });
+    for (const { type, path, message } of levelIncompatibilities(level, schema, [previous])) {
+      problems.push(`${type} at ${path}: ${message}`);
+    }
+  }
+  return problems;
+}

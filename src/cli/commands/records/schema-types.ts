@@ -1,0 +1,99 @@
+import { basename, dirname } from "node:path";
+import { parseSchema } from "../../../schemas/parse-schema.ts";
+import type { RegistryClient } from "../../../schemas/registry-client.ts";
+import { SchemaSerde } from "../../../schemas/schema-serde.ts";
+import type { NamedSchema } from "../../../schemas/types/declarations.ts";
+import { typescriptTypes } from "../../../schemas/types/typescript-types.ts";
+import { neededRegistry, registryOf } from "../../connection/registry.ts";
+import {
+  hasSchemaExtension,
+  inFile,
+  isFile,
+  schemaWithImports,
+} from "../../records/schema-files.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { schemaTypes } from "../../specs/schema.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
+
+interface Source extends NamedSchema {
+  /** For the comment at the top. */
+  readonly origin: string;
+}
+
+/** `moldau schema types`. */
+export async function runTypes(
+  terminal: Terminal,
+  names: readonly string[],
+  options: Options<typeof schemaTypes>,
+): Promise<ExitCode> {
+  if (options.version !== undefined && names.length > 1)
+    throw usageProblem("--version takes one subject");
+  const files = new Set<string>();
+  for (const name of names) if (await meansFile(terminal, name, options)) files.add(name);
+  const folders = [...options["import-path"], ...[...files].map((file) => dirname(file))];
+  const sources: Source[] = [];
+  for (const name of new Set(names)) {
+    sources.push(
+      files.has(name)
+        ? await fromFile(name, folders, options)
+        : await fromSubject(await neededRegistry(terminal, options), name, options.version),
+    );
+  }
+  const types = await typescriptTypes(sources, { dates: options.dates });
+  const origins = sources
+    .map(({ origin }) => origin.replace(/[\r\n\u2028\u2029]/g, " "))
+    .join("; ");
+  await write(terminal.stdout, `// ${origins}: moldau schema types\n\n${types}`);
+  return ExitCode.ok;
+}
+
+/** Subjects may have names such as `common.proto` too. A file with the name goes first. */
+async function meansFile(
+  terminal: Terminal,
+  name: string,
+  options: Options<typeof schemaTypes>,
+): Promise<boolean> {
+  if (options.version !== undefined) return false;
+  if (options.type !== undefined) return true;
+  return (
+    hasSchemaExtension(name) &&
+    (isFile(name) || (await registryOf(terminal, options)) === undefined)
+  );
+}
+
+async function fromFile(
+  path: string,
+  folders: readonly string[],
+  { type }: Options<typeof schemaTypes>,
+): Promise<Source> {
+  const { main, imports } = await schemaWithImports(path, { type, folders, given: new Set() });
+  const { schemaType, schema } = main;
+  await inFile(path, () => parseSchema(schemaType, schema, imports));
+  return {
+    schemaType,
+    schema,
+    references: imports,
+    name: basename(path).replace(/(?!^)\..*/, ""),
+    origin: path,
+  };
+}
+
+async function fromSubject(
+  client: RegistryClient,
+  subject: string,
+  asked: number | undefined,
+): Promise<Source> {
+  const { schemaType, schema, references, version } = await client.version(
+    subject,
+    asked ?? "latest",
+  );
+  return {
+    schemaType,
+    schema,
+    references: await new SchemaSerde(client).references(references),
+    name: subject.replace(/-(?:value|key)$/, ""),
+    origin: `${subject}, version ${version}`,
+  };
+}
