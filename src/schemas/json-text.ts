@@ -43,7 +43,8 @@ export function parseWithNumbers(text: string, written: (source: string) => stri
 /** Replaces comments outside of strings by spaces, so that errors still name the right line and column. */
 export function withoutComments(text: string): string {
   const next = /"|\/\/|\/\*/g;
-  let made = "";
+  // Joined, not added up: in optimized code, Node 24 can take milliseconds for each `charCodeAt` of such a sum.
+  const parts: string[] = [];
   let copied = 0;
   for (let match = next.exec(text); match !== null; match = next.exec(text)) {
     const start = match.index;
@@ -54,10 +55,10 @@ export function withoutComments(text: string): string {
     const closing = match[0] === "//" ? /(?=[\r\n])|$/g : /\*\//g;
     closing.lastIndex = start + 2;
     if (closing.exec(text) === null) break;
-    made += text.slice(copied, start) + text.slice(start, closing.lastIndex).replace(/./g, " ");
+    parts.push(text.slice(copied, start), text.slice(start, closing.lastIndex).replace(/./g, " "));
     copied = next.lastIndex = closing.lastIndex;
   }
-  return made + text.slice(copied);
+  return [...parts, text.slice(copied)].join("");
 }
 
 /** The position behind the string that begins at `start`. */

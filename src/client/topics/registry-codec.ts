@@ -34,13 +34,13 @@ export class RegistryCodec {
   #loadingDecoding: Promise<Decoding> | undefined;
 
   constructor(serde: SchemaSerde, settings: RegistryCodecSettings) {
-    const { schemaType, given, references = [], message, dates } = settings;
+    const { schemaType, given, references = [], dates } = settings;
     this.#serde = serde;
     this.#settings = settings;
     this.#text = given === undefined ? undefined : { schemaType, references, schema: given.text };
     // A Standard Schema adds its own defaults.
     if (given === undefined || given.validate !== undefined) {
-      this.#decoding = { subject: this.#subjectToRead(), reading: { message, dates } };
+      this.#decoding = { subject: this.#subjectToRead(), reading: { dates } };
     }
   }
 
@@ -93,7 +93,7 @@ export class RegistryCodec {
   }
 
   async #readersDecoding(): Promise<Decoding> {
-    const { message, dates } = this.#settings;
+    const { dates } = this.#settings;
     const subject = this.#subjectToRead();
     try {
       const text = this.#text;

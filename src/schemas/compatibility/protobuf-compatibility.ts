@@ -1,7 +1,7 @@
 import type { DescField, DescFile, DescMessage, DescOneof } from "@bufbuild/protobuf";
 import { FeatureSet_FieldPresence } from "@bufbuild/protobuf/wkt";
 import { fieldOf } from "../protobuf/option-bytes.ts";
-import { canRead, formOf } from "../protobuf/wire-forms.ts";
+import { formOf } from "../protobuf/wire-forms.ts";
 import {
   INCOMPATIBILITIES_MAX,
   STEPS_MAX,
@@ -81,7 +81,7 @@ class MessageComparison {
     const [read, written] = [reader.message, writer.message];
     const isRenamed =
       read !== undefined && written !== undefined && localName(read) !== localName(written);
-    if (isRenamed || !canRead(reader, writer)) {
+    if (isRenamed || formOf(reader) !== formOf(writer)) {
       const text = `field ${reader.name} (number ${reader.number}) was ${typeText(writer)} and is ${typeText(reader)}`;
       return this.#add("FIELD_TYPE_DIFFERS", reader.parent, text, reader.name);
     }

@@ -1,9 +1,10 @@
-import { normalizedNumber, normalizedOptions } from "./normalize-options.ts";
+import { normalizedOptions } from "./normalize-options.ts";
 import type { ProtoScope } from "./proto-scope.ts";
 import {
   isMapEntry,
   jsonNameOf,
   SCALAR_TYPES,
+  writtenOptions,
   type ProtoBlock,
   type ProtoEnum,
   type ProtoField,
@@ -26,7 +27,7 @@ export interface NormalForm {
 }
 
 /** Options that change how messages are written. */
-const WIRE_OPTIONS = ["packed", "allow_alias", "map_entry"];
+const WIRE_OPTIONS = ["default", "packed", "allow_alias", "map_entry"];
 
 /** A file in a form that is the same for different ways to write it. `scope` is that of its package. */
 export function normalizedFile(file: ProtoFile, scope: ProtoScope, form: NormalForm): ProtoFile {
@@ -108,15 +109,13 @@ class Normalizer {
   }
 
   #field(field: ProtoField, scope: ProtoScope): ProtoField {
-    const { dropsUsualJsonNames, isBare = false } = this.#form;
-    const isText = field.type === "string" || field.type === "bytes";
-    const dropsName = isBare || (dropsUsualJsonNames && field.jsonName === jsonNameOf(field.name));
+    const isUsual = this.#form.dropsUsualJsonNames && field.jsonName === jsonNameOf(field.name);
+    const options = writtenOptions(isUsual ? { ...field, jsonName: undefined } : field);
     const made = {
       ...field,
-      options: this.#options(field.options, scope),
-      default:
-        field.default === undefined || isText ? field.default : normalizedNumber(field.default),
-      jsonName: dropsName ? undefined : field.jsonName,
+      options: this.#options(options, scope),
+      default: undefined,
+      jsonName: undefined,
     };
     if (field.group !== undefined) {
       return { ...made, group: this.#message(field.group, scope.inner(field.group.name)) };

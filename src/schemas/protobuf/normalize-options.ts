@@ -115,7 +115,7 @@ function normalizedValue(value: OptionValue, scope: ProtoScope): OptionValue {
 }
 
 /** A number in decimal digits, without needless zeros. Confluent rounds to three digits after the point; that would change it. */
-export function normalizedNumber(text: string): string {
+function normalizedNumber(text: string): string {
   const whole = wholeNumberIn(text);
   if (whole !== undefined) return String(whole);
   const number = /^-?[\d.]/.test(text) ? Number(text.replace(/f$/i, "")) : Number.NaN;

@@ -128,6 +128,24 @@ export function allFields({ fields, oneofs }: ProtoMessage): readonly ProtoField
   return [...fields, ...oneofs.flatMap((oneof) => oneof.fields)];
 }
 
+/** The options of a field with `default` and `json_name`, which the text has among them. */
+export function writtenOptions(field: ProtoField): ProtoOption[] {
+  const options = [...field.options];
+  const add = (name: string, kind: "text" | "word", text: string | undefined): void => {
+    if (text !== undefined)
+      options.push({ name, isExtension: false, path: [], value: { kind, text } });
+  };
+  // Confluent's text has no quotes around bytes. Those that would not be read back the same get them here.
+  const word = field.type === "bytes" ? /^(?:0|[1-9]\d{0,14}|[A-Za-z_]\w*)$/ : /^-?[\w.][\w.+-]*$/;
+  add(
+    "default",
+    field.type !== "string" && word.test(field.default ?? "") ? "word" : "text",
+    field.default,
+  );
+  add("json_name", "text", field.jsonName);
+  return options;
+}
+
 /** The message types that the groups of a file or message declare. */
 export function groupsOf(block: ProtoBlock | ProtoMessage): readonly ProtoMessage[] {
   const own = "fields" in block ? allFields(block) : [];

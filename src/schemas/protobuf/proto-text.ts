@@ -1,6 +1,7 @@
 import {
   EDITIONS,
   FIELD_NUMBER_MAX,
+  writtenOptions,
   type OptionName,
   type OptionValue,
   type ProtoBlock,
@@ -139,19 +140,10 @@ function methodLines({ name, request, response, options }: ProtoMethod): Lines {
 
 function fieldLines(field: ProtoField, end: string): Lines {
   const { label, type, mapKey, name, number } = field;
-  const options = [...field.options];
-  const add = (attribute: string, kind: "text" | "word", text: string | undefined): void => {
-    if (text !== undefined)
-      options.push({ name: attribute, isExtension: false, path: [], value: { kind, text } });
-  };
-  const isWord =
-    type !== "string" && type !== "bytes" && /^-?[\w.][\w.+-]*$/.test(field.default ?? "");
-  add("default", isWord ? "word" : "text", field.default);
-  add("json_name", "text", field.jsonName);
   const typeText = mapKey === undefined ? type : `map<${mapKey}, ${type}>`;
   return withOptions(
     `${label === undefined ? "" : `${label} `}${typeText} ${name} = ${number}`,
-    options,
+    writtenOptions(field),
     end,
   );
 }

@@ -189,6 +189,9 @@ class Builder {
 
   #extends(block: ProtoBlock, scope: ProtoScope): FieldInit[] {
     return block.extends.flatMap(({ extendee, fields }) => {
+      // Confluent's registry takes the declaration of an option without the import of descriptor.proto.
+      if (/^\.?google\.protobuf\./.test(extendee) && scope.findType(extendee) === undefined)
+        return [];
       const target = this.#messageName(extendee, scope);
       if (target === undefined) return [];
       const isKnown = ({ type, mapKey }: ProtoField): boolean =>

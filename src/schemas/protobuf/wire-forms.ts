@@ -36,7 +36,7 @@ function valueForm(field: DescField): string {
 }
 
 /** A list of numbers also reads a single number. */
-export function canRead(reader: DescField, writer: DescField): boolean {
+function canRead(reader: DescField, writer: DescField): boolean {
   return [formOf(writer), `a list of ${formOf(writer)}`].includes(formOf(reader));
 }
 

@@ -159,7 +159,7 @@ function* dependencyProblems(goal: Goal): Proof {
   for (const [name, schema] of reader.dependentSchemas ?? []) {
     if (writer.property(name).types === 0) continue;
     const before = writer.members.flatMap((member) => member.dependentSchemas?.get(name) ?? []);
-    const problems = yield* fit(goal, schema, terms.ofAll([...before, OBJECT], writer.members));
+    const problems = yield* fit(goal, schema, terms.ofAll(before, writer.members));
     const path = `/dependencies/${name}`;
     if (before.length > 0) addAll(found, path, problems);
     else if (problems.length > 0) {
@@ -174,8 +174,6 @@ function* dependencyProblems(goal: Goal): Proof {
   }
   return found;
 }
-
-const OBJECT = newNode({ types: TYPE.object });
 
 function* nameProblems(goal: Goal, schema: JsonNode): Proof {
   const { terms, writer } = goal;
