@@ -65,6 +65,8 @@ function invalid(reason: string): SchemaProblem {
 }
 
 const NAMED_ATTRIBUTES = ["type", "name", "namespace", "doc", "aliases"];
+/** Longest full name. Each use of a type repeats its namespace. */
+const NAME_LENGTH_MAX = 1000;
 const ORDERS = ["ascending", "descending", "ignore"];
 
 class Parser {
@@ -121,6 +123,8 @@ class Parser {
     if (typeof name !== "string" || name === "")
       throw invalid("a record, enum or fixed has no name");
     const full = fullName(name, typeof given === "string" ? given : namespace);
+    if (full.length > NAME_LENGTH_MAX)
+      throw invalid(`a full name has more than ${NAME_LENGTH_MAX} characters`);
     if (isPrimitive(full)) throw invalid(`a type cannot have the name "${full}"`);
     for (const part of full.split(".")) this.#checkName(part, `the type "${full}"`);
     return {

@@ -23,7 +23,7 @@ const DEPTH_MAX = 1000;
  */
 export class AvroReader {
   readonly #bytes: Buffer;
-  readonly #dates: boolean;
+  #dates: boolean;
   #at = 0;
   #depth = 0;
   #emptyValues = 0;
@@ -132,7 +132,7 @@ export class AvroReader {
     for (let index = 0; index < targets.length; index++) {
       const { type } = writer.fields[index]!;
       const target = targets[index];
-      if (target === undefined) this.#value(type, type);
+      if (target === undefined) this.#skipValue(type);
       else values[target] = this.#value(type, reader.fields[target]!.type);
     }
     for (let index = 0; index < sources.length; index++) {
@@ -144,6 +144,14 @@ export class AvroReader {
       );
     }
     return record;
+  }
+
+  /** A timestamp that the reader does not want need not fit a Date. */
+  #skipValue(type: AvroNode): void {
+    const dates = this.#dates;
+    this.#dates = false;
+    this.#value(type, type);
+    this.#dates = dates;
   }
 
   /** Each record gets a value of its own, which the program may change. */

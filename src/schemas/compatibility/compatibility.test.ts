@@ -153,6 +153,24 @@ test("Protobuf: the rules for updating a message type", () =>
       "none",
     ],
     [
+      "a field becomes required",
+      "message M { optional string a = 1; }",
+      "message M { required string a = 1; }",
+      "forward",
+    ],
+    [
+      "the enum of a required field loses a value",
+      "message M { required E a = 1; } enum E { A = 0; B = 1; }",
+      "message M { required E a = 1; } enum E { A = 0; }",
+      "forward",
+    ],
+    [
+      "a group becomes a message",
+      "message M { optional group A = 1 {} }",
+      "message M { optional A a = 1; message A {} }",
+      "none",
+    ],
+    [
       "the values of a map change",
       message("map<string, int32> a = 1;"),
       message("map<string, string> a = 1;"),
@@ -235,6 +253,97 @@ test("JSON Schema: every old value must fit", () =>
       { ...text, description: "a" },
       { ...text, description: "b" },
       "both",
+    ],
+  ]));
+
+test("JSON Schema: a change is found wherever a $ref leads to it", () => {
+  const line = { $ref: "#/definitions/line" };
+  const places = [
+    { type: "array", items: line },
+    { anyOf: [line, { type: "null" }] },
+    { oneOf: [line, text] },
+    { allOf: [line] },
+    { additionalProperties: line },
+    { patternProperties: { "^(?!a)": line } },
+    { prefixItems: [line] },
+    { contains: line },
+    { dependentSchemas: { a: line } },
+    { not: { not: line } },
+    Object.fromEntries([
+      ["if", { required: ["a"] }],
+      ["then", line],
+    ]),
+    { unevaluatedProperties: line, anyOf: [open({ a: text }), open({ b: text })] },
+  ];
+  const schema = (place: object, qty: string): object =>
+    open({ f: place }, { definitions: { line: closed({ qty: { type: qty }, next: line }) } });
+  return checkRows(
+    "JSON",
+    places.flatMap((place): Row[] => [
+      [JSON.stringify(place), schema(place, "integer"), schema(place, "integer"), "both"],
+      [JSON.stringify(place), schema(place, "integer"), schema(place, "number"), "backward"],
+      [JSON.stringify(place), schema(place, "integer"), schema(place, "string"), "none"],
+    ]),
+  );
+});
+
+test("JSON Schema: what was assumed about a schema that contains itself is forgotten if it turns out wrong", () => {
+  const ref = (name: string): object => ({ $ref: `#/definitions/${name}` });
+  // The first option fails only after `b` was compared. The second one is not a way around that failure for `y`.
+  const schema = (last: object): object =>
+    open(
+      { x: { anyOf: [ref("a"), { type: "object" }] }, y: ref("b") },
+      { definitions: { a: open({ b: ref("b"), last }), b: open({ a: ref("a") }) } },
+    );
+  return checkRows("JSON", [["a type changes", schema(text), schema(number), "none"]]);
+});
+
+test("JSON Schema: meaning counts, not the way it is written", () =>
+  checkRows("JSON", [
+    ["an unknown keyword is added", open({ a: {} }), open({ a: { "x-unit": "m" } }), "both"],
+    ["const becomes enum", { const: 1 }, { type: "integer", enum: [1, 2] }, "backward"],
+    [
+      "an enum becomes limits",
+      { enum: ["a", "ab"] },
+      { ...text, maxLength: 2, pattern: "^a" },
+      "backward",
+    ],
+    [
+      "types become anyOf",
+      { type: ["string", "null"] },
+      { anyOf: [text, { type: "null" }] },
+      "both",
+    ],
+    [
+      "an object is split up",
+      open({ a: text, b: text }),
+      { allOf: [open({ a: text }), open({ b: text })] },
+      "both",
+    ],
+    [
+      "a limit becomes exclusive",
+      { ...number, maximum: 3 },
+      { ...number, exclusiveMaximum: 3 },
+      "forward",
+    ],
+    [
+      "oneOf gets a schema that overlaps",
+      { oneOf: [number] },
+      { oneOf: [number, { type: "integer" }] },
+      "forward",
+    ],
+    [
+      "oneOf gets a type of event",
+      { oneOf: [open({ a: text })] },
+      { oneOf: [open({ a: text }), open({ b: text })] },
+      "backward",
+    ],
+    ["propertyNames is added", open({}), open({}, { propertyNames: { maxLength: 1 } }), "forward"],
+    [
+      "a required property with a default is excluded",
+      { not: open({ a: { default: 1 } }, { required: ["a"] }) },
+      { not: open({ a: { default: 1 } }) },
+      "forward",
     ],
   ]));
 

@@ -54,6 +54,8 @@ function isRepeated({ field }: Declared): boolean {
   return field.label === "repeated" || field.mapKey !== undefined;
 }
 
+const declaredFields = new WeakMap<ProtoScope, ReadonlyMap<string, Declared>>();
+
 /** The values of a repeated field add up, those of a message are merged, and otherwise the last one counts. */
 function merged(
   values: readonly OptionValue[],
@@ -66,9 +68,10 @@ function merged(
     return { kind: "list", items: values.flatMap(itemsOf) };
   const type = declared.scope.findType(declared.field.type);
   if (type?.message === undefined) return last;
-  const known = new Map(
-    allFields(type.message).map((field) => [field.name, { field, scope: type }]),
-  );
+  const known =
+    declaredFields.get(type) ??
+    new Map(allFields(type.message).map((field) => [field.name, { field, scope: type }]));
+  declaredFields.set(type, known);
   const entries = values.flatMap((value) => (value.kind === "message" ? [...value.fields] : []));
   const fields = [...Map.groupBy(entries, ([name]) => fullKey(name, scope))].map(
     ([name, parts]) => {

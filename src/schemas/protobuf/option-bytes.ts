@@ -1,5 +1,6 @@
 import {
   ScalarType,
+  type DescEnum,
   type DescExtension,
   type DescField,
   type DescMessage,
@@ -47,6 +48,15 @@ export function fieldOf(type: DescMessage, key: string | number): DescField | un
   return index.get(key);
 }
 
+const enumNumbers = new WeakMap<DescEnum, ReadonlyMap<string, number>>();
+
+function numbersOf(type: DescEnum): ReadonlyMap<string, number> {
+  const numbers =
+    enumNumbers.get(type) ?? new Map(type.values.map(({ name, number }) => [name, number]));
+  enumNumbers.set(type, numbers);
+  return numbers;
+}
+
 function writeFields(
   writer: BinaryWriter,
   type: DescMessage,
@@ -79,8 +89,7 @@ function writeValue(
 ): void {
   if (field.scalar !== undefined) return writeScalar(writer, number, field.scalar, value);
   if (field.enum !== undefined && "text" in value) {
-    const known = field.enum.values.find(({ name }) => name === value.text);
-    const text = known === undefined ? value.text : String(known.number);
+    const text = String(numbersOf(field.enum).get(value.text) ?? value.text);
     writeScalar(writer, number, ScalarType.INT32, { kind: "word", text });
   } else if (field.message !== undefined && value.kind === "message") {
     const isGroup = "delimitedEncoding" in field && field.delimitedEncoding;

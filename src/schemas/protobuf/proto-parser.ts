@@ -18,6 +18,8 @@ import {
 } from "./proto-syntax.ts";
 import { ProtoTokens, type Token } from "./proto-tokens.ts";
 
+/** Each range of an `extensions` statement gets a copy of its options. */
+const SHARED_RANGES_MAX = 10;
 const LABELS: readonly Label[] = ["optional", "required", "repeated"];
 
 /** Parses a .proto file. Labels are checked only in a new schema: messages can be read with any label. */
@@ -130,7 +132,11 @@ class ProtoParser {
       else if (start.text === "extensions") {
         const ranges = [this.#range(FIELD_NUMBER_MAX)];
         while (tokens.accept(",")) ranges.push(this.#range(FIELD_NUMBER_MAX));
-        message.extensions.push({ ranges, options: readOptionList(tokens) });
+        const options = readOptionList(tokens);
+        if (options.length > 0 && ranges.length > SHARED_RANGES_MAX) {
+          tokens.fail(`more than ${SHARED_RANGES_MAX} ranges share their options`, start);
+        }
+        message.extensions.push({ ranges, options });
         tokens.expect(";");
       } else if (!this.#declaration(message, start)) message.fields.push(this.#field(start, false));
     });

@@ -41,12 +41,10 @@ class Upload {
   /** The texts of `--reference`, and of all imported files. */
   texts: readonly ReferencedSchema[] = [];
   readonly #client: RegistryClient;
-  readonly #given: readonly SchemaReference[];
   readonly #references: Map<string, SchemaReference>;
 
   constructor(client: RegistryClient, given: readonly SchemaReference[]) {
     this.#client = client;
-    this.#given = given;
     this.#references = new Map(given.map((reference) => [reference.name, reference]));
   }
 
@@ -65,16 +63,20 @@ class Upload {
     if (imports.length > 0) {
       await inFile(path, () => comparableSchema(main.schemaType, main.schema, upload.texts));
     }
-    for (const file of imports) await upload.#plan(file.name, file);
-    await upload.#plan(subject, {
-      ...main,
-      uses: [...new Set([...upload.#givenNames, ...main.uses])],
-    });
+    // A name that only a given reference has is reached through the given ones.
+    const givenNames = given.map(({ name }) => name);
+    const indirect = new Set(
+      texts.map(({ name }) => name).filter((name) => !givenNames.includes(name)),
+    );
+    for (const file of [...imports, main]) {
+      const needsGiven = file === main || file.uses.some((name) => indirect.has(name));
+      const uses = new Set([
+        ...(needsGiven ? givenNames : []),
+        ...file.uses.filter((name) => !indirect.has(name)),
+      ]);
+      await upload.#plan(file === main ? subject : file.name, { ...file, uses: [...uses] });
+    }
     return upload;
-  }
-
-  get #givenNames(): readonly string[] {
-    return this.#given.map(({ name }) => name);
   }
 
   /** A file as the registry takes it; `undefined` while a file that it uses is not registered. */
@@ -207,10 +209,8 @@ async function comparedHere(
   if (before === undefined) return [];
   const asked = await client.compatibility(name);
   const level = COMPATIBILITY_LEVELS.find((one) => one === asked) ?? "FULL_TRANSITIVE";
-  const others = upload.texts.slice(
-    0,
-    upload.texts.includes(file) ? upload.texts.indexOf(file) : undefined,
-  );
+  const position = upload.texts.findIndex((text) => text.name === file.name);
+  const others = position < 0 ? upload.texts : upload.texts.slice(0, position);
   const schema = await comparableSchema(file.schemaType, file.schema, others);
   const problems: string[] = [];
   for (const version of level.endsWith("_TRANSITIVE") ? await client.versions(name) : [before]) {

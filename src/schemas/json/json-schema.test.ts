@@ -1,0 +1,182 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { comparableSchema } from "../compare-schemas.ts";
+import { parseSchema } from "../parse-schema.ts";
+import { javaPattern } from "./java-pattern.ts";
+
+const text = { type: "string" };
+const draft = (number: string): string => `http://json-schema.org/draft-${number}/schema#`;
+
+test("schemas are taken as tools write them, and check values", async () => {
+  const rows: readonly (readonly [schema: object, fitting: unknown, unfit: unknown])[] = [
+    [{ $schema: "https://json-schema.org/draft-07/schema#", ...text }, "a", 1],
+    [{ $schema: "https://example.com/own-dialect", ...text }, "a", 1],
+    [
+      { $schema: draft("04"), properties: { id: text }, enum: [{ id: "a" }] },
+      { id: "a" },
+      { id: 1 },
+    ],
+    [{ $schema: draft("07"), type: "array", prefixItems: [text] }, [1], 1],
+    [{ prefixItems: [text], items: false }, ["a"], ["a", "b"]],
+    [{ items: [text], additionalItems: false }, ["a"], ["a", "b"]],
+    [
+      {
+        id: "urn:jsonschema:A",
+        type: "object",
+        properties: { a: { $ref: "urn:jsonschema:A" }, b: { ...text, required: true } },
+      },
+      { a: {} },
+      { a: 1 },
+    ],
+    [{ nullable: true, maxLength: 1 }, null, "ab"],
+    [{ nullable: true, ...text }, null, 1],
+    [
+      { properties: { a: { $id: "/same", ...text }, b: { $id: "/same", type: "null" } } },
+      { a: "", b: null },
+      { b: "" },
+    ],
+    [
+      {
+        properties: { a: { $id: "/a", items: { $ref: "#/definitions/t" } } },
+        definitions: { t: text },
+      },
+      { a: ["x"] },
+      { a: [1] },
+    ],
+    [{ items: { $ref: "#t" }, $defs: { any: { $anchor: "t", ...text } } }, ["a"], [1]],
+    [{ items: { $ref: "#/$defs/a~1b%20c" }, $defs: { "a/b c": text } }, ["a"], [1]],
+    [{ enum: ["a", "a"], examples: "a", title: 7 }, "a", "b"],
+    [{ properties: { constructor: text }, required: ["toString"] }, { toString: 1 }, {}],
+    [{ ...text, anyOf: [{ $ref: "#" }] }, "a", 1],
+    [
+      { patternProperties: { "(?i)^[\\w-.]+$": text }, additionalProperties: false },
+      { "A.b": "" },
+      { "a b": "" },
+    ],
+    [{ allOf: [{ properties: { a: text } }], unevaluatedProperties: false }, { a: "" }, { b: "" }],
+  ];
+  for (const [schema, fitting, unfit] of rows) {
+    const json = JSON.stringify(schema);
+    const [one, other] = [
+      await comparableSchema("JSON", json, []),
+      await comparableSchema("JSON", json, []),
+    ];
+    assert.deepEqual(one.incompatibilities(other), [], json);
+    const parsed = await parseSchema("JSON", json);
+    assert.deepEqual(parsed.decode(parsed.encode(fitting)), fitting, json);
+    assert.throws(() => parsed.encode(unfit), { code: "SCHEMA_MISMATCH" }, json);
+  }
+});
+
+test("patterns may be those of Java", () => {
+  for (const [pattern, fitting, unfit] of [
+    [String.raw`^[\w-.]+\-\_$`, "a-.-_", "a,-_"],
+    [String.raw`(?i)^abc\z`, "ABC", "ABCD"],
+    [String.raw`\A\p{Alnum}++\p{Punct}\Z`, "a1!\n", "é!"],
+    [String.raw`^\Q.*\E{x}]$`, ".*{x}]", "ab{x}]"],
+    ["^[a-z&&[^aeiou]]+$", "xyz", "xa"],
+    [String.raw`^[^\d[a-c]]\p{IsGreek}\x{1F600}$`, "dα😀", "bα😀"],
+    ["(?x) ^(?>a|b) c # a comment", "ac", "a c"],
+    [String.raw`^\p{L}.$`, "é😀", "1a"],
+  ] as const) {
+    assert.deepEqual(
+      [fitting, unfit].map((one) => javaPattern(pattern)?.test(one)),
+      [true, false],
+      pattern,
+    );
+  }
+});
+
+test("a malformed keyword is refused in a new schema, and does not keep a stored one from being read", async () => {
+  for (const [schema, message] of [
+    [{ type: "text" }, /there is no type "text"/],
+    [{ properties: { a: { minLength: "1" } } }, /"minLength" must be a number, not "1"/],
+    [{ properties: { a: "string" } }, /"a" in "properties" must be a schema/],
+    [{ required: "a" }, /"required" must be a list of names/],
+    [{ pattern: "(" }, /"\(" is not a regular expression/],
+    [{ pattern: "[a" }, /is not a regular expression/],
+    [{ items: { $ref: "#/definitions/gone" } }, /no schema for the \$ref "#\/definitions\/gone"/],
+    [{ $ref: "https://example.com/remote.json" }, /no schema for the \$ref/],
+  ] as const) {
+    const json = JSON.stringify(schema);
+    await assert.rejects(comparableSchema("JSON", json, []), { code: "INVALID_SCHEMA", message });
+    await comparableSchema("JSON", json, [], { isNew: false });
+    assert.deepEqual((await parseSchema("JSON", json)).decode(Buffer.from("[1]")), [1]);
+  }
+  const unresolved = await parseSchema("JSON", '{"$ref":"gone.json"}');
+  assert.throws(() => unresolved.encode(1), { code: "INVALID_SCHEMA" });
+});
+
+test("a change in a referenced document is found, also where that document refers to its own parts", async () => {
+  const withLine = (type: string) =>
+    comparableSchema("JSON", '{"items":{"$ref":"line.json"},"definitions":{"qty":{}}}', [
+      {
+        name: "line.json",
+        schema: `{"items":{"$ref":"#/definitions/qty"},"definitions":{"qty":{"type":"${type}"}}}`,
+      },
+    ]);
+  const [problem] = (await withLine("string")).incompatibilities(await withLine("integer"));
+  assert.deepEqual([problem?.type, problem?.path], ["TYPE_CHANGED", "/items/items"]);
+});
+
+test("a schema with 3,000 properties checks values", async () => {
+  const properties = Object.fromEntries(
+    Array.from({ length: 3000 }, (_, index) => [`p${index}`, text]),
+  );
+  const schema = await parseSchema("JSON", JSON.stringify({ properties }));
+  assert.throws(() => schema.encode({ p2999: 1 }), { message: "p2999: must be string" });
+});
+
+test("a value gets the reader's defaults, behind references and in the option that it is meant for", async () => {
+  const event = (kind: string): object => ({
+    properties: { kind: { const: kind }, by: { default: kind } },
+  });
+  const reader = await parseSchema(
+    "JSON",
+    JSON.stringify({
+      properties: {
+        currency: { default: "EUR" },
+        note: { ...text, default: null },
+        tags: { default: [] },
+        lines: { items: { anyOf: [{ $ref: "#/$defs/line" }, { type: "null" }] } },
+        events: { additionalProperties: { oneOf: [event("a"), event("b")] } },
+      },
+      $defs: {
+        line: { type: "object", allOf: [{ properties: { count: { $ref: "#/$defs/one" } } }] },
+        one: { default: 1 },
+      },
+    }),
+  );
+  const writer = await parseSchema("JSON", "{}");
+  const bytes = writer.encode({
+    currency: null,
+    lines: [{}, null, { count: 2 }],
+    events: { x: { kind: "b" }, y: {} },
+  });
+  const [first, second] = [1, 2].map(
+    () => writer.decode(bytes, undefined, { reader }) as { tags: unknown },
+  );
+  assert.deepEqual(first, {
+    currency: null,
+    tags: [],
+    lines: [{ count: 1 }, null, { count: 2 }],
+    events: { x: { kind: "b", by: "b" }, y: {} },
+  });
+  assert.notEqual(first?.tags, second?.tags);
+});
+
+test("the canonical text keeps the order of names and the digits of numbers, and the normalized one sorts the names", async () => {
+  const json =
+    '{ "properties": {"404": {}, "200": {}}, "enum": [1.0, 1e3, 0.0000001, -0, "\\u0041 b"] }';
+  const values = '"enum":[1.0,1E+3,1E-7,0,"A b"]';
+  const [plain, normalized] = await Promise.all(
+    [false, true].map((normalize) => comparableSchema("JSON", json, [], { normalize })),
+  );
+  assert.equal(plain?.text, `{"properties":{"404":{},"200":{}},${values}}`);
+  assert.equal(normalized?.text, `{${values},"properties":{"200":{},"404":{}}}`);
+  // Moldau has stored the numbers as JavaScript writes them.
+  assert.equal(
+    (await comparableSchema("JSON", JSON.stringify(JSON.parse(json)), [])).identity,
+    plain?.identity,
+  );
+});
