@@ -1,6 +1,7 @@
 /** A topic that commit 7b35b513 wrote, with the requests that led to it and their answers. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { protobufDescriptor } from "../schemas/protobuf/protobuf-format.ts";
 import {
   compacted,
   record,
@@ -44,6 +45,46 @@ broker.test(
       assert.equal(await registry.register(subject, request.schema, request), id, subject);
     }
     assert.deepEqual(await broker.records(), records);
+  },
+);
+
+broker.test(
+  "a stored .proto file has its id in another subject too, and a change of an option is a new version",
+  async (registry) => {
+    await broker.replaceTopic(records);
+    const { request, id } = of("card");
+    const ids = [];
+    for (const [subject, schema] of [
+      ["other", request.schema],
+      ["card", request.schema.replace("   ", " ")],
+      ["card", request.schema.replace(" [deprecated = true]", "")],
+    ] as const) {
+      ids.push(await registry.register(subject, schema, { schemaType: "PROTOBUF" }));
+    }
+    assert.deepEqual(ids, [id, id, 10]);
+  },
+);
+
+broker.test(
+  "a descriptor that was stored without its options is found, and gets a version with them where it can",
+  async (registry) => {
+    await broker.replaceTopic(records);
+    const text =
+      'syntax = "proto3"; option java_package = "shop"; message Click { string url = 1; }';
+    const [schema, more] = [
+      protobufDescriptor(text, []).toString("base64"),
+      { schemaType: "PROTOBUF" },
+    ];
+    const { id } = of("click");
+    assert.partialDeepStrictEqual(await registry.ask("POST /subjects/click", { schema, ...more }), {
+      id,
+    });
+    const ids = [];
+    for (const mode of ["READONLY", "READWRITE"]) {
+      await registry.prepare(["PUT /mode", { mode }]);
+      ids.push(await registry.register("click", schema, more));
+    }
+    assert.deepEqual(ids, [id, 10]);
   },
 );
 

@@ -68,6 +68,37 @@ broker.test("a verbose check names an invalid schema as its reason", async (regi
 
 const proto = (fields: string): string => `syntax = "proto3"; message M { ${fields} }`;
 
+broker.test(
+  "white space does not make another Protobuf schema, and the order of fields does unless it is normalized",
+  async (registry) => {
+    const [one, other] = [proto("int32 a = 1; int32 b = 2;"), proto("int32 b = 2; int32 a = 1;")];
+    assert.deepEqual(
+      [
+        await registry.register("s", other, PROTOBUF),
+        await registry.register("t", other.replaceAll(" ", "\n"), PROTOBUF),
+      ],
+      [1, 1],
+    );
+    const body = { schema: one, ...PROTOBUF };
+    assert.deepEqual(
+      [
+        await registry.code("POST /subjects/s", body),
+        await registry.code("POST /subjects/s?normalize=true", body),
+      ],
+      [40403, 200],
+    );
+    await registry.prepare(["PUT /config", { normalize: true }]);
+    const ids = [];
+    for (const [subject, schema] of [
+      ["s", one],
+      ["u", one],
+      ["v", other],
+    ] as const)
+      ids.push(await registry.register(subject, schema, PROTOBUF));
+    assert.deepEqual(ids, [1, 2, 2]);
+  },
+);
+
 broker.test("an import keeps the text of a .proto file, and so its GUID", async (registry) => {
   const schema = proto("int32   a = 1;");
   await registry.prepare(["PUT /mode", { mode: "IMPORT" }]);

@@ -424,7 +424,11 @@ export class TestBroker implements AsyncDisposable {
           { clientId: OBSERVER_CLIENT_ID, sasl: users.ownLogin },
           true,
         );
-        await users.create(kafka.admin).finally(() => kafka.close());
+        try {
+          await users.create(kafka.admin);
+        } finally {
+          await kafka.close();
+        }
       });
       // Each broker has to know the users before the first client logs in.
       await time.settle();
