@@ -92,13 +92,12 @@ test("a registry that is away is said; nothing is written, and no filter misses 
   assert.deepEqual(await features.kafka.admin.groupOffsets("export"), []);
 });
 
-test("schema show writes the schema itself into a pipe", async () => {
+test("schema show prints version and id into a pipe, and the schema alone with -o raw", async () => {
   await using features = await Features.start({ schemas: true });
   await features.register("orders-value", ORDER);
   const { ok, field } = commandsOf(features, { schemas: true });
-  for (const flags of ["", " -o raw"])
-    assert.deepEqual(JSON.parse(await ok(`schema show orders-value${flags}`)), ORDER);
-  assert.deepEqual(await field("schema show orders-value -o ndjson", "version"), [1]);
+  assert.deepEqual(JSON.parse(await ok("schema show orders-value -o raw")), ORDER);
+  assert.deepEqual(await field("schema show orders-value", "version"), [1]);
 });
 
 test("patterns take internal topics only if asked, and changes say what they destroy", async () => {

@@ -52,7 +52,7 @@ export const schemaShow = command({
       takes: "format",
       of: ["raw", ...OUTPUT_FORMATS],
       about:
-        "raw: the schema alone (default, also in a pipe); json, ndjson, yaml or csv: with version and id",
+        "raw: the schema alone (default in a file); json, ndjson (default in a pipe), yaml or csv: with version and id",
       section: "output",
     }),
     ...registryOptions,

@@ -1,3 +1,4 @@
+import { fstatSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
 import type { HostPlatform } from "../../platform/host-platform.ts";
 
@@ -17,6 +18,8 @@ export interface Streams {
     readonly isTTY?: boolean;
     readonly columns?: number;
     readonly rows?: number;
+    /** The file descriptor, if it is the output of the process. */
+    readonly fd?: number;
   };
   readonly stderr: Writable & { readonly isTTY?: boolean };
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -28,6 +31,11 @@ export function wantsColors(terminal: Streams, stream: { readonly isTTY?: boolea
   if (no !== undefined && no !== "") return false;
   if (force !== undefined && force !== "") return force !== "0";
   return stream.isTTY === true && term !== "dumb";
+}
+
+/** Whether the output is redirected into a file, and not into another program. */
+export function writesToFile({ stdout }: Streams): boolean {
+  return stdout.fd !== undefined && fstatSync(stdout.fd).isFile();
 }
 
 /** The width of the terminal in columns, or `otherwise` if it is unknown; some terminals then report 0. */

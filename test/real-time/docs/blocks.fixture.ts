@@ -25,7 +25,7 @@ export class Blocks {
   constructor(settings: readonly string[] = []) {
     before(async () => {
       const set = [NO_JOIN_DELAY, ...settings].flatMap((setting) => ["--set", setting]);
-      const args = ["dev", "--port", "0", "--console", "off", ...set];
+      const args = ["dev", "--port", "0", "--console", "off", "--schema-registry", "0", ...set];
       this.#broker = await startBroker(args, { folder: this.#scratch.path });
       const shim = `#!/bin/sh\nexec "${process.execPath}" "${bin}" "$@"\n`;
       fs.writeFileSync(join(this.#scratch.path, "moldau"), shim, { mode: 0o755 });
@@ -38,6 +38,10 @@ export class Blocks {
 
   get bootstrap(): string {
     return this.#broker?.ready.bootstrap ?? "";
+  }
+
+  get registry(): string {
+    return this.#broker?.ready.schemaRegistry ?? "";
   }
 
   /** A block of the documents, aimed at this broker. */

@@ -19,6 +19,16 @@ test("the block for the command line runs", async () => {
   assert.match(output, /"key":"ada","value":"\{\\"text\\":\\"hello\\"\}"/);
 });
 
+test("schema show saves the schema itself in a file", async () => {
+  const schema = '{"type":"record","name":"Order","fields":[]}';
+  const [given, saved] = [blocks.write("order.avsc", schema), blocks.write("saved.avsc", "")];
+  const commands = `export MOLDAU_REGISTRY=${blocks.registry}
+    moldau schema register saved-value "$1"
+    moldau schema show saved-value > "$2"`;
+  await blocks.run("sh", ["-ec", commands, "sh", given, saved]);
+  assert.deepEqual(JSON.parse(fs.readFileSync(saved, "utf8")), JSON.parse(schema));
+});
+
 const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
 
 /** Runs a block as a program that imports `moldau` as users do. */

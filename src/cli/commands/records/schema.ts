@@ -12,7 +12,7 @@ import type {
 import type { LevelRow, SchemaRow, SubjectRow } from "../../shapes/schema.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
-import { write, type Terminal } from "../../terminal/terminal.ts";
+import { write, writesToFile, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference } from "../change-plan.ts";
 import { parseExactJson } from "../../../core/exact-json.ts";
 
@@ -75,7 +75,7 @@ export async function runShow(
       { title: "schema", of: () => row.schema },
     ],
   };
-  const { output = "raw" } = options;
+  const output = options.output ?? (writesToFile(terminal) ? "raw" : undefined);
   const text = `${readable(row)}\n`;
   if (output === "raw" && options.template === undefined) await write(terminal.stdout, text);
   else
