@@ -8,7 +8,7 @@ import type { PartitionImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import type { AssignReplicasToDirsRequest } from "../../protocol/messages/assign-replicas-to-dirs.ts";
 import { MetadataView } from "../metadata/metadata-view.ts";
-import { leading, NODE, ReplicaHost } from "../partition/replica-host.fixture.ts";
+import { appendRecords, leading, NODE, ReplicaHost } from "../partition/replica-host.fixture.ts";
 import { evenRandom } from "../replication/scripted-leader.fixture.ts";
 import type { ControllerChannel } from "./controller-channel.ts";
 import { DirectoryAssignments } from "./directory-assignments.ts";
@@ -38,7 +38,8 @@ function reporting() {
   /** The ids that the broker reports when the metadata have its replica in this directory. */
   const after = async (assigned: Uuid, state: Partial<PartitionImage> = {}): Promise<Uuid[]> => {
     const directories = [assigned, directoryOf(2), directoryOf(3)];
-    source.image = stateWith({ orders: [{ ...state, directories }] }).image;
+    const brokers = { [NODE]: { logDirs: [directory.id!] } };
+    source.image = stateWith({ brokers, orders: [{ directories, ...state }] }).image;
     assignments.update(partition);
     await host.clock.advance(0);
     return reported.splice(0);
@@ -77,4 +78,31 @@ test("a full leader stays if it knows before the metadata that it is the last in
   assert.deepEqual(await after(id), [fullId]);
   partition.endInSyncChange({ ...leading, partitionEpoch: 11, isr: [NODE] });
   assert.deepEqual(await after(id), []);
+});
+
+const LOST = directoryOf(7);
+const waiting = { leader: NO_LEADER, isr: [] };
+const onNewDisk: [what: string, state: Partial<PartitionImage>, isReported: boolean][] = [
+  ["was the last leader", { ...waiting, lastKnownElr: [NODE] }, false],
+  ["is eligible", { ...waiting, eligibleLeaderReplicas: [NODE] }, false],
+  ["was the last one in sync", { ...waiting, isr: [NODE] }, false],
+  ["is not trusted", { ...waiting, lastKnownElr: [2] }, true],
+  [
+    "is the only one",
+    { ...waiting, replicas: [NODE], directories: [LOST], lastKnownElr: [NODE] },
+    true,
+  ],
+  ["has a leader", { leader: 2, isr: [2], lastKnownElr: [NODE] }, true],
+];
+for (const [what, state, isReported] of onNewDisk) {
+  test(`an empty replica on a new disk that ${what} is ${isReported ? "" : "not "}reported`, async () => {
+    const { id, after } = reporting();
+    assert.deepEqual(await after(LOST, state), isReported ? [id] : []);
+  });
+}
+
+test("a replica that has brought its records to a new disk is reported", async () => {
+  const { partition, id, after } = reporting();
+  appendRecords(partition.log, [5]);
+  assert.deepEqual(await after(LOST, { ...waiting, lastKnownElr: [NODE] }), [id]);
 });

@@ -1,6 +1,6 @@
 import { assignReplicasToDirs } from "../../controller/decisions/assign-replicas-to-dirs.ts";
 import { supports } from "../../metadata/features.ts";
-import { isDirectoryOnline } from "../../controller/rules/election-rules.ts";
+import { isDirectoryFull, isDirectoryOnline } from "../../controller/rules/election-rules.ts";
 import { isActive } from "../../controller/rules/decision.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import { fullDirectoryId, type Uuid } from "../../core/uuid.ts";
@@ -52,6 +52,7 @@ export class DirectoryAssignments {
   readonly #waiting = new Map<string, Assignment>();
   /** Replicas that were last reported as full. */
   readonly #withdrawn = new WeakSet<Partition>();
+  #hasWarnedOfEmpty = false;
   #isSending = false;
   #failures = 0;
   #timer: Timer | undefined;
@@ -72,6 +73,9 @@ export class DirectoryAssignments {
     } else if (isFull && !isOffline && this.#hasOtherLeader(withNewestIsr(state, partition))) {
       this.#withdrawn.add(partition);
       this.#withdraw(partition, state, id);
+    } else if (this.#wouldLeadEmpty(partition, state)) {
+      this.remove(partition);
+      this.#warnOfEmpty(partition);
     } else if (this.#assignedIn(state) !== id) {
       // It may have been reported as full before a restart, or before it had a log.
       if (this.#assignedIn(state) === fullDirectoryId(id)) this.#withdrawn.add(partition);
@@ -113,6 +117,31 @@ export class DirectoryAssignments {
     if (state.leader !== nodeId) return state.leader !== NO_LEADER;
     return state.isr.some(
       (id) => id !== nodeId && isActive(image, id) && isDirectoryOnline(image, state, id),
+    );
+  }
+
+  /**
+   * Whether a partition without a leader still trusts this replica, whose directory is gone and whose new log is empty.
+   * With the new directory a controller of Apache Kafka would elect it, and the other replicas would cut all their
+   * records. So the directory is reported only when the partition has a leader.
+   */
+  #wouldLeadEmpty({ log }: Partition, state: PartitionImage): boolean {
+    const { nodeId, metadata } = this.#options;
+    const { leader, replicas, isr, eligibleLeaderReplicas, lastKnownElr } = state;
+    if (leader !== NO_LEADER || replicas.length === 1 || log.logEndOffset > 0) return false;
+    const { image } = metadata;
+    const hasDirectory =
+      isDirectoryOnline(image, state, nodeId) || isDirectoryFull(image, state, nodeId);
+    return !hasDirectory && [...isr, ...eligibleLeaderReplicas, ...lastKnownElr].includes(nodeId);
+  }
+
+  #warnOfEmpty(replica: Replica): void {
+    if (this.#hasWarnedOfEmpty) return;
+    this.#hasWarnedOfEmpty = true;
+    this.#options.logger.warn(
+      `this broker has lost the directory of partitions without a leader, such as ${nameOf(replica)}, and does not offer ` +
+        "to lead them. A controller of Moldau elects another replica. With a controller of Apache Kafka, start the other " +
+        'replicas and run "kafka-leader-election --election-type unclean"',
     );
   }
 
