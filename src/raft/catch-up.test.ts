@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { LogOutline } from "./epochs.ts";
 import type { VoteRequest } from "./messages.ts";
 import {
+  beginRequest,
   ELECTION_MS,
   election,
   fetchRequest,
@@ -72,4 +73,24 @@ test("a node has caught up when its log reaches the high watermark of a leader",
     return raft.isCatchingUp;
   });
   assert.deepEqual(isCatchingUp, [true, true, false]);
+});
+
+for (const [what, leaderId, granted] of [
+  ["has elected the first leader votes", 3, true],
+  ["has voted for an empty log in vain does not vote", 2, false],
+] as const) {
+  test(`a voter on a new disk that ${what} for records without the third voter`, () => {
+    const raft = emptyVoter();
+    assert.ok(ask(raft, [3, 0, 0], { epoch: 1 }));
+    raft.receive(beginRequest({ epoch: 1, leaderId }), NOW);
+    assert.equal(ask(raft, [3, 1, 4], { epoch: 2 }), granted);
+  });
+}
+
+test("a voter on a new disk that has elected a log with records stays careful until it has them", () => {
+  const raft = emptyVoter();
+  ask(raft, [2, 3, 10], { preVote: true });
+  assert.ok(ask(raft, [3, 3, 20], { epoch: 6 }));
+  raft.receive(beginRequest({ epoch: 6, leaderId: 3 }), NOW);
+  assert.equal(ask(raft, [2, 3, 10], { epoch: 7 }), false);
 });

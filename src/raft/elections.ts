@@ -201,6 +201,7 @@ export class Elections {
     if (request.preVote) return answer("NONE", answerPreVote(this.#state, this.#log, request));
     const granted = answerVote(this.#state, this.#log, request);
     if (granted && this.election.voted === undefined) {
+      this.#catchUp?.voted(epoch, candidate.id, request.lastOffset);
       this.#becomeUnattached(epoch, nowMs, `it votes for node ${candidate.id}`, candidate);
     }
     return answer("NONE", granted);
@@ -332,6 +333,7 @@ export class Elections {
     assert(rule === undefined, "a transition of the quorum is refused", { rule, ...transition });
     this.#state = next;
     this.#hasStarted = true;
+    this.#catchUp?.learnedLeader(next.epoch, this.leaderId);
     this.#options.onTransition(transition, next);
   }
 
@@ -378,6 +380,7 @@ export class Elections {
     const electionDeadlineMs = this.#newDeadline(nowMs);
     const votes = this.#ownVote();
     const candidate: Candidate = { kind: "candidate", epoch, electionDeadlineMs, votes };
+    this.#catchUp?.voted(epoch, this.#self.id, this.#log.endOffset);
     this.#enter(candidate, reason);
     if (this.#isOnlyVoter) this.#becomeLeader(candidate, nowMs);
   }

@@ -91,3 +91,54 @@ test("a voter on a new disk elects no voter that is behind, also after a restart
     assert.deepEqual([register.committed, driver.isCatchingUp], [["a", "b", "c"], false]);
   }
 });
+
+test("two voters whose third has never started survive their restarts", async () => {
+  const quorum = new Quorum(new SimWorld({ seed: 1 }), 3);
+  const two = quorum.members.slice(0, 2);
+  for (const text of ["a", "b"]) {
+    for (const member of two) await member.start();
+    await commit(quorum, [text]);
+    for (const member of two) member.losePower();
+  }
+  await quorum.start();
+  await commit(quorum, ["c"]);
+  for (const { register } of quorum.members) assert.deepEqual(register.committed, ["a", "b", "c"]);
+});
+
+test("two voters elect again without the third if their first leader resigns before a commit", async () => {
+  const quorum = new Quorum(new SimWorld({ seed: 1 }), 3);
+  for (const member of quorum.members.slice(0, 2)) await member.start();
+  while (quorum.leader === undefined) await quorum.world.clock.advance(0.1);
+  assert.equal(quorum.leader.driver.highWatermark, 0);
+  quorum.leader.driver.stepDown("it was paused");
+  await commit(quorum, ["a"]);
+  for (const { register } of quorum.running) assert.deepEqual(register.committed, ["a"]);
+});
+
+for (const retentionBytes of [-1, 0]) {
+  const kept = retentionBytes < 0 ? "keeps" : "deletes";
+  test(`a former leader with uncommitted records follows one that ${kept} its log up to a later snapshot`, async () => {
+    const quorum = new Quorum(new SimWorld({ seed: 1 }), 3, { retentionBytes });
+    await quorum.start();
+    await commit(quorum, ["a"]);
+    const former = await quorum.elected();
+    await quorum.world.clock.wait(former.writeSnapshot());
+    const others = quorum.members.filter((member) => member !== former);
+    for (const member of others) member.kill();
+    former.driver.propose(["never committed"]);
+    await quorum.world.clock.advance(100);
+    former.kill();
+    for (const member of others) await member.start();
+    const texts = Array.from({ length: 60 }, (_, index) => `record ${index}`);
+    // The log is deleted up to the oldest snapshot that is kept.
+    for (const part of [texts.slice(0, 50), texts.slice(50)]) {
+      await commit(quorum, part);
+      for (const member of others) await quorum.world.clock.wait(member.writeSnapshot());
+    }
+    await quorum.world.clock.advance(61_000);
+
+    assert.equal(await refusalOf(quorum, former), undefined);
+    assert.deepEqual(former.register.committed, ["a", ...texts]);
+    assert.equal(former.register.loadedSnapshots.length, retentionBytes < 0 ? 0 : 1);
+  });
+}
