@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { stateWith } from "../controller/cluster-state.fixture.ts";
 import { featureRecords } from "../controller/decisions/bootstrap.ts";
 import type { ClusterRecord } from "../metadata/cluster-record.ts";
 import { MetadataDelta } from "../metadata/delta.ts";
@@ -87,4 +88,21 @@ test("a recovery skips the leader epochs and producer ids that the lost voters m
   const image = imageOf(recoveredRecords(clusterWith([1], [1], 1), LOST));
   const { leaderEpoch, partitionEpoch } = image.partition("t", 0)!;
   assert.deepEqual([leaderEpoch, partitionEpoch, image.nextProducerId], [100_007, 100_008, 1e9]);
+});
+
+test("a last in-sync replica without a leader is compared with the other remaining replicas", () => {
+  for (const features of [undefined, {}]) {
+    const orders = [{ leader: -1, isr: [1] }];
+    const { image } = stateWith({ orders, ...(features && { features }) });
+    const after = imageOf(recoveredRecords(image, new Set([3]))).partition("orders", 0)!;
+    assert.ok(after.isr.length === 0 || after.leaderRecovering);
+  }
+});
+
+test("a repeated recovery leaves the only remaining replica in sync", () => {
+  for (const elrLevel of [1, 0]) {
+    const once = imageOf(recoveredRecords(clusterWith([2, 1, 3], [2, 1], elrLevel), LOST));
+    const { isr, leaderRecovering } = imageOf(recoveredRecords(once, new Set())).partition("t", 0)!;
+    assert.deepEqual([isr, leaderRecovering], [[1], false]);
+  }
 });

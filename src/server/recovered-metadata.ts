@@ -47,7 +47,7 @@ export function partitionsLeftTo(
 ): string[] {
   return [...image.topicsById.values()].flatMap(({ name, partitions }) =>
     partitions.flatMap((partition, index) => {
-      const { isr, leaderRecovering } = recovered(partition, lost, image.elrEnabled);
+      const { isr, leaderRecovering } = recovered(partition, lost, image);
       return isr[0] === brokerId && !leaderRecovering ? [topicPartitionName(name, index)] : [];
     }),
   );
@@ -61,7 +61,7 @@ export function* recoveredRecords(
   for (const record of recordsOfImage(image)) {
     if (record.kind === "PartitionRecord") {
       const { topicId, partitionId } = record.value;
-      const partition = recovered(partitionOfRecord(record.value), lost, image.elrEnabled);
+      const partition = recovered(partitionOfRecord(record.value), lost, image);
       yield partitionRecord(topicId, partitionId, partition, metadataVersionOf(image));
     } else if (!replacedRecords.has(record.kind)) {
       yield record;
@@ -85,15 +85,17 @@ const replacedRecords: ReadonlySet<ClusterRecord["kind"]> = new Set([
 function recovered(
   partition: PartitionImage,
   lost: ReadonlySet<number>,
-  hasElr: boolean,
+  { elrEnabled: hasElr, brokers }: MetadataImage,
 ): PartitionImage {
   const { leader, isr, eligibleLeaderReplicas, lastKnownElr, replicas } = partition;
   const remaining = replicas.filter((id) => !lost.has(id));
   const likeliest = [leader, ...isr, ...eligibleLeaderReplicas, ...lastKnownElr, ...replicas]
     .filter((id) => remaining.includes(id))
     .slice(0, 1);
-  // An earlier recovery has left the partition so, and the node has not started since.
-  const isDecided = leader === NO_LEADER && isr.length === 1 && isr[0] === likeliest[0];
+  // An earlier recovery has left the partition so, and no broker has registered since. In other metadata a last in-sync
+  // replica may have been overtaken after the survivor's last record.
+  const isAsRecovered = leader === NO_LEADER && [...brokers.values()].length === 0;
+  const isDecided = isAsRecovered && isr.length === 1 && isr[0] === likeliest[0];
   const isCompared = remaining.length !== 1 && !(isDecided && !partition.leaderRecovering);
   // Without eligible leader replicas one replica stays in sync, and is marked as recovering until it is compared.
   const trusted = likeliest.length > 0 ? likeliest : isr.slice(0, 1);
