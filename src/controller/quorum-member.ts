@@ -75,6 +75,7 @@ export class QuorumMember {
   readonly #options: QuorumMemberOptions;
   #listener: QuorumListener | undefined;
   #onLeader: (() => void) | undefined;
+  #onCaughtUp: (() => void) | undefined;
 
   private constructor(options: QuorumMemberOptions) {
     const { config, platform } = options;
@@ -99,6 +100,7 @@ export class QuorumMember {
           revert: () => state.revert(),
           commit: (endOffset) => {
             state.commitTo(endOffset);
+            this.#reportCaughtUp();
             this.#listener?.committed(endOffset);
             trigger.committed(state.committed, (image) => this.#writeSnapshot(image));
           },
@@ -152,6 +154,19 @@ export class QuorumMember {
   /** Calls back for every committed image, in order, and at once with the present one. */
   onMetadata(listener: MetadataListener): void {
     this.state.onPublish(listener);
+  }
+
+  /** Calls back once, when the listeners of the metadata first have all that the quorum has committed. */
+  onCaughtUp(listener: () => void): void {
+    this.#onCaughtUp = listener;
+    this.#reportCaughtUp();
+  }
+
+  #reportCaughtUp(): void {
+    const listener = this.#onCaughtUp;
+    if (listener === undefined || !this.driver.isCurrentSince(-Number.MAX_VALUE)) return;
+    this.#onCaughtUp = undefined;
+    listener();
   }
 
   /** Calls back whenever this node learns of a new leader of the quorum. */

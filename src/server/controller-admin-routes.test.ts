@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { apiName, apiOf } from "../protocol/apis.ts";
-import { ConfigResourceType, EndpointType } from "../protocol/constants.ts";
+import type { Route } from "../broker/handlers/route.ts";
+import { ApiKey, apiName, apiOf } from "../protocol/apis.ts";
+import {
+  AclOperation,
+  ConfigResourceType,
+  EndpointType,
+  ResourceType,
+} from "../protocol/constants.ts";
 import { errorName } from "../protocol/error-code.ts";
 import { alterConfigsRequest, alterConfigsResponse } from "../protocol/messages/alter-configs.ts";
 import { apiVersionsRequest, apiVersionsResponse } from "../protocol/messages/api-versions.ts";
@@ -17,6 +23,7 @@ import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from "../protocol/messages/incremental-alter-configs.ts";
+import type { FetchRequest } from "../protocol/messages/fetch.ts";
 import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
 import type { RunningNode } from "./node.ts";
 
@@ -97,4 +104,52 @@ test("a controller refuses admin requests of a client without rights", () => {
     ];
     assert.deepEqual([...new Set(errors)], ["CLUSTER_AUTHORIZATION_FAILED"]);
   });
+});
+
+test("a controller that has only a part of the metadata serves none but super users", () => {
+  const set = [
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found=true",
+    "super.users=User:ANONYMOUS",
+  ];
+  let offsetMax = 5;
+  let hasReachedMax = false;
+  // Node 3 gets one batch at a time, up to that offset.
+  const replaceRoute = (served: Route): Route => ({
+    ...served,
+    handle(request, context, broker) {
+      const fetch = request as FetchRequest;
+      if (served.key !== ApiKey.FETCH || fetch.replicaState.replicaId !== 3) {
+        return served.handle(request, context, broker);
+      }
+      hasReachedMax = fetch.topics[0]!.partitions[0]!.fetchOffset >= offsetMax;
+      if (hasReachedMax) return "close";
+      return served.handle({ ...fetch, maxBytes: 1 }, context, broker);
+    },
+  });
+  const cluster = new SimulatedCluster({ roles: "controller", set, replaceRoute });
+  const whole = async (): Promise<void> => {
+    await Promise.all([1, 2].map((id) => cluster.start(id)));
+    await cluster.elected();
+    await cluster.pause(2000);
+    await cluster.start(3);
+    const { authorizer } = cluster.running.at(-1)!;
+    const ask = (): boolean =>
+      authorizer!.authorize(
+        { principal: { type: "User", name: "ada" }, clientAddress: "10.0.0.9", apiKey: 0 },
+        {
+          operation: AclOperation.ALTER,
+          resourceType: ResourceType.CLUSTER,
+          resourceName: "kafka-cluster",
+        },
+      );
+    await cluster.pause(3000);
+    assert.equal(hasReachedMax, true);
+    assert.throws(ask, /has not loaded its ACLs/);
+    offsetMax = Infinity;
+    await cluster.pause(5000);
+    assert.equal(ask(), true);
+    await Promise.all(cluster.running.map((node) => node.close()));
+  };
+  return cluster.world.clock.wait(whole());
 });

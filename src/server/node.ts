@@ -56,7 +56,7 @@ import { LogManager } from "../storage/log-manager.ts";
 import { storageSettingsOf } from "../storage/storage-settings.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { StandardAuthorizer } from "../security/authorizer/standard-authorizer.ts";
-import { aclListener, authorizerOf } from "./security/node-authorizer.ts";
+import { followAcls, authorizerOf } from "./security/node-authorizer.ts";
 import { Acceptor, UNREAD_ANSWERS_MS_MAX, UNREAD_RECORDS_MS_MAX } from "./connections/acceptor.ts";
 import { ConnectionFiles } from "./connections/connection-files.ts";
 import type { FrameHandler } from "./connections/connection.ts";
@@ -278,7 +278,7 @@ class Node implements RunningNode {
     const { platform, logger } = this.#options;
     this.#ownTls = renewOwnConnections(security, { ...platform, config, logger });
     const roles = this.#startRoles(settings, security);
-    if (this.authorizer !== undefined) roles.quorum.onMetadata(aclListener(this.authorizer));
+    if (this.authorizer !== undefined) followAcls(this.authorizer, roles.quorum);
     this.#roles = roles;
     const { quorum } = roles;
     const broker = this.#makeBroker(roles, security);

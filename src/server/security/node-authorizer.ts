@@ -1,6 +1,6 @@
 import { authorizerSettingsOf } from "../../config/security/authorizer-settings.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
-import type { MetadataListener } from "../../metadata/metadata-state.ts";
+import type { QuorumMember } from "../../controller/quorum-member.ts";
 import {
   type AuditLog,
   StandardAuthorizer,
@@ -37,14 +37,17 @@ function auditLogOf(logger: Logger, lines: RepeatedLines): AuditLog {
   };
 }
 
-/** Keeps an authorizer up to date with the committed metadata. */
-export function aclListener(authorizer: StandardAuthorizer): MetadataListener {
-  return (image, delta) => {
+/**
+ * Keeps an authorizer up to date with the committed metadata. It serves only super users until the node has caught up,
+ * because a part of the log may lack a denial, or have a right that was taken away.
+ */
+export function followAcls(authorizer: StandardAuthorizer, quorum: QuorumMember): void {
+  quorum.onMetadata((image, delta) => {
     for (const id of delta.changedAcls) {
       const acl = image.acls.get(id);
       if (acl === undefined) authorizer.removeAcl(id);
       else authorizer.setAcl(id, acl);
     }
-    authorizer.completeInitialLoad();
-  };
+  });
+  quorum.onCaughtUp(() => authorizer.completeInitialLoad());
 }
