@@ -23,6 +23,7 @@ import { flinkPart } from "./parts/flink.ts";
 import { javaToolsPart } from "./parts/java-tools.ts";
 import { kcatPart } from "./parts/kcat.ts";
 import { mixedClusterPart } from "./parts/mixed-cluster.ts";
+import { mixedCrashPart } from "./parts/mixed-crash.ts";
 import { mixedVotersPart } from "./parts/mixed-voters.ts";
 import { mixedGroupPart, ownMemberPart } from "./parts/mixed-group.ts";
 import { olderKafkaPart } from "./parts/older-kafka.ts";
@@ -110,6 +111,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   clientTelemetryPart,
   clientMemoryPart,
   mixedClusterPart,
+  mixedCrashPart,
   mixedVotersPart,
   olderKafkaPart,
   docsPart,
