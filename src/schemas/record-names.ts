@@ -7,7 +7,7 @@ export function recordNameOf(
   message?: string,
 ): string | undefined {
   if (schemaType === "PROTOBUF") {
-    const text = schema.replace(/\/\/[^\n]*|\/\*[\s\S]*?\*\//g, "");
+    const text = withoutComments(schema);
     const [, scope] = /(?:^|[;\s])package\s+([\w.]+)\s*;/.exec(text) ?? [];
     const [, first] = /(?:^|[;}\s])message\s+(\w+)\s*\{/.exec(text) ?? [];
     const name = message ?? first;

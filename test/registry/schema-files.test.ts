@@ -140,7 +140,11 @@ test("a comment, a byte order mark and UTF-16 do not change the format of a file
   }
 });
 
-test("a file that is missing or imports itself is named", async () => {
+test("a file that is missing, empty or imports itself is named", async () => {
+  assert.match(
+    await moldau.fails(["schema", "types", file("empty.proto", "")], 2),
+    /empty\.proto is empty/,
+  );
   const missing = await moldau.run(["schema", "types", join(scratch.path, "gone.avsc")]);
   assert.match(missing.stderr, /gone\.avsc.*it does not exist/);
   file("cycle/b.proto", 'import "a.proto";');

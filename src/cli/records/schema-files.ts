@@ -83,6 +83,7 @@ export async function schemaWithImports(
   options: ImportOptions,
 ): Promise<{ readonly main: SchemaFile; readonly imports: readonly SchemaFile[] }> {
   const { schemaType, schema } = schemaInFile(path, options.type);
+  if (schema.trim() === "") throw usageProblem(`${path} is empty`);
   const folders = [...options.folders, dirname(path), ...packageRoot(path, schemaType, schema)];
   const finder = new ImportFinder(schemaType, folders, options.given);
   const main = await finder.read(path, path, schema);

@@ -56,7 +56,7 @@ function jsonIn(text: string): unknown {
   try {
     return parseAvroJson(text);
   } catch (thrown) {
-    throw invalid(messageOf(thrown));
+    throw invalid(messageOf(thrown).replace(/\s+/g, " "));
   }
 }
 

@@ -275,6 +275,28 @@ async function checkProtobuf(readerText: string, writerText: string, dice: Dice)
 const SCALARS: readonly unknown[] = [null, true, 0, 1, 2, 3, 1.5, "", "a", "ab", "ba"];
 const NAMES = ["a", "b", "x1"];
 
+/** Ways to choose the keywords of the schema at one place. */
+interface Place {
+  readonly dice: Dice;
+  readonly place: string;
+  readonly maybe: (keyword: string, among: number, value: () => unknown) => object;
+  readonly oneOf: (keyword: string, among: number, values: readonly unknown[]) => object;
+  readonly inner: (step: string, kind?: string) => unknown;
+}
+
+const COMPOUND = [
+  "object",
+  "object",
+  "object",
+  "array",
+  "array",
+  "anyOf",
+  "allOf",
+  "oneOf",
+  "not",
+  "if",
+];
+
 function jsonSchema(dice: Dice, place: string, depth: number, forced?: string): unknown {
   const maybe = (keyword: string, among: number, value: () => unknown): object =>
     dice.one(`${place}/${keyword}?`, among) ? { [keyword]: value() } : {};
@@ -293,25 +315,23 @@ function jsonSchema(dice: Dice, place: string, depth: number, forced?: string): 
     "any",
     ...(mayRefer ? ["ref", "ref"] : []),
   ];
-  const compound = [
-    "object",
-    "object",
-    "object",
-    "array",
-    "array",
-    "anyOf",
-    "allOf",
-    "oneOf",
-    "not",
-    "if",
-  ];
   const kind =
     forced ??
     dice.pick(
       place,
-      depth === 0 ? compound : depth < 3 ? [...leaves, ...leaves, ...compound] : leaves,
+      depth === 0 ? COMPOUND : depth < 3 ? [...leaves, ...leaves, ...COMPOUND] : leaves,
     );
-  const kinds: Readonly<Record<string, () => unknown>> = {
+  const here = { dice, place, maybe, oneOf, inner };
+  const kinds = { ...simpleKinds(here), ...compoundKinds(here) };
+  const limits = ["minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf"];
+  return (
+    kinds[kind]?.() ??
+    Object.assign({ type: kind }, ...limits.map((keyword) => oneOf(keyword, 4, [1, 2, 3])))
+  );
+}
+
+function simpleKinds({ dice, place, oneOf }: Place): Readonly<Record<string, () => unknown>> {
+  return {
     any: () => !dice.one(`${place}!`, 5),
     ref: () => ({ $ref: `#/$defs/${dice.pick(`${place}$`, ["p", "q"])}` }),
     types: () => ({
@@ -328,13 +348,24 @@ function jsonSchema(dice: Dice, place: string, depth: number, forced?: string): 
       ],
     }),
     string: () => ({
-      type: kind,
+      type: "string",
       ...oneOf("maxLength", 3, [0, 1, 2]),
       ...oneOf("minLength", 3, [1, 2]),
       ...oneOf("pattern", 4, ["^a", "b"]),
     }),
+  };
+}
+
+function compoundKinds({
+  dice,
+  place,
+  maybe,
+  oneOf,
+  inner,
+}: Place): Readonly<Record<string, () => unknown>> {
+  return {
     array: () => ({
-      type: kind,
+      type: "array",
       ...maybe("items", 2, () => inner("items")),
       ...maybe("prefixItems", 3, () => [inner("items0")]),
       ...maybe("contains", 6, () => inner("items?")),
@@ -344,7 +375,7 @@ function jsonSchema(dice: Dice, place: string, depth: number, forced?: string): 
       ...oneOf("uniqueItems", 6, [true]),
     }),
     object: () => ({
-      ...oneOf("type", 1, [kind]),
+      type: "object",
       properties: Object.fromEntries(
         NAMES.filter((name) => dice.one(place + name, 2)).map((name) => [
           name,
@@ -385,11 +416,6 @@ function jsonSchema(dice: Dice, place: string, depth: number, forced?: string): 
     if: () =>
       Object.fromEntries(["if", "then", "else"].map((keyword) => [keyword, inner(keyword)])),
   };
-  const limits = ["minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf"];
-  return (
-    kinds[kind]?.() ??
-    Object.assign({ type: kind }, ...limits.map((keyword) => oneOf(keyword, 4, [1, 2, 3])))
-  );
 }
 
 function jsonValue(dice: Dice, place: string, depth: number): unknown {

@@ -65,7 +65,7 @@ function parseJson(text: string): RawSchema {
     throw invalidJson(
       /^\s*\/[/*]/.test(text)
         ? "it begins with a comment, which JSON does not allow"
-        : messageOf(thrown),
+        : messageOf(thrown).replace(/\s+/g, " "),
     );
   }
   if (isSchema(parsed)) return parsed;
@@ -99,6 +99,10 @@ const NAMES: Kind<readonly string[]> = [
   (value): value is string[] =>
     Array.isArray(value) && value.every((one) => typeof one === "string"),
 ];
+
+function isLimitKeyword(keyword: string): keyword is LimitKeyword {
+  return keyword in LIMITS;
+}
 
 class Parser {
   readonly #root: RawSchema;
@@ -167,7 +171,7 @@ class Parser {
 
   #limits({ source, types }: JsonNode): JsonNode["limits"] {
     const limits: NonNullable<JsonNode["limits"]> = {};
-    for (const keyword of Object.keys(LIMITS) as LimitKeyword[]) {
+    for (const keyword of Object.keys(LIMITS).filter(isLimitKeyword)) {
       const isFlag = keyword.startsWith("exclusive") && typeof source[keyword] === "boolean";
       if (isFlag || (types & LIMITS[keyword]) === 0) continue;
       const limit = this.#get(source, keyword, A_NUMBER);
