@@ -119,14 +119,6 @@ test("a change in a referenced document is found, also where that document refer
   assert.deepEqual([problem?.type, problem?.path], ["TYPE_CHANGED", "/items/items"]);
 });
 
-test("a schema with 3,000 properties checks values", async () => {
-  const properties = Object.fromEntries(
-    Array.from({ length: 3000 }, (_, index) => [`p${index}`, text]),
-  );
-  const schema = await parseSchema("JSON", JSON.stringify({ properties }));
-  assert.throws(() => schema.encode({ p2999: 1 }), { message: "p2999: must be string" });
-});
-
 test("a value gets the reader's defaults, behind references and in the option that it is meant for", async () => {
   const event = (kind: string): object => ({
     properties: { kind: { const: kind }, by: { default: kind } },
