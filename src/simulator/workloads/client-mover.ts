@@ -16,7 +16,7 @@ const callErrors = [
   "NOT_CONTROLLER",
 ] as const;
 
-/** Moves replicas to other brokers and log directories, and elects preferred leaders. */
+/** Moves replicas to other brokers and log directories, elects preferred leaders, and changes `min.insync.replicas`. */
 export class ClientMover extends ClientActor {
   readonly #topics: readonly string[];
   #isBusy = false;
@@ -49,7 +49,13 @@ export class ClientMover extends ClientActor {
     const place = { topic: random.pick(this.#topics), partition: 0 };
     const options = { timeoutMs: CALL_MS_MAX };
     const what = random.fraction();
-    if (what < 0.5) {
+    if (what < 0.05) {
+      const count = String(random.between(REPLICAS_MIN, REPLICAS_MIN + 1));
+      trace.milestone("min.insync.replicas", place.topic, count);
+      trace.reached("changes of min.insync.replicas");
+      const topic = { type: "topic", name: place.topic } as const;
+      await admin.alterConfigs(topic, { "min.insync.replicas": count }, options);
+    } else if (what < 0.5) {
       const replicas = this.#pickBrokers();
       trace.milestone("reassignment", place.topic, replicas.join(" "));
       trace.reached("reassignments");
