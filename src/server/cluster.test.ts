@@ -17,6 +17,18 @@ test("three controllers elect one of them, and another one when it is killed", (
     assert.equal((await cluster.elected()).nodeId, second.nodeId);
   }));
 
+test("a broker that has started is among the brokers in its own metadata", async () => {
+  for (const seed of [1, 2, 3]) {
+    const cluster = new SimulatedCluster({ roles: "broker,controller", seed });
+    const start = async (id: number): Promise<void> => {
+      await cluster.start(id);
+      const { broker } = cluster.running.find(({ nodeId }) => nodeId === id)!;
+      assert.equal(broker.image.brokers.get(id)?.fenced, false);
+    };
+    await cluster.world.clock.wait(Promise.all([1, 2, 3].map(start)));
+  }
+});
+
 test("the metadata have all controllers, each with its address", () =>
   SimulatedCluster.run({ roles: "controller" }, async (cluster) => {
     const { broker } = cluster.running[0]!;

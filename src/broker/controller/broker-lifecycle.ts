@@ -197,11 +197,16 @@ export class BrokerLifecycle {
     if (errorCode !== ErrorCode.NONE) throw refused("unfence", errorCode);
   }
 
-  /** Sends heartbeats until the controller has unfenced the broker, and then at intervals. */
+  /**
+   * Sends heartbeats until the broker's own metadata show it unfenced, and then at intervals. Before that its Metadata
+   * responses would leave it out.
+   */
   async #unfenceElsewhere(): Promise<void> {
+    const { nodeId, metadata } = this.#options;
     for (;;) {
       const { errorCode, isFenced } = await this.#heartbeat({});
-      if (errorCode === ErrorCode.NONE && !isFenced) break;
+      const isListed = metadata().brokers.get(nodeId)?.fenced === false;
+      if (errorCode === ErrorCode.NONE && !isFenced && isListed) break;
       if (errorCode !== ErrorCode.NONE && !passing.has(errorCode))
         throw refused("unfence", errorCode);
       await this.#pause();

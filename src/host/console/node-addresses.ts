@@ -2,7 +2,8 @@ import type { BrokerConfig } from "../../config/broker-config.ts";
 import { usesTls } from "../../config/security/listener-security.ts";
 import { nodeListeners } from "../../config/listeners.ts";
 import type { RunningNode } from "../../server/node.ts";
-import { CONSOLE_HOST } from "./console-host.ts";
+
+const LOOPBACK = "127.0.0.1";
 
 /** The address of a running node's listener for its own console. */
 export function addressesOfNode(node: RunningNode, config: BrokerConfig): (name: string) => string {
@@ -14,7 +15,7 @@ export function addressesOfNode(node: RunningNode, config: BrokerConfig): (name:
     const host = (isNamed ? advertised.host : open?.host) ?? "";
     const port = (isNamed && advertised.port !== 0 ? advertised.port : open?.port) ?? 0;
     const isAnyHost = ["0.0.0.0", "::", ""].includes(host);
-    return addressText(isAnyHost ? (isNamed ? "localhost" : CONSOLE_HOST) : host, port);
+    return addressText(isAnyHost ? (isNamed ? "localhost" : LOOPBACK) : host, port);
   };
 }
 
