@@ -1,3 +1,4 @@
+import { isInternalTopic } from "../../broker/metadata/internal-topics.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { Scene } from "./scene.ts";
 import { ClientActor, type ClientSession } from "./client-actor.ts";
@@ -49,7 +50,8 @@ export class ClientMover extends ClientActor {
     const place = { topic: random.pick(this.#topics), partition: 0 };
     const options = { timeoutMs: CALL_MS_MAX };
     const what = random.fraction();
-    if (what < 0.05) {
+    // An internal topic may not exist yet.
+    if (what < 0.05 && !isInternalTopic(place.topic)) {
       const count = String(random.between(REPLICAS_MIN, REPLICAS_MIN + 1));
       trace.milestone("min.insync.replicas", place.topic, count);
       trace.reached("changes of min.insync.replicas");
