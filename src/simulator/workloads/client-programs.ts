@@ -17,6 +17,7 @@ import { createSourceTopic, streamsTasks } from "./streams-application.ts";
 import type { ClientGroup } from "../checkers/groups/group-progress.ts";
 import type { ClientPartition, ClientTopic } from "../history/client-history.ts";
 import { readRecordId, type RecordId } from "../history/sent-records.ts";
+import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { Scene } from "./scene.ts";
 
 const SETUP_HOST = "client-setup";
@@ -26,6 +27,7 @@ const CATCH_UP_MS_MAX = 4 * 60_000;
 const LOOK_MS = 100;
 /** They may not exist yet. */
 const INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state"] as const;
+const REGISTRATION_LOOKS_MAX = 100;
 const CONNECT_TRIES_MAX = 10;
 
 /** The client programs of a run, with their topics and their final checks. */
@@ -71,7 +73,10 @@ export class ClientPrograms {
   }: { readonly withoutFeatures?: readonly string[] } = {}): Promise<void> {
     const { clients } = this.#scene.plan;
     const kafka = await this.#connect(SETUP_HOST);
-    for (const feature of withoutFeatures) await turnOff(kafka, feature);
+    for (const feature of withoutFeatures) {
+      await this.#untilVotersAreRegistered();
+      await turnOff(kafka, feature);
+    }
     for (const topic of clients.topics) await makeClientTopic(this.#scene, kafka, topic);
     if (clients.copiers > 0) await this.#copied.createTopic(kafka);
     if (clients.tableWriters > 0) await this.#compacted.create(kafka);
@@ -223,6 +228,17 @@ export class ClientPrograms {
     }
     await consumer.close();
     history.emit({ kind: "topic read whole", topic, ids });
+  }
+
+  /** Until then the controller refuses to change features. */
+  async #untilVotersAreRegistered(): Promise<void> {
+    const { nodes, brokers } = this.#scene.cluster;
+    const voters = nodes.length - brokers.length || brokers.length;
+    const hasAll = ({ node }: NodeUnderTest): boolean =>
+      node?.broker.image.controllers.size === voters;
+    for (let looks = 0; looks < REGISTRATION_LOOKS_MAX && !nodes.some(hasAll); looks++) {
+      await this.#scene.sleep(LOOK_MS);
+    }
   }
 
   /** Connects a client for set-up and final checks. Connections may be reset at any time. */
