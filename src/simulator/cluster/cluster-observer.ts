@@ -147,7 +147,8 @@ export class ClusterObserver {
     const segments = files.filter((path) => LOG_FILE.test(basename(path)));
     const highWatermark = image.provenance.offset + 1;
     const batches = readBatches(disk, segments, highWatermark);
-    const logStart = batches[0]?.baseOffset ?? 0;
+    // After a fetched snapshot the log is an empty segment that begins behind it.
+    const logStart = batches[0]?.baseOffset ?? Number(basename(segments[0] ?? "0", ".log"));
     const log = { node, partition, isSynced: true, logStart, highWatermark, batches };
     this.#history.emit({ kind: "log stored", log });
   }
