@@ -132,12 +132,17 @@ export class SimFileContent {
     return sync;
   }
 
+  /** A sync also waits for the pages that earlier ones are writing, so those never overwrite what it has written. */
   completeSync(sync: SyncInFlight): void {
-    // A power loss has ended the sync.
-    if (!this.#inFlight.delete(sync)) return;
-    cutPages(this.#devicePages, sync.cutTo);
-    for (const [index, page] of sync.pages) this.#devicePages.set(index, page);
-    this.#deviceSizeBytes = sync.sizeBytes;
+    // A power loss or a later sync has ended it.
+    if (!this.#inFlight.has(sync)) return;
+    for (const written of this.#inFlight) {
+      this.#inFlight.delete(written);
+      cutPages(this.#devicePages, written.cutTo);
+      for (const [index, page] of written.pages) this.#devicePages.set(index, page);
+      this.#deviceSizeBytes = written.sizeBytes;
+      if (written === sync) return;
+    }
   }
 
   /**

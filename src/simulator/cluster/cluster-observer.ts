@@ -154,6 +154,13 @@ export class ClusterObserver {
   }
 }
 
+/** The ends of all logs on a disk, by the names of their folders. */
+export function logEndsOnDisk(disk: SimDisk): Map<string, number> {
+  return new Map(
+    [...logFilesByFolder(disk).keys()].map((name) => [name, logEndOnDisk(disk, name)]),
+  );
+}
+
 /** The end of a log as its files have it; 0 without one. */
 export function logEndOnDisk(disk: SimDisk, partition: string): number {
   const last = logFilesByFolder(disk).get(partition)?.at(-1);

@@ -9,8 +9,13 @@ export function countCopies(cluster: ClusterUnderTest, history: History, needed:
     name: "copy-counter",
     on: (event) => {
       if (event.kind !== "record acknowledged" || event.offset < 0) return;
-      const { partition, offset } = event;
-      const nodes = nodesWith(cluster, partition, offset, needed);
+      const { partition, offset, record } = event;
+      // A disk may be lost while the acknowledgement is on its way.
+      const lost = cluster.nodes.flatMap(({ address, lostDisk }) => {
+        if (lostDisk === undefined || lostDisk.atMs < record.sentMs) return [];
+        return (lostDisk.logEnds.get(partition.name) ?? 0) > offset ? [address.id] : [];
+      });
+      const nodes = [...new Set([...nodesWith(cluster, partition, offset, needed), ...lost])];
       history.emit({ kind: "copies counted", partition: partition.name, offset, needed, nodes });
     },
   }));

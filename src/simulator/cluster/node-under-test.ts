@@ -48,6 +48,8 @@ export interface NodeUnderTestOptions {
 export class NodeUnderTest {
   readonly address: NodeAddress;
   readonly host: SimHost;
+  /** When it last lost its disk, and where the logs on that disk ended. */
+  lostDisk: { readonly atMs: number; readonly logEnds: ReadonlyMap<string, number> } | undefined;
   readonly #options: NodeUnderTestOptions;
   #node: RunningNode | undefined;
   #state: NodeState = "down";

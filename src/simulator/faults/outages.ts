@@ -1,5 +1,5 @@
 import { RUNNING_REPLICA_WAIT_MS } from "../../controller/rules/unclean-recovery.ts";
-import { metadataEndOnDisk } from "../cluster/cluster-observer.ts";
+import { logEndsOnDisk, metadataEndOnDisk } from "../cluster/cluster-observer.ts";
 import { whyNotWhole } from "../cluster/whole-cluster.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import { NODE_ENDS } from "../history/excuses.ts";
@@ -161,6 +161,8 @@ export class Outages {
     this.#scene.world.trace.milestone("fault", "lost disk", node.host.name);
     this.#scene.world.trace.reached("lost disks");
     this.#lostMetadataEnd = metadataEndOnDisk(node.host.disk);
+    const atMs = this.#scene.world.clock.monotonicMs();
+    node.lostDisk = { atMs, logEnds: logEndsOnDisk(node.host.disk) };
     node.loseDisk();
   }
 
