@@ -1,11 +1,12 @@
 import { isWrongLogin } from "../console/sessions/wrong-login.ts";
 import type { HostPlatform } from "../platform/host-platform.ts";
 import type { Disk } from "../platform/disk.ts";
-import { registryServer, type RegistryServer } from "../registry/registry-server.ts";
+import { registryServer } from "../registry/registry-server.ts";
 import { SchemaThreads } from "../registry/work/schema-threads.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { ConsoleAccess } from "./console/console-access.ts";
 import { addressText } from "./console/node-addresses.ts";
+import type { OwnRegistry } from "./console/own-registry.ts";
 
 const ID_FILE = "schema-registry-ids.json";
 
@@ -21,8 +22,7 @@ export interface RegistryHostOptions extends Pick<ConsoleAccess, "connect" | "lo
 }
 
 /** A schema registry that listens for clients. */
-export interface RegistryHost extends Pick<RegistryServer, "servedWith"> {
-  readonly url: string;
+export interface RegistryHost extends OwnRegistry {
   readonly needsLogin: boolean;
   close(): Promise<void>;
 }

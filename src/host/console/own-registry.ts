@@ -1,10 +1,12 @@
 import type { Kafka } from "../../client/kafka.ts";
 import type { HttpCaller } from "../../platform/http.ts";
+import type { RegistryServer } from "../../registry/registry-server.ts";
 import { RegistryClient } from "../../schemas/registry-client.ts";
-import type { RegistryHost } from "../registry-host.ts";
 
 /** The schema registry that this process serves. */
-export type OwnRegistry = Pick<RegistryHost, "url" | "servedWith">;
+export interface OwnRegistry extends Pick<RegistryServer, "servedWith"> {
+  readonly url: string;
+}
 
 /**
  * The registry as the user of `kafka` sees it. Requests stay in the process and use this client, so the brokers check the
