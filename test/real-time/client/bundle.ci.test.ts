@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { build, stop } from "esbuild";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
-import { outcomeOf, root, startBroker } from "../cli/process.fixture.ts";
+import { outcomeOf, startBroker } from "../cli/process.fixture.ts";
 
 const CODECS = ["gzip", "snappy", "lz4", "zstd"];
 const PROGRAM = `
-import { connect, topic } from "./src/client/index.ts";
+import { connect, topic } from "../../../src/client/index.ts";
 
 connect(process.argv[2]).then(async (kafka) => {
   const codecs = topic("codecs", { value: "string", partitions: 1 });
@@ -32,7 +32,7 @@ for (const [format, name] of [
 ] as const) {
   test(`the bundle ${name} writes and reads every codec`, async () => {
     const outfile = join(folder.path, name);
-    const stdin = { contents: PROGRAM, resolveDir: root };
+    const stdin = { contents: PROGRAM, resolveDir: import.meta.dirname };
     await build({ stdin, outfile, format, bundle: true, platform: "node", logLevel: "silent" });
     await using broker = await startBroker(["dev", "--port", "0", "--console", "off"], {
       folder: folder.path,
