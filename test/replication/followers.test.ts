@@ -86,6 +86,7 @@ test("a replica that is taken from its broker is not copied any more, and is cop
     const { log } = orders.replicaOn(3)!;
     await orders.reassign([1, 2]);
     await orders.cluster.until("broker 3 has no replica", () => orders.replicaOn(3) === undefined);
+    await orders.cluster.until("the leader knows its new epoch", () => orders.isr.length === 2);
     assert.equal(await orders.append(batchOf(3), ACKS_ALL)!.acknowledged, ErrorCode.NONE);
     assert.deepEqual([log.isOffline, log.logEndOffset], [true, 0]);
     await orders.reassign(BROKERS);
