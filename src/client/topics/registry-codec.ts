@@ -145,4 +145,4 @@ export class RegistryCodec {
 }
 
 const REGISTER_REMEDY =
-  "Register the schema beforehand (moldau schema register) and set register: false, or give the user the ACL write on the topic _schemas.";
+  "Register the schema beforehand (moldau schema register) and set register: false, or give the user the ACL write on the topic _schemas and on the transactional id moldau-schema-registry.";

@@ -46,7 +46,8 @@ test("schemas and logins: a known schema needs only read, and a reader without i
   const shop = (await scene.logIn("shop")).producer();
   const refusal = {
     code: "ENCODE_FAILED",
-    remedy: /register: false.*ACL write on the topic _schemas/,
+    remedy:
+      /register: false.*ACL write on the topic _schemas and on the transactional id moldau-schema-registry/,
   };
   await assert.rejects(shop.send(orders, { value: { id: 0 } }), refusal);
   await scene.broker.schemaRegistry.register("orders-value", ORDER);
