@@ -12,7 +12,7 @@ import {
 
 export const clusterShape = shape("Cluster", "one cluster", {
   clusterId: nullable(text("22 characters")),
-  controllerId: nullable(integer("id of the active controller; null if there is none")),
+  controllerId: nullable(integer("id of the active controller; null if unknown")),
   brokers: list(
     object({ id: integer(""), host: text(""), port: integer(""), rack: nullable(text("")) }, ""),
     "brokers in service",
@@ -34,7 +34,7 @@ export const clusterNodeShape = shape("ClusterNode", "one node of the cluster", 
   host: nullable(text("null if it is not known")),
   port: nullable(integer("null if it is not known")),
   rack: nullable(text("broker.rack")),
-  active: boolean("whether it is the active controller"),
+  active: nullable(boolean("whether it is the active controller; null if unknown")),
   fenced: nullable(boolean("registered, but not in service; null for a controller")),
   leaders: integer("partitions that it leads"),
   replicas: integer("partitions that it has a replica of"),
@@ -89,7 +89,7 @@ export const brokerShape = shape("Broker", "one broker", {
   host: text("advertised host"),
   port: integer("advertised port"),
   rack: nullable(text("broker.rack")),
-  controller: boolean("whether it is also the active controller"),
+  controller: nullable(boolean("whether it is also the active controller; null if unknown")),
   fenced: boolean("registered, but not in service"),
   leaders: integer("partitions that it leads"),
   replicas: integer("partitions that it has a replica of"),

@@ -104,12 +104,47 @@ test("logins × three brokers: what a user may not see is called unknown", async
   assert.match(described, /Its settings are unknown/);
   assert.deepEqual(await field("topic list", "sizeBytes"), [null]);
   assert.deepEqual(await field("broker list", "sizeBytes"), [null, null, null]);
+  assert.match(await ok("cluster health -o table"), /\? directories +not reported by 3 brokers/);
   for (const line of [
     "log-dirs",
     "config describe topic orders",
     "topic alter orders --unset retention.ms",
   ]) {
     assert.equal((await run(line)).code, 4, line);
+  }
+});
+
+test("logins × three brokers: a user who may not see the quorum is told no active controller", async () => {
+  await using features = await Features.start({ logins: true, brokers: 3 });
+  const ada = commandsOf(features, { user: "ada" });
+  assert.deepEqual(
+    await ada.field("cluster describe", "controllerId"),
+    await ada.field("quorum describe", "leaderId"),
+  );
+  const { ok, field } = commandsOf(features, { user: "bob" });
+  assert.deepEqual(await field("cluster describe", "controllerId"), [null]);
+  assert.deepEqual(await field("broker list", "controller"), [null, null, null]);
+  assert.deepEqual(await field("cluster", "active"), [null, null, null]);
+  for (const line of ["cluster", "cluster describe", "broker list"]) {
+    assert.match(await ok(`${line} -o table`), /^.*CONTROLLER.*(\n.* unknown.*){3}/m, line);
+  }
+});
+
+test("logins × three brokers: replicas of unknown size are not behind by a number of bytes", async () => {
+  await using features = await Features.start({ logins: true, brokers: 3 });
+  await features.write(jobs(3));
+  await features.cluster.broker.faults.stop({ broker: 3 });
+  for (const [user, behindBytes] of [
+    ["bob", [null, null, null]],
+    ["ada", [0, 0, null]],
+  ] as const) {
+    const { ok, field } = commandsOf(features, { user });
+    await features.eventually(
+      "its replicas are out of sync",
+      async () => Number((await field("cluster", "outOfSync"))[2]) > 0,
+    );
+    assert.match(await ok("cluster -o table"), /\d behind$/m, user);
+    assert.deepEqual((await field("cluster", "behindBytes")).slice(0, 3), behindBytes, user);
   }
 });
 

@@ -9,7 +9,7 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { brokerDescribe, brokerList } from "../../specs/cluster.ts";
 import { sourceText } from "../../resources/configs.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { activeController } from "../../resources/active-controller.ts";
+import { activeController, controllerText } from "../../resources/active-controller.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { bytesText, countText, freeText, printItems, type Listing } from "../../output/listing.ts";
 import { notFound } from "../../parsing/name-patterns.ts";
@@ -55,7 +55,7 @@ function rowOf(
     host,
     port,
     rack,
-    controller: id === controllerId,
+    controller: controllerId === null ? null : id === controllerId,
     fenced: isFenced,
     leaders: partitions.filter(({ leader }) => leader === id).length,
     replicas: partitions.filter((partition) => partition.replicas.includes(id)).length,
@@ -96,7 +96,7 @@ function brokerListing(items: readonly BrokerRow[]): Listing<BrokerRow> {
       {
         title: "controller",
         of: ({ controller }) => controller,
-        text: ({ controller }) => (controller ? "active" : ""),
+        text: ({ controller }) => controllerText(controller),
       },
       {
         title: "state",
@@ -182,7 +182,7 @@ function inWords(terminal: Terminal, item: BrokerDescriptionItem, wide: boolean)
     `leads ${countText(leaders, "partition")}`,
     `has ${countText(replicas, "replica")}`,
     ...(rack === null ? [] : [`rack ${rack}`]),
-    ...(controller ? ["active controller"] : []),
+    ...(controller === true ? ["active controller"] : []),
   ].join(", ");
   const directoryTable = renderTable(
     terminal,

@@ -184,6 +184,10 @@ async function directoriesHealth(cluster: Cluster): Promise<HealthItem[]> {
     );
     return [item("directories", "warning", `${full.length} nearly full`, names)];
   }
+  const silent = answers.filter(({ value }) => value === undefined).length;
+  if (silent > 0) {
+    return [item("directories", "unknown", `not reported by ${countText(silent, "broker")}`)];
+  }
   return [
     item(
       "directories",

@@ -1,6 +1,7 @@
 import { describeNodes } from "../../../client/admin/placement/nodes.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { bytesText, printItems, type Listing } from "../../output/listing.ts";
+import { controllerText } from "../../resources/active-controller.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { clusterNodes } from "../../specs/cluster.ts";
 import type { ClusterNodeRow } from "../../shapes/cluster.ts";
@@ -25,7 +26,7 @@ export function run(
       host: node.host,
       port: node.port,
       rack: node.rack,
-      active: node.isActive,
+      active: quorum === null ? null : node.isActive,
       fenced: node.isFenced,
       leaders: node.leaders,
       replicas: node.replicas,
@@ -40,8 +41,10 @@ export function run(
 }
 
 function listing(items: readonly ClusterNodeRow[]): Listing<ClusterNodeRow> {
-  const lag = ({ outOfSync, behindBytes }: ClusterNodeRow): string =>
-    outOfSync === 0 ? "in sync" : `${outOfSync} behind by ${bytesText(behindBytes ?? 0)}`;
+  const lag = ({ outOfSync, behindBytes }: ClusterNodeRow): string => {
+    const by = behindBytes === null ? "" : ` by ${bytesText(behindBytes)}`;
+    return outOfSync === 0 ? "in sync" : `${outOfSync} behind${by}`;
+  };
   return {
     items,
     id: ({ id }) => String(id),
@@ -62,8 +65,9 @@ function listing(items: readonly ClusterNodeRow[]): Listing<ClusterNodeRow> {
         title: "controller",
         field: "active",
         of: ({ active }) => active,
-        text: ({ active, voter }) => (active ? "active" : VOTER_TEXTS[voter ?? "in-sync"]),
-        color: ({ active }) => (active ? undefined : "yellow"),
+        text: ({ active, voter }) =>
+          active === false ? VOTER_TEXTS[voter ?? "in-sync"] : controllerText(active),
+        color: ({ active }) => (active === false ? "yellow" : undefined),
       },
       {
         title: "state",

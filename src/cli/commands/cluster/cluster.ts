@@ -8,7 +8,7 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { clusterApiVersions, clusterDescribe, clusterFeatures } from "../../specs/cluster.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { activeController } from "../../resources/active-controller.ts";
+import { activeController, controllerText } from "../../resources/active-controller.ts";
 import { bytesText, countText, printItems } from "../../output/listing.ts";
 import { optionalResponse, usageProblem } from "../../terminal/problem.ts";
 import { metadataVersionOfLevel } from "../../../metadata/features.ts";
@@ -98,7 +98,10 @@ function inWords(terminal: Terminal, item: ClusterItem, wide: boolean): string {
         { title: "broker", of: ({ id }) => id, right: true },
         { title: "address", of: ({ host, port }) => `${host}:${port}` },
         { title: "rack", of: ({ rack }) => rack },
-        { title: "controller", of: ({ id }) => (id === controllerId ? "active" : "") },
+        {
+          title: "controller",
+          of: ({ id }) => controllerText(controllerId === null ? null : id === controllerId),
+        },
       ],
     },
     wide,

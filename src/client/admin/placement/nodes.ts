@@ -150,7 +150,9 @@ function countReplicas(
         if (isr.includes(id)) continue;
         count.outOfSync++;
         const missing = (sizes.get(`${leader} ${place}`) ?? 0) - (sizes.get(`${id} ${place}`) ?? 0);
-        count.behindBytes += Math.max(0, missing);
+        const isKnown = leader !== null && dirsOf.has(leader) && dirsOf.has(id);
+        count.behindBytes =
+          isKnown && count.behindBytes !== null ? count.behindBytes + Math.max(0, missing) : null;
       }
     }
   }
@@ -162,7 +164,7 @@ interface Counts {
   preferredLeaders: number;
   replicas: number;
   outOfSync: number;
-  behindBytes: number;
+  behindBytes: number | null;
 }
 
 const notForUs: ReadonlySet<string> = new Set([
