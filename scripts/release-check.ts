@@ -1,16 +1,41 @@
 /** `npm run release-check [-- PART…]`: everything that is too slow for `.ci/run`, and seeds that no run has had. */
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
+import { delimiter, join } from "node:path";
+import { browserPath } from "../test/browser.ts";
 import { printResult, readArguments, refuseUsage, root, run, wholeNumberOf } from "./lib.ts";
+import { isAtOrBelow, suiteOf, testFiles } from "./test-runner/suites.ts";
+
+/** Programs, or files by their absolute paths, each with the package that has it. */
+type Packages = Readonly<Record<string, string>>;
 
 interface Part {
   readonly about: string;
   /** The npm scripts with their arguments. They run side by side. */
-  readonly commands: (seed: number) => readonly (readonly string[])[];
+  readonly commands?: (seed: number) => readonly (readonly string[])[];
+  /** Files and folders whose release tests this part runs. The part `long-tests` leaves them out. */
+  readonly tests?: readonly string[];
+  readonly debian?: Packages;
+  readonly condaForge?: Packages;
+}
+
+function hasBrowser(): boolean {
+  try {
+    return browserPath() !== "";
+  } catch {
+    return false;
+  }
 }
 
 /** Besides the toolchains of the interop suite. */
-const PROGRAMS = ["kcat", "chromium-headless-shell", "zsh", "fish"];
+const CLIENT_PROGRAMS: Packages = {
+  kcat: "kcat",
+  zsh: "zsh",
+  fish: "fish",
+  ...(!hasBrowser() && {
+    "chromium-headless-shell": "chromium-headless-shell",
+  }),
+};
 
 /** The fixed seeds of the tests are far below. */
 const NEW_SEED_MIN = 100_000;
@@ -21,11 +46,19 @@ function simulation(seed: number, nodes: number, count: number): string[] {
   return ["sim", "--seed", `${seed}`, "--seeds", `${count}`, "--nodes", `${nodes}`, ...steps];
 }
 
+function testsOfNoPart(): string[] {
+  const taken = [...parts.values()].flatMap((part) => part.tests ?? []);
+  return testFiles().filter(
+    (file) => suiteOf(file) === "release" && !taken.some((path) => isAtOrBelow(file, path)),
+  );
+}
+
 const parts: ReadonlyMap<string, Part> = new Map(
   Object.entries<Part>({
     "long-tests": {
-      about: "the test files named NAME.release.test.ts, such as those of the Stream Store",
-      commands: () => [["test", "--suite", "release"]],
+      about: "the test files named NAME.release.test.ts that no other part runs",
+      commands: () => [["test", ...testsOfNoPart()]],
+      debian: CLIENT_PROGRAMS,
     },
     properties: {
       about: "npm test with a new seed for its property tests",
@@ -43,6 +76,7 @@ const parts: ReadonlyMap<string, Part> = new Map(
       about:
         "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
       commands: () => [["interop", "--rest"]],
+      debian: CLIENT_PROGRAMS,
     },
     scenarios: {
       about: "the simulator must find each known bug",
@@ -52,6 +86,7 @@ const parts: ReadonlyMap<string, Part> = new Map(
       about:
         "the packed package on the oldest, the pinned and the newest Node, under Bun and Deno, and bundled",
       commands: () => [["package"]],
+      debian: { kcat: "kcat" },
     },
   }),
 );
@@ -77,7 +112,7 @@ async function partNamed(name: string): Promise<Part> {
   const { about } =
     interop.parts.find((part) => part.name === name) ??
     refuseUsage(`there is no part ${name}`, USAGE);
-  return { about, commands: () => [["interop", name]] };
+  return { about, commands: () => [["interop", name]], debian: CLIENT_PROGRAMS };
 }
 
 function succeeds(command: readonly string[]): Promise<boolean> {
@@ -90,6 +125,22 @@ function succeeds(command: readonly string[]): Promise<boolean> {
   });
 }
 
+/** Installs the programs of a part and runs it. A program that stays missing fails the part. */
+async function passes(part: Part, seed: number): Promise<boolean> {
+  const needs = (packages: Packages | undefined, channel: string): string[] =>
+    Object.entries(packages ?? {}).map(([program, name]) => `${program}=${channel}${name}`);
+  const installed = await run("bash", [
+    ".ci/install-programs",
+    ...needs(part.debian, ""),
+    ...needs(part.condaForge, "conda-forge::"),
+  ]);
+  process.stdout.write(installed.output);
+  if (installed.code !== 0) return false;
+  const commands = [...(part.commands?.(seed) ?? [])];
+  if (part.tests !== undefined) commands.push(["test", "--suite", "release", ...part.tests]);
+  return (await Promise.all(commands.map(succeeds))).every(Boolean);
+}
+
 const { positionals, values } = readArguments(USAGE, {
   seed: { type: "string", default: String(randomInt(NEW_SEED_MIN, NEW_SEED_MAX)) },
 });
@@ -99,14 +150,14 @@ for (const name of positionals.length === 0 ? parts.keys() : positionals) {
   chosen.set(name, await partNamed(name));
 }
 
-await run("bash", [".ci/install-programs", ...PROGRAMS]);
+process.env.PATH = [process.env.PATH, join(root, ".cache", "programs", "bin")].join(delimiter);
 
 const lines: string[] = [];
 let failed = 0;
-for (const [name, { about, commands }] of chosen) {
-  console.log(`\n== ${name}: ${about}`);
+for (const [name, part] of chosen) {
+  console.log(`\n== ${name}: ${part.about}`);
   const beganMs = performance.now();
-  const isOk = (await Promise.all(commands(seed).map(succeeds))).every(Boolean);
+  const isOk = await passes(part, seed);
   const seconds = Math.round((performance.now() - beganMs) / 1000);
   lines.push(`${isOk ? "ok    " : "FAILED"} ${String(seconds).padStart(5)} s  ${name}`);
   if (!isOk) failed++;
