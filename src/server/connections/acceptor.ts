@@ -38,8 +38,8 @@ export interface AcceptorOptions {
   readonly loginFrameBytesMax?: number | undefined;
   /** `connections.max.idle.ms`; negative: no bound. */
   readonly idleMaxMs: number;
-  /** The user whose certificate has this name. Default: the name itself. */
-  readonly nameOfPeer?: (distinguishedName: string) => string;
+  /** The user whose certificate has this name, or `undefined` to close the connection. Default: the name itself. */
+  readonly nameOfPeer?: (distinguishedName: string) => string | undefined;
 }
 
 /** Accepts the connections of one listener. */
@@ -80,6 +80,11 @@ export class Acceptor {
 
   get connectionCount(): number {
     return this.#connections.size;
+  }
+
+  /** The certificates of an open listener with TLS. */
+  get tls(): ListenerTls | undefined {
+    return this.#tls;
   }
 
   /** Opens the port; rejects with a `NetworkError`. Requests are read from {@link serve} on. */
@@ -158,6 +163,15 @@ export class Acceptor {
       this.#refuse(connection, "too many connections of its address have not logged in yet");
       return;
     }
+    // With SASL the login gives the user, and Kafka does not apply the rules to the certificate.
+    const peerName = needsLogin ? undefined : connection.peerName;
+    const { nameOfPeer = (name: string): string => name } = this.#options;
+    const user = peerName === undefined ? undefined : nameOfPeer(peerName);
+    if (peerName !== undefined && user === undefined) {
+      const reason = `no rule of ssl.principal.mapping.rules matches its certificate ${JSON.stringify(peerName)}`;
+      this.#refuse(connection, reason, "no user");
+      return;
+    }
     const isFull = this.#connections.size >= (ownConnectionsMax?.() ?? Infinity);
     const admission = isFull
       ? "max.connections"
@@ -167,10 +181,7 @@ export class Acceptor {
       return;
     }
     const client = new ClientConnection(connection, this.#host);
-    const { peerName } = connection;
-    if (peerName !== undefined) {
-      client.principal = { type: "User", name: this.#options.nameOfPeer?.(peerName) ?? peerName };
-    }
+    if (user !== undefined) client.principal = { type: "User", name: user };
     this.#connections.add(client);
     if (needsLogin) {
       this.#logins.begin(client, () => {
@@ -186,9 +197,9 @@ export class Acceptor {
     else gate.start(client);
   }
 
-  #refuse(connection: Connection, reason: string): void {
+  #refuse(connection: Connection, reason: string, kind = "refused"): void {
     connection.destroy();
-    this.#options.lines.warn("refused", `refused a connection: ${reason}`, {
+    this.#options.lines.warn(kind, `refused a connection: ${reason}`, {
       client: connection.remoteAddress,
     });
   }

@@ -48,8 +48,8 @@ export function renewOwnConnections(
         ...(passphrase === undefined ? {} : { passphrase }),
       };
     };
-    const tls = new ListenerTls({ ...options, listener });
-    tls.watch({ setTls }, `this node's client for ${listener}`);
+    const tls = new ListenerTls({ ...options, listener, use: "client" });
+    tls.watch({ setTls });
     return [tls];
   });
 }

@@ -1,0 +1,74 @@
+/** When the certificates that a node uses expire, for its metrics and its log. */
+import { X509Certificate } from "node:crypto";
+import type { Certificates } from "./key-stores.ts";
+
+const DAY_MS = 86_400_000;
+const WARNING_MS_MAX = 30 * DAY_MS;
+/** Tools such as cert-manager renew a certificate when a third of its lifetime is left, so they cause no warning. */
+const WARNING_SHARE_OF_LIFETIME = 1 / 5;
+
+/** A certificate in use. `listener`, `use`, `subject` and `serialNumber` together tell it from the others. */
+export interface CertificateEnd {
+  readonly listener: string;
+  /** The listener shows it to clients, the node shows it to other nodes as their client, or the node trusts it. */
+  readonly use: "listener" | "client" | "authority";
+  readonly subject: string;
+  readonly serialNumber: string;
+  readonly startMs: number;
+  /** Milliseconds since 1970. */
+  readonly endMs: number;
+}
+
+/** The certificates that listeners and a node's own connections use now, each one once. */
+export function certificateEnds(
+  users: readonly ({ readonly ends: readonly CertificateEnd[] } | undefined)[],
+): CertificateEnd[] {
+  const ends = users.flatMap((user) => user?.ends ?? []);
+  const keyOf = (end: CertificateEnd): string =>
+    JSON.stringify([end.listener, end.use, end.subject, end.serialNumber]);
+  return [...new Map(ends.map((end) => [keyOf(end), end])).values()];
+}
+
+/** The certificates of a keystore, with their chains, and those of a truststore. */
+export function endsOf(
+  { cert, ca }: Certificates,
+  { listener, use }: Pick<CertificateEnd, "listener" | "use">,
+): CertificateEnd[] {
+  const endsIn = (pem: string, usedAs: CertificateEnd["use"]): CertificateEnd[] =>
+    (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((block) => {
+      const certificate = new X509Certificate(block);
+      return {
+        listener,
+        use: usedAs,
+        subject: (certificate.subject ?? "").split("\n").reverse().join(),
+        serialNumber: certificate.serialNumber,
+        startMs: certificate.validFromDate.getTime(),
+        endMs: certificate.validToDate.getTime(),
+      };
+    });
+  return [...endsIn(String(cert), use), ...endsIn(String(ca), "authority")];
+}
+
+/**
+ * Warnings about certificates that expire soon or have expired. A truststore may hold hundreds, so there is at most one
+ * warning of each kind for a store. A text changes once a day, because it counts the days.
+ */
+export function expiryWarnings(ends: readonly CertificateEnd[], nowMs: number): string[] {
+  const due = ends
+    .filter(({ startMs, endMs }) => {
+      const warningMs = Math.min(WARNING_MS_MAX, (endMs - startMs) * WARNING_SHARE_OF_LIFETIME);
+      return endMs - nowMs <= warningMs;
+    })
+    .sort((a, b) => Math.abs(a.endMs - nowMs) - Math.abs(b.endMs - nowMs));
+  const kinds = Map.groupBy(due, ({ use, endMs }) => `${use} ${endMs < nowMs}`);
+  return [...kinds.values()].map(([nearest, ...others]) => {
+    const { use, subject, endMs } = nearest!;
+    const days = Math.floor(Math.abs(endMs - nowMs) / DAY_MS);
+    const span = ["less than a day", "1 day"][days] ?? `${days} days`;
+    const when = endMs < nowMs ? `expired ${span} ago` : `expires in ${span}`;
+    const [verb, store] = use === "authority" ? ["trusts", "truststore"] : ["uses", "keystore"];
+    const more = others.length === 0 ? "" : `, which has ${others.length} more of this kind`;
+    const date = new Date(endMs).toISOString();
+    return `${verb} the certificate "${subject}", which ${when} (${date}); replace it in the ${store}${more}`;
+  });
+}
