@@ -18,6 +18,8 @@ export interface FollowerFetch {
 interface Follower extends FollowerFetch {
   /** When the follower last had all that the leader had. */
   readonly caughtUpMs: number;
+  /** When it last got further, or had nothing to fetch. */
+  readonly movedMs: number;
 }
 
 /** What a leader knows of its followers in one leader epoch. */
@@ -34,11 +36,13 @@ export class FollowerProgress {
         brokerEpoch: UNKNOWN_BROKER_EPOCH,
         startOffset: Infinity,
         caughtUpMs: nowMs,
+        movedMs: nowMs,
       });
     }
   }
 
-  fetched(brokerId: number, fetch: FollowerFetch): void {
+  /** Returns for how many milliseconds the follower has asked for the same records. */
+  fetched(brokerId: number, fetch: FollowerFetch): number {
     const before = this.#followers.get(brokerId);
     let caughtUpMs = before?.caughtUpMs ?? -Infinity;
     if (fetch.endOffset >= fetch.leaderEndOffset) caughtUpMs = fetch.atMs;
@@ -46,7 +50,25 @@ export class FollowerProgress {
     else if (before !== undefined && fetch.endOffset >= before.leaderEndOffset) {
       caughtUpMs = Math.max(caughtUpMs, before.atMs);
     }
-    this.#followers.set(brokerId, { ...fetch, caughtUpMs });
+    const isRepeated =
+      before?.endOffset === fetch.endOffset && before.endOffset < before.leaderEndOffset;
+    const movedMs = isRepeated ? before.movedMs : fetch.atMs;
+    this.#followers.set(brokerId, { ...fetch, caughtUpMs, movedMs });
+    return fetch.atMs - movedMs;
+  }
+
+  /** How far a follower is behind, for the log. */
+  describeLag(brokerId: number, leaderEndOffset: number, nowMs: number): string {
+    const follower = this.#followers.get(brokerId);
+    if (follower === undefined || follower.endOffset === NOT_REPLICATED) {
+      return `broker ${brokerId} has not fetched from this leader`;
+    }
+    const { endOffset, atMs, caughtUpMs } = follower;
+    const caughtUp =
+      caughtUpMs === -Infinity
+        ? "has never caught up"
+        : `last caught up ${Math.round(nowMs - caughtUpMs)} ms ago`;
+    return `broker ${brokerId} is at offset ${endOffset} of ${leaderEndOffset}, ${caughtUp} and last fetched ${Math.round(nowMs - atMs)} ms ago`;
   }
 
   /** The end of a follower's log, or {@link NOT_REPLICATED}. */

@@ -171,6 +171,14 @@ test("a replica that a full disk keeps from opening is refused, reported once, a
   assert.equal(host.lines[1], "info: orders-0 is open now");
 });
 
+test("a full disk is named once, however many replicas it keeps from opening", async () => {
+  const host = new ManagedReplicas();
+  fillDisk(host);
+  await host.apply(...topicRecords(30));
+  await host.clock.advance(3 * REOPEN_MS);
+  assert.equal(host.lines.length, 1);
+});
+
 for (const [event, end] of [
   ["it is reassigned", (host) => host.apply(moveTo(2))],
   ["its topic is deleted", (host) => host.apply(removal)],

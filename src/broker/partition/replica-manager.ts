@@ -76,6 +76,8 @@ export class ReplicaManager {
   #elected: Partition[] = [];
   /** Replicas that could not be opened, by folder name. */
   readonly #unopened = new Map<string, UnopenedReplica>();
+  /** The causes for that which are in the log, each with the replica that the line names. */
+  readonly #loggedCauses = new Map<string, string>();
   readonly #preferredDirectories = new Map<string, Uuid>();
   #image: MetadataImage | undefined;
   /** The metadata of the start were applied: replicas that come later are new. */
@@ -273,7 +275,10 @@ export class ReplicaManager {
       replication.update(partition);
       directories.update(partition);
       this.#preferredDirectories.delete(name);
-      if (this.#unopened.delete(name)) logger.info(`${name} is open now`);
+      if (this.#unopened.delete(name)) {
+        const wasNamed = this.#loggedCauses.values().some((named) => named === name);
+        logger[wasNamed ? "info" : "debug"](`${name} is open now`);
+      }
       return partition;
     } catch (error) {
       if (!(error instanceof MoldauError)) throw error;
@@ -283,14 +288,27 @@ export class ReplicaManager {
   }
 
   #openLater(replica: UnopenedReplica, error: MoldauError): void {
-    const { logManager, logger, clock, directories } = this.#options;
+    const { logManager, clock, directories } = this.#options;
     const name = topicPartitionName(replica.topic, replica.partition);
-    if (!this.#unopened.has(name)) logger.error(`cannot open ${name}: ${error.message}`);
+    if (!this.#unopened.has(name)) this.#logUnopened(name, error);
     this.#unopened.set(name, replica);
     this.#reopenTimer ??= clock.setTimer(REOPEN_INTERVAL_MS, () => this.#reopen());
     if (!(error instanceof LogDirectoryError) || !error.retriable) return;
     const directory = logManager.directories().find(({ path }) => path === error.path);
     if (directory !== undefined) directories.refused?.(replica, directory);
+  }
+
+  /** A full directory refuses all new replicas, so it is named once for as long as the first of them waits. */
+  #logUnopened(name: string, error: MoldauError): void {
+    const line = `cannot open ${name}: ${error.message}`;
+    const { logger } = this.#options;
+    const cause =
+      error instanceof LogDirectoryError && error.retriable ? error.path : error.message;
+    const named = this.#loggedCauses.get(cause);
+    if (named !== undefined && this.#unopened.has(named)) return logger.debug(line);
+    if (this.#unopened.size === 0) this.#loggedCauses.clear();
+    this.#loggedCauses.set(cause, name);
+    logger.error(line);
   }
 
   #reopen(): void {

@@ -4,6 +4,7 @@ import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { Replication } from "../partition/replica-manager.ts";
+import { DamageCheck } from "./damage-check.ts";
 import { InSyncChanges } from "./in-sync-changes.ts";
 import { ReplicationQuota } from "../partition/replication-quota.ts";
 import type { FetcherOptions } from "./leader-fetcher.ts";
@@ -25,6 +26,7 @@ export class BrokerReplication implements Replication {
   readonly #metadata: MetadataView;
   readonly #fetchers: ReplicaFetchers;
   readonly #inSyncChanges: InSyncChanges;
+  readonly #damageCheck: DamageCheck;
 
   constructor(options: BrokerReplicationOptions) {
     const { metadata, listenerName } = options;
@@ -42,6 +44,8 @@ export class BrokerReplication implements Replication {
       },
     });
     this.#inSyncChanges = new InSyncChanges({ ...options, brokerEpochOf, lagMaxMs: this.lagMaxMs });
+    const fetchBytes = options.config.get("replica.fetch.max.bytes");
+    this.#damageCheck = new DamageCheck({ ...options, fetchBytes });
   }
 
   update(partition: Partition): void {
@@ -66,6 +70,10 @@ export class BrokerReplication implements Replication {
 
   caughtUp(partition: Partition, brokerId: number): void {
     this.#inSyncChanges.propose(partition, [...partition.state.isr, brokerId]);
+  }
+
+  stalled({ log }: Partition, brokerId: number, offset: number): void {
+    this.#damageCheck.stalled(log, brokerId, offset);
   }
 
   close(): void {

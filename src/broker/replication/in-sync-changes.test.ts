@@ -31,6 +31,7 @@ class Setting extends ReplicaHost {
   readonly changes = new InSyncChanges({
     nodeId: NODE,
     clock: this.clock,
+    logger: this.logger,
     lagMaxMs: LAG_MS,
     brokerEpochOf: (brokerId) => brokerId * OWN_EPOCH,
     controller: {
@@ -224,4 +225,17 @@ test("a leader that has resigned checks nobody", async () => {
   partition.update({ ...following, leaderEpoch: 6, partitionEpoch: 11 });
   setting.changes.update(partition);
   assert.equal(await setting.clock.advance(LAG_MS), "idle");
+});
+
+test("a request to remove followers is logged once, with the lag of each", async () => {
+  const setting = new Setting();
+  const partition = setting.open({ ...leading, isr: [1, 2, 3] });
+  await setting.clock.advance(200);
+  partition.followerFetched(2, 0);
+  await setting.clock.advance(5 * LAG_MS);
+  assert.deepEqual(setting.lines, [
+    "info: asking the controller to shrink the in-sync replicas of orders-0 from [1,2,3] to [1]: " +
+      "broker 2 is at offset 0 of 1, last caught up 1500 ms ago and last fetched 1300 ms ago; " +
+      "broker 3 has not fetched from this leader (replica.lag.time.max.ms is 1000)",
+  ]);
 });

@@ -1,5 +1,7 @@
 import { alterPartition } from "../../controller/decisions/alter-partition.ts";
 import type { Uuid } from "../../core/uuid.ts";
+import type { Logger } from "../../logging/logger.ts";
+import { SummedLines } from "../../logging/summed-lines.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type {
@@ -18,6 +20,7 @@ const LAG_CHECKS = 2;
 export interface InSyncChangesOptions {
   readonly nodeId: number;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly controller: ControllerChannel;
   readonly lagMaxMs: number;
   readonly brokerEpochOf: (brokerId: number) => number;
@@ -63,15 +66,16 @@ export class InSyncChanges {
     this.#lagTimer?.cancel();
   }
 
-  /** Asks for these in-sync replicas, unless another change of the partition is under way. */
-  propose(partition: Partition, isr: readonly number[]): void {
+  /** Asks for these in-sync replicas, unless another change of the partition is under way. Returns whether it asks. */
+  propose(partition: Partition, isr: readonly number[]): boolean {
     const change = partition.beginInSyncChange(isr);
-    if (change === undefined) return;
+    if (change === undefined) return false;
     this.#waiting.set(partition, change);
-    if (this.#isSending) return;
+    if (this.#isSending) return true;
     this.#isSending = true;
     // With the changes of other partitions that the same fetch brings.
     this.#options.clock.defer(() => void this.#send());
+    return true;
   }
 
   #checkLagLater(): void {
@@ -79,17 +83,31 @@ export class InSyncChanges {
     if (this.#isClosed) return;
     this.#lagTimer ??= clock.setTimer(lagMaxMs / LAG_CHECKS, () => {
       this.#lagTimer = undefined;
-      const sinceMs = clock.monotonicMs() - lagMaxMs;
-      for (const partition of this.#led) {
-        const lagging = partition.laggingSince(sinceMs);
-        if (lagging.length === 0) continue;
-        this.propose(
-          partition,
-          partition.state.isr.filter((id) => !lagging.includes(id)),
-        );
-      }
+      this.#removeLagging();
       if (this.#led.size > 0) this.#checkLagLater();
     });
+  }
+
+  /** Only the leader knows the lag, so it logs its request. The controller logs the change when it is committed. */
+  #removeLagging(): void {
+    const { clock, lagMaxMs, logger } = this.#options;
+    const sinceMs = clock.monotonicMs() - lagMaxMs;
+    const lines = new SummedLines(logger);
+    for (const partition of this.#led) {
+      const lagging = partition.laggingSince(sinceMs);
+      if (lagging.length === 0) continue;
+      const { isr } = partition.state;
+      const staying = isr.filter((id) => !lagging.includes(id));
+      if (!this.propose(partition, staying)) continue;
+      lines.add("info", `partitions have the lagging followers [${lagging.join()}]`, () => {
+        const lags = lagging.map((id) => partition.describeLag(id)).join("; ");
+        return (
+          `asking the controller to shrink the in-sync replicas of ${partition.log.name} from [${isr.join()}] to [${staying.join()}]: ` +
+          `${lags} (replica.lag.time.max.ms is ${lagMaxMs})`
+        );
+      });
+    }
+    lines.end();
   }
 
   async #send(): Promise<void> {

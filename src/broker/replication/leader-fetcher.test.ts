@@ -94,7 +94,14 @@ for (const [behaviour, answer, { epochs, highWatermark, pauseMs, warning }] of a
     const { atMs, wanted } = await leader.next();
     assert.deepEqual([atMs, wanted], [pauseMs, [`0@${epochs.length}`]]);
     const line = `warn: follower of broker 2: cannot append to orders-0 at offset 3: ${warning}`;
-    assert.deepEqual(host.lines, warning === undefined ? [] : [line]);
+    const expected = warning === undefined ? [] : [line];
+    if (answer.divergingEpoch !== undefined) {
+      const { epoch, endOffset } = answer.divergingEpoch;
+      expected.push(
+        `info: truncated orders-0 from offset 3 to ${epochs.length}: the log of its leader, broker 2, ends epoch ${epoch} at offset ${endOffset}`,
+      );
+    }
+    assert.deepEqual(host.lines, expected);
   });
 }
 

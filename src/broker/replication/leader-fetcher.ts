@@ -8,6 +8,7 @@ import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { fetchRequest, fetchResponse, type FetchResponse } from "../../protocol/messages/fetch.ts";
 import { listOffsetsRequest, listOffsetsResponse } from "../../protocol/messages/list-offsets.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { SummedLines } from "../../logging/summed-lines.ts";
 import type { BrokerAddress } from "../../wire/address.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { ConnectionSecurity } from "../../wire/authentication.ts";
@@ -97,6 +98,8 @@ export class LeaderFetcher {
   readonly #options: FetcherOptions;
   readonly #followed = new Map<string, Followed>();
   readonly #session: FetcherSession;
+  /** The lines about the partitions of one answer. */
+  readonly #lines: SummedLines;
   #connection: BrokerConnection | undefined;
   #failures = 0;
   #isRunning = false;
@@ -112,6 +115,7 @@ export class LeaderFetcher {
   constructor(leader: number, options: FetcherOptions) {
     this.#leader = leader;
     this.#options = options;
+    this.#lines = new SummedLines(options.logger);
     this.leaderBrokerEpoch = options.brokerEpochOf(leader);
     this.#session = new FetcherSession(options.config.get("replica.fetch.max.bytes"));
   }
@@ -174,6 +178,7 @@ export class LeaderFetcher {
       if (due.size === 0) {
         await this.#pause(hasThrottled ? THROTTLED_PAUSE_MS : this.#nextRetryMs());
       } else await this.#fetch(due);
+      this.#lines.end();
     }
     this.#isRunning = false;
     this.#disconnect();
@@ -380,7 +385,10 @@ export class LeaderFetcher {
       return;
     }
     if (divergingEpoch.epoch >= 0 || divergingEpoch.endOffset >= 0) {
+      const { logEndOffset } = partition.log;
       if (!truncateToLeader(partition.log, divergingEpoch)) this.#postpone(followed);
+      const { epoch, endOffset } = divergingEpoch;
+      this.#logTruncation(partition, logEndOffset, `ends epoch ${epoch} at offset ${endOffset}`);
       return;
     }
     if (records !== null && records.length > 0) {
@@ -428,8 +436,11 @@ export class LeaderFetcher {
         const end = (await this.#leaderOffsets(connection, [followed], LATEST)).get(name);
         const start = (await this.#leaderOffsets(connection, [followed], EARLIEST)).get(name);
         if (this.#current(topicId, answer, due) === undefined) continue;
+        const { logEndOffset } = followed.partition.log;
         if (start === undefined || end === undefined) this.#postpone(followed);
         else if (!moveIntoRange(followed.partition.log, { start, end })) this.#postpone(followed);
+        const range = `starts at offset ${start} and ends at ${end}`;
+        this.#logTruncation(followed.partition, logEndOffset, range);
       }
     }
   }
@@ -465,10 +476,24 @@ export class LeaderFetcher {
     return offsets;
   }
 
+  /** Logs that the end of a log has moved, if it has. `leaderLog` says what the log of the leader does. */
+  #logTruncation({ log }: Partition, endBefore: number, leaderLog: string): void {
+    const { name, logEndOffset } = log;
+    if (logEndOffset === endBefore) return;
+    const change =
+      logEndOffset < endBefore
+        ? `truncated ${name} from offset ${endBefore} to ${logEndOffset}`
+        : `truncated all of ${name}, which ended at offset ${endBefore} and now starts at ${logEndOffset}`;
+    const line = `${change}: the log of its leader, broker ${this.#leader}, ${leaderLog}`;
+    this.#lines.add("info", `logs were truncated to follow broker ${this.#leader}`, () => line);
+  }
+
   #warnOnce(followed: Followed, what: string, errorCode: number): void {
     const { name, logEndOffset } = followed.partition.log;
     const warning = `${what} ${name} at offset ${logEndOffset}: ${errorName(errorCode)}`;
-    if (warning !== followed.warning) this.#warn(warning);
+    if (warning === followed.warning) return;
+    const kind = `partitions cannot be copied from broker ${this.#leader}: ${errorName(errorCode)}`;
+    this.#lines.add("warn", kind, () => `follower of broker ${this.#leader}: ${warning}`);
     followed.warning = warning;
   }
 
