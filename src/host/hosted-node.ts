@@ -38,6 +38,7 @@ export class HostedNode {
   readonly #logger: Logger;
   readonly #failure: Promise<never>;
   readonly #services: Service[] = [];
+  readonly #lastServices: Service[] = [];
 
   /** Made by {@link hostNode}. */
   constructor(node: RunningNode, { config, logger }: NodeOptions, failure: Promise<never>) {
@@ -73,6 +74,11 @@ export class HostedNode {
     }
   }
 
+  /** Takes a service that is closed after the node, such as the probes, which must answer while the node stops. */
+  closeLast(service: Service): void {
+    this.#lastServices.push(service);
+  }
+
   /** Waits for `stop`, and closes services and node. If the node fails before that, closes them and throws its error. */
   async serveUntil(stop: Promise<unknown>): Promise<void> {
     try {
@@ -91,7 +97,8 @@ export class HostedNode {
     try {
       for (const service of this.#services.splice(0).reverse()) await service.close();
     } finally {
-      await this.node.close();
+      const last = this.#lastServices.splice(0);
+      await this.node.close().finally(() => Promise.all(last.map((service) => service.close())));
     }
   }
 }

@@ -73,6 +73,7 @@ import { SaslAuthenticator } from "./security/sasl-authenticator.ts";
 import { nodeSecurityOf, type NodeSecurity } from "./security/node-security.ts";
 import { joinNotice } from "./join-notice.ts";
 import { NodeRoles } from "./node-roles.ts";
+import type { NodePhase, NodeState } from "./node-state.ts";
 import { brokerWatchOf, otherControllersOf } from "./other-controllers.ts";
 import { controllerAdminRoutes } from "./controller-admin-routes.ts";
 import { controllerRoutes } from "./controller-routes.ts";
@@ -104,6 +105,8 @@ export interface NodeOptions {
   readonly clusterId?: string;
   /** The node has failed and stops; acknowledged records are safe. Default: throws the error. */
   readonly onFatal?: (error: Error) => void;
+  /** The node has all its parts, and goes on to join its quorum. For probes and metrics during the start. */
+  readonly onOpen?: (node: RunningNode) => void;
   /** Aborts the start. Has no effect once the node runs. */
   readonly signal?: AbortSignal;
   /** Replaces handlers, so that a test kit can answer with errors. */
@@ -136,6 +139,7 @@ export interface RunningNode {
   readonly listeners: readonly OpenListener[];
   readonly broker: Broker;
   readonly quorum: QuorumStatus;
+  readonly state: NodeState;
   readonly metrics: RequestMetrics;
   /** `undefined` if every client may do everything. */
   readonly authorizer: StandardAuthorizer | undefined;
@@ -183,6 +187,7 @@ class Node implements RunningNode {
   #ownTls: readonly ListenerTls[] = [];
   #roles: NodeRoles | undefined;
   #broker: Broker | undefined;
+  #phase: NodePhase = "joining";
   #closing: Promise<void> | undefined;
   /** Why the node can't go on. */
   failure: Error | undefined;
@@ -235,8 +240,20 @@ class Node implements RunningNode {
   }
 
   get quorum(): QuorumStatus {
+    return this.state.roles.quorum.driver;
+  }
+
+  get state(): NodeState {
     if (this.#roles === undefined) throw new Error("the node has not started");
-    return this.#roles.quorum.driver;
+    return {
+      phase: () => (this.#closing === undefined ? this.#phase : "stopping"),
+      config: this.#options.config,
+      logManager: this.#logManager,
+      roles: this.#roles,
+      broker: this.broker,
+      connectionCounts: () =>
+        new Map(this.#acceptors.map((one) => [one.listener.name, one.acceptor.connectionCount])),
+    };
   }
 
   get listeners(): readonly OpenListener[] {
@@ -283,6 +300,7 @@ class Node implements RunningNode {
     const { quorum } = roles;
     const broker = this.#makeBroker(roles, security);
     this.#broker = broker;
+    this.#options.onOpen?.(this);
     if (!roles.isOnlyController) {
       // The wait for the others may be long, and has elections.
       this.#logManager.reserveSpace();
@@ -293,6 +311,7 @@ class Node implements RunningNode {
       for (const { acceptor } of this.#acceptors) acceptor.closeUnread(UNREAD_RECORDS_MS_MAX);
     });
     broker.applyBrokerConfigs(quorum.head);
+    this.#phase = "loading";
     await this.#loadLogs(quorum);
     this.#checkAborted();
     broker.groups.start(
@@ -314,11 +333,13 @@ class Node implements RunningNode {
     );
     broker.shareGroups.pruneRegularly();
     quorum.onMetadata((image, delta) => broker.onMetadata(image, delta));
+    this.#phase = "unfencing";
     await roles.lifecycle?.unfence();
     await broker.replicas.settled();
     this.#checkAborted();
     this.#serve(broker, "broker");
     if (roles.isOnlyController) this.#serve(broker, "controller");
+    this.#phase = "serving";
   }
 
   /** Opens the logs of the partitions that the metadata assign to this node. */

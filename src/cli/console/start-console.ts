@@ -22,9 +22,9 @@ import {
   hostConsole,
   type ConsoleHost,
 } from "../../host/console/console-host.ts";
+import { parseListenAddress } from "../start/listen-address.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 
-const PORT_MAX = 65_535;
 /** The record of changes made with the console. */
 export const AUDIT_FILE = "console-audit.jsonl";
 
@@ -45,12 +45,11 @@ export function parseConsoleAddress(
 ): ConsoleAddress | undefined {
   if (text === "off") return undefined;
   if (text === "on") return byDefault;
-  const match = /^(?:(?:\[([^\]]+)\]|([^:]+)):)?(\d{1,5})$/.exec(text);
-  const port = Number(match?.[3]);
-  if (match === null || port > PORT_MAX) {
+  const address = parseListenAddress(text, CONSOLE_HOST);
+  if (address === undefined) {
     throw usageProblem(`--console takes on, off, a port, or host:port, not "${text}"`);
   }
-  return { host: match[1] ?? match[2] ?? CONSOLE_HOST, port, mayMove: false };
+  return { ...address, mayMove: false };
 }
 
 /** Throws for wrong options, before a node is started that would have to be stopped. */

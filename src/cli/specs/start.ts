@@ -35,6 +35,10 @@ const nodeOptions = {
     of: ["json", "text"],
     about: "text or json (default: text on a terminal)",
   }),
+  monitor: text({
+    takes: "address",
+    about: "serve probes and metrics: on (127.0.0.1:9404), off (default), a port, or host:port",
+  }),
   console: text({
     takes: "address",
     about: "on (default: 127.0.0.1:8080, or a free port), off, a port, or host:port",

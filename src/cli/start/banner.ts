@@ -12,7 +12,11 @@ export interface NodeFacts {
   /** Addresses for clients; none on a node that is only a controller. */
   readonly bootstrap: readonly { readonly host: string; readonly port: number }[];
   /** All nodes with their processes, if this one has started several. */
-  readonly nodes?: readonly { readonly id: number; readonly pid: number }[];
+  readonly nodes?: readonly {
+    readonly id: number;
+    readonly pid: number;
+    readonly monitor?: string;
+  }[];
   /** Addresses for the other nodes of its quorum, for a node that is only a controller. */
   readonly controllers?: readonly { readonly host: string; readonly port: number }[];
   /** Properties of a client that may log in, for the commands to try next. */
@@ -21,6 +25,8 @@ export interface NodeFacts {
   readonly console?: string | undefined;
   /** Address of its schema registry; undefined without one. */
   readonly schemaRegistry?: string | undefined;
+  /** Address of its probes and metrics; undefined without them. */
+  readonly monitor?: string | undefined;
   /** Time from the start of the process until the broker was ready. */
   readonly readyMs: number;
 }
@@ -63,6 +69,11 @@ export function banner(terminal: Streams, facts: NodeFacts): string {
     ...(facts.schemaRegistry === undefined
       ? []
       : [line("schemas", paint.cyan(facts.schemaRegistry), "Avro, Protobuf and JSON Schema")]),
+    ...(facts.nodes ?? [facts]).flatMap(({ monitor }) =>
+      monitor === undefined
+        ? []
+        : [line("monitor", paint.cyan(monitor), "/livez, /readyz, /metrics")],
+    ),
     line("cluster", facts.clusterId, nodes),
     line("data", data),
     ...(quorum.length > 0 ? [] : next),

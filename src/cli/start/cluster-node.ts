@@ -37,19 +37,21 @@ export async function runClusterNode(
   const configuration = readNodeConfiguration(terminal, args[0], options);
   const logger = makeLogger(terminal, options, false, configuration.environment.logLevels);
   const own = { configuration, logger, signal: ending.abort, secured: SecureFolder.with(args[0]) };
-  const hosted = await startOwnNode(terminal, own).catch((thrown: unknown) => {
+  const { monitor } = options;
+  const started = await startOwnNode(terminal, { ...own, monitor }).catch((thrown: unknown) => {
     const { code, message, remedy } = problemOf(thrown);
     tell({ kind: "failed", code, message, remedy });
     return undefined;
   });
-  if (hosted !== undefined) {
+  if (started !== undefined) {
+    const { hosted, facts } = started;
     answers = new FiguresSource(hosted.node, terminal.platform.processMeter, logger);
-    tell({ kind: "ready", facts: factsOf(hosted, false) });
+    tell({ kind: "ready", facts: { ...factsOf(hosted, false), ...facts } });
     await hosted.serveUntil(ending.signal);
   }
   if (process.connected) process.disconnect();
   endSoon();
-  return hosted === undefined && !ending.abort.aborted ? ExitCode.failed : ExitCode.ok;
+  return started === undefined && !ending.abort.aborted ? ExitCode.failed : ExitCode.ok;
 }
 
 async function reply(ask: Ask, source: FiguresSource | undefined): Promise<void> {

@@ -16,7 +16,15 @@ export async function openHttpServers(
   cluster: Omit<NodeConsole, "options" | "registry">,
 ): Promise<HttpServers> {
   // Both read topics from a broker.
-  if (cluster.bootstrap === "") return { facts: {}, close: () => Promise.resolve() };
+  if (cluster.bootstrap === "") {
+    for (const flag of ["console", "schema-registry"] as const) {
+      if ((options[flag] ?? "off") === "off") continue;
+      cluster.logger.warn(`--${flag} has no effect on a node that is only a controller`, {
+        remedy: "use --monitor for the probes and metrics of this node",
+      });
+    }
+    return { facts: {}, close: () => Promise.resolve() };
+  }
   const registry = await startRegistry(options, cluster.logger, cluster.source);
   const page = await startConsole({
     ...cluster,

@@ -20,6 +20,15 @@ export function factsOf(hosted: HostedNode, isTemporary: boolean): NodeFacts {
   };
 }
 
+/** What the facts of a cluster say about one of its nodes. */
+export function nodeEntryOf({
+  nodeId,
+  pid,
+  monitor,
+}: NodeFacts): NonNullable<NodeFacts["nodes"]>[number] {
+  return { id: nodeId, pid, ...(monitor === undefined ? {} : { monitor }) };
+}
+
 /** The time since the start of this process, so the time that Node needs to start is included. */
 export function processAgeMs(): number {
   return Math.round(process.uptime() * 1000);

@@ -1,31 +1,61 @@
 import { hostNode, type HostedNode } from "../../host/hosted-node.ts";
 import type { Logger } from "../../logging/logger.ts";
+import type { RunningNode } from "../../server/node.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import type { NodeFacts } from "./banner.ts";
 import type { NodeConfiguration } from "./node-configuration.ts";
+import { monitorAddress, startMonitor } from "./start-monitor.ts";
 import { startProblem } from "./start-problem.ts";
 
 export interface OwnNodeOptions {
   readonly configuration: NodeConfiguration;
   readonly logger: Logger;
+  /** The value of `--monitor`. */
+  readonly monitor: string | undefined;
   /** Aborts the start. */
   readonly signal: AbortSignal;
   /** The files of `moldau secure`, if the node has its settings from there. */
   readonly secured: SecureFolder | undefined;
 }
 
+export interface OwnNode {
+  readonly hosted: HostedNode;
+  readonly facts: Pick<NodeFacts, "monitor">;
+}
+
 /**
- * Starts the node of this process; `undefined` if the signal comes before it is ready.
+ * Opens the monitoring port and starts the node of this process; `undefined` if the signal comes before it is ready.
  * @throws Problem that says why the node cannot start
  */
 export async function startOwnNode(
-  { platform }: Terminal,
+  { platform, env }: Terminal,
+  options: OwnNodeOptions,
+): Promise<OwnNode | undefined> {
+  const address = monitorAddress(options.monitor, env);
+  const port = address && (await startMonitor({ platform, logger: options.logger, ...address }));
+  let hosted: HostedNode | undefined;
+  try {
+    hosted = await startWithUsers(platform, options, (node) => port?.monitor.watch(node));
+  } finally {
+    if (hosted === undefined) await port?.close();
+  }
+  if (hosted === undefined) return undefined;
+  if (port === undefined) return { hosted, facts: {} };
+  port.monitor.started();
+  hosted.closeLast(port);
+  return { hosted, facts: { monitor: port.url } };
+}
+
+async function startWithUsers(
+  platform: Terminal["platform"],
   { configuration, logger, signal, secured }: OwnNodeOptions,
+  onOpen: (node: RunningNode) => void,
 ): Promise<HostedNode | undefined> {
   const { config } = configuration.loaded;
   const { clusterId } = configuration.environment;
   const ofCluster = clusterId === undefined ? {} : { clusterId };
-  const hosted = await hostNode({ platform, config, logger, signal, ...ofCluster }).catch(
+  const hosted = await hostNode({ platform, config, logger, signal, onOpen, ...ofCluster }).catch(
     (thrown: unknown) => {
       if (signal.aborted) return undefined;
       throw startProblem(thrown, config, platform);

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import type { NodeFacts } from "./banner.ts";
 import { writeReadyFile } from "./announcement.ts";
+import { nodeEntryOf } from "./node-facts.ts";
 
 /** The ready file of a cluster on this machine. It always names the current process of each node. */
 export class ClusterReadyFile {
@@ -18,10 +19,12 @@ export class ClusterReadyFile {
   }
 
   /** A node that had ended is ready again. */
-  update({ nodeId, pid }: NodeFacts): void {
+  update(back: NodeFacts): void {
     const facts = this.#facts;
     if (facts === undefined) return;
-    const nodes = (facts.nodes ?? []).map((node) => (node.id === nodeId ? { ...node, pid } : node));
+    const nodes = (facts.nodes ?? []).map((node) =>
+      node.id === back.nodeId ? nodeEntryOf(back) : node,
+    );
     this.write({ ...facts, nodes });
   }
 

@@ -6,11 +6,11 @@ import { NetworkError } from "../../platform/network.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { start } from "../specs/start.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
+import { parseListenAddress } from "./listen-address.ts";
 
 /** Where the schema registry listens by default: the port of Confluent's registry, for this machine alone. */
 const REGISTRY_HOST = "127.0.0.1";
 const REGISTRY_PORT = 8081;
-const PORT_MAX = 65_535;
 
 /** Parses `on`, `off`, a port, or `host:port`; `undefined` for `off`. */
 export function parseRegistryAddress(
@@ -18,12 +18,11 @@ export function parseRegistryAddress(
 ): { readonly host: string; readonly port: number } | undefined {
   if (text === "off") return undefined;
   if (text === "on") return { host: REGISTRY_HOST, port: REGISTRY_PORT };
-  const match = /^(?:(?:\[([^\]]+)\]|([^:]+)):)?(\d{1,5})$/.exec(text);
-  const port = Number(match?.[3]);
-  if (match === null || port > PORT_MAX) {
+  const address = parseListenAddress(text, REGISTRY_HOST);
+  if (address === undefined) {
     throw usageProblem(`--schema-registry takes on, off, a port, or host:port, not "${text}"`);
   }
-  return { host: match[1] ?? match[2] ?? REGISTRY_HOST, port };
+  return address;
 }
 
 /**

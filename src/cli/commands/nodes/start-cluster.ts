@@ -19,9 +19,10 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { FreePorts } from "../../../host/cluster/free-ports.ts";
-import { processAgeMs } from "../../start/node-facts.ts";
+import { nodeEntryOf, processAgeMs } from "../../start/node-facts.ts";
 import { NodeProcess, type NodeProcessOptions } from "../../start/node-process.ts";
 import { openHttpServers } from "../../start/http-servers.ts";
+import { monitorAddress, monitorFlagOfNode } from "../../start/start-monitor.ts";
 
 const RACKS = 3;
 
@@ -108,7 +109,7 @@ function clusterFacts(nodes: readonly NodeFacts[]): NodeFacts {
     ...(first as NodeFacts),
     pid: process.pid,
     bootstrap: nodes.flatMap(({ bootstrap }) => bootstrap),
-    nodes: nodes.map(({ nodeId, pid }) => ({ id: nodeId, pid })),
+    nodes: nodes.map(nodeEntryOf),
     dataDirectories: nodes.flatMap(({ dataDirectories }) => dataDirectories),
     readyMs: processAgeMs(),
   };
@@ -178,6 +179,7 @@ function plansOf(
 ): ProcessPlan[] {
   const env = { ...terminal.env, CLUSTER_ID: clusterId };
   const forPeople = terminal.stdout.isTTY === true;
+  const monitor = monitorAddress(options.monitor, terminal.env);
   return nodes.map((node, index): ProcessPlan => {
     const set = [
       ...defaultsOf(config, nodes.length, index),
@@ -190,6 +192,8 @@ function plansOf(
     const args = [
       ...(file === undefined ? [] : [file]),
       ...set.flatMap((setting) => ["--set", setting]),
+      "--monitor",
+      monitorFlagOfNode(monitor, index),
       "--log-format",
       logFormat(options, forPeople),
       "--log-level",

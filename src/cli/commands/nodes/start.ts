@@ -79,12 +79,14 @@ async function startAndServe(
   for (const notice of loaded.notices) logger.warn(notice.message, { settings: notice.settings });
   const ending = new Ending(terminal.platform.clock);
   const signal = ending.abort;
-  const hosted = await startOwnNode(terminal, { configuration, logger, signal, secured });
-  if (hosted === undefined) {
+  const { monitor } = options;
+  const own = await startOwnNode(terminal, { configuration, logger, monitor, signal, secured });
+  if (own === undefined) {
     logger.info("stopped before it was ready");
     return ExitCode.ok;
   }
-  const nodeFacts = { ...factsOf(hosted, temporary !== undefined), ...clientConfig };
+  const { hosted } = own;
+  const nodeFacts = { ...factsOf(hosted, temporary !== undefined), ...own.facts, ...clientConfig };
   const servers = await hosted.open(() => serversOf(terminal, options, hosted, logger));
   announceAll(terminal, options, { ...nodeFacts, ...servers.facts }, logger);
   await hosted.serveUntil(ending.signal.then((name) => logger.info("stopping", { signal: name })));
