@@ -1,3 +1,4 @@
+import { basename, dirname } from "node:path";
 import { UnsafeIntegerError } from "../core/bytes.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import type { Uuid } from "../core/uuid.ts";
@@ -22,7 +23,7 @@ import type { LogParts } from "./log-parts.ts";
 import { Log } from "./log.ts";
 import { writePartitionMetadata } from "./partition-metadata.ts";
 import { ProducerSnapshots } from "./producers/producer-snapshot.ts";
-import { DamagedFileError } from "./storage-error.ts";
+import { DamagedFileError, LogDirectoryError } from "./storage-error.ts";
 import { settleTemporaryFiles } from "./temporary-files.ts";
 
 /** The place of a log, and what the checkpoint files say about it. */
@@ -49,6 +50,7 @@ export function createLog(
 ): Log {
   const { disk } = environment;
   const isFresh = disk.status(log.folder) === undefined;
+  if (!isFresh) refuseOtherLetterCase(environment, log.folder);
   disk.makeDirectory(log.folder);
   const loading = new Loading(environment, { ...log, ...NEW_LOG });
   const segment = loading.segmentAt(0, environment.clock.nowMs());
@@ -62,6 +64,19 @@ export function createLog(
     throw error;
   }
   return loading.finish([segment], 0, { namesUnsynced: true, unflushedBytes: 0, unsynced: [] });
+}
+
+/**
+ * The usual file systems of Windows and macOS take `Orders-0` for `orders-0`. The new log would empty the first segment
+ * of the other topic.
+ */
+function refuseOtherLetterCase({ disk }: LogEnvironment, folder: string): void {
+  if (disk.list(dirname(folder)).includes(basename(folder))) return;
+  const reason = "is the folder of another topic, because this file system ignores letter case";
+  throw new LogDirectoryError(folder, reason, {
+    code: "LOG_FOLDER_COLLISION",
+    remedy: "Delete the new topic, and choose a name that differs in more than letter case.",
+  });
 }
 
 const NEW_LOG = {
