@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { MoldauError } from "../core/errors.ts";
 
 /**
@@ -75,8 +76,8 @@ export interface DiskLock {
 }
 
 /**
- * The interface to files. Paths are absolute or relative to the process, with `/` as separator. All errors are
- * a {@link DiskError}.
+ * The interface to files. Paths are absolute or relative to the process, with `/` as separator (on Windows
+ * also `\`). All errors of the disk are a {@link DiskError}.
  */
 export interface Disk {
   /** Opens a file. `read` requires it; `write` reads and writes, and creates it if absent; `create` requires that it is absent. */
@@ -154,6 +155,5 @@ export async function writeFileAtomicallyAsync(
 
 /** The parent directory of `path`. */
 export function parentOf(path: string): string {
-  const slash = path.lastIndexOf("/");
-  return slash < 0 ? "." : slash === 0 ? "/" : path.slice(0, slash);
+  return dirname(path);
 }

@@ -172,9 +172,9 @@ function nameConformance(conforms: Conforms): void {
     disk.makeDirectory(`${folder}/x/y/z`);
     disk.makeDirectory(`${folder}/x/y/z`);
     put(disk, `${folder}/x/b`, "");
-    put(disk, `${folder}/x/B`, "");
+    put(disk, `${folder}/x/Z`, "");
     put(disk, `${folder}/x/a`, "");
-    assert.deepEqual(disk.list(`${folder}/x`), ["B", "a", "b", "y"]);
+    assert.deepEqual(disk.list(`${folder}/x`), ["Z", "a", "b", "y"]);
     assert.deepEqual(disk.list(`${folder}/x/y/`), ["z"]);
     fails("not-found", () => disk.list(`${folder}/none`));
     fails("not-found", () => disk.list(`${folder}/x/a`));

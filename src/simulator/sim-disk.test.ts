@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { writeFileAtomically, type Disk } from "../platform/disk.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
+import { windowsDisk } from "../platform/node/windows-disk.ts";
 import { diskConformance } from "./disk-conformance.ts";
 import { SimClock } from "./sim-clock.ts";
 import { SimDisk, type SimDiskOptions } from "./sim-disk.ts";
@@ -12,15 +13,20 @@ import { PAGE_BYTES } from "./sim-file.ts";
 import { SimRandom } from "./sim-random.ts";
 import { SimTrace } from "./sim-trace.ts";
 
-diskConformance("the machine's disk", () => {
-  const folder = mkdtempSync(join(tmpdir(), "moldau-disk-"));
-  return {
-    disk: nodeDisk,
-    folder,
-    wait: (promise) => promise,
-    done: () => rmSync(folder, { recursive: true, force: true }),
-  };
-});
+for (const [name, disk] of [
+  ["the machine's disk", nodeDisk],
+  ["the disk for Windows", windowsDisk(nodeDisk)],
+] as const) {
+  diskConformance(name, () => {
+    const folder = mkdtempSync(join(tmpdir(), "moldau-disk-"));
+    return {
+      disk,
+      folder,
+      wait: (promise) => promise,
+      done: () => rmSync(folder, { recursive: true, force: true }),
+    };
+  });
+}
 
 diskConformance("the simulated disk", () => {
   const { disk, clock } = newDisk(1);

@@ -1,3 +1,4 @@
+import { basename, dirname } from "node:path";
 import type { Disk } from "../../platform/disk.ts";
 import { parseProperties } from "../../config/properties.ts";
 import { parseCheckpoint } from "../../storage/checkpoint-file.ts";
@@ -50,9 +51,8 @@ export function entriesOf(
   kind: FileKind,
   options: DumpOptions,
 ): Iterable<Entry> {
-  const parts = path.split("/");
-  const name = parts.at(-1) ?? "";
-  const folder = parsePartitionFolder(parts.at(-2) ?? "");
+  const name = basename(path);
+  const folder = parsePartitionFolder(basename(dirname(path)));
   const baseOffset = offsetOfFileName(name) ?? 0;
   switch (kind) {
     case "segment":

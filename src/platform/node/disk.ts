@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
+import { MoldauError } from "../../core/errors.ts";
 import {
   DiskError,
   parentOf,
@@ -9,6 +10,10 @@ import {
   type DiskLock,
   type FileStatus,
 } from "../disk.ts";
+import { DirectorySyncs } from "./directory-syncs.ts";
+import { windowsDisk } from "./windows-disk.ts";
+
+const isWindows = process.platform === "win32";
 
 const openFlags = {
   read: fs.constants.O_RDONLY,
@@ -31,12 +36,17 @@ const kindOfCode: Readonly<Record<string, DiskErrorKind>> = {
   EROFS: "read-only",
   EACCES: "denied",
   EPERM: "denied",
+  // Windows answers so if another program has the file open.
+  EBUSY: isWindows ? "denied" : "other",
 };
+
+function codeOf(thrown: unknown): string {
+  return thrown instanceof Error && "code" in thrown ? String(thrown.code) : "";
+}
 
 function diskError(operation: string, path: string, thrown: unknown): DiskError {
   if (thrown instanceof DiskError) return thrown;
-  const code = thrown instanceof Error && "code" in thrown ? String(thrown.code) : "";
-  return new DiskError(kindOfCode[code] ?? "other", operation, path, thrown);
+  return new DiskError(kindOfCode[codeOf(thrown)] ?? "other", operation, path, thrown);
 }
 
 /** After any failed sync, also on a full disk, the kernel may have dropped written data. */
@@ -157,7 +167,7 @@ interface FsNativeExtensions {
 
 /** The native function; `length` 0 means up to the end. */
 interface LockBinary {
-  /** Throws `EAGAIN` if another process has the lock. */
+  /** Throws `EAGAIN`, on Windows `EBUSY`, if another process has the lock. */
   readonly tryLock: (fd: number, offset: number, length: number, isExclusive: boolean) => void;
   readonly unlock: (fd: number, offset: number, length: number) => void;
 }
@@ -181,7 +191,7 @@ function loadLocks(): FsNativeExtensions {
         binary.tryLock(fd, 0, 0, true);
         return true;
       } catch (error) {
-        if (error instanceof Error && "code" in error && error.code === "EAGAIN") return false;
+        if (["EAGAIN", "EBUSY"].includes(codeOf(error))) return false;
         throw error;
       }
     },
@@ -204,8 +214,21 @@ function lockFile(path: string): DiskLock | undefined {
   };
 }
 
-/** The machine's files. */
-export const nodeDisk: Disk = {
+/** Bun and Deno end the process without a useful message when they call the addon for locks. */
+function refuseOtherRuntimes(): void {
+  const runtime = ["Bun", "Deno"].find((name) => name.toLowerCase() in process.versions);
+  if (runtime === undefined) return;
+  throw new MoldauError(
+    `a broker cannot lock its data under ${runtime}, so run it with Node 22.15 or newer`,
+    {
+      code: "RUNTIME_UNSUPPORTED",
+    },
+  );
+}
+
+const directorySyncs = new DirectorySyncs((message) => process.emitWarning(message));
+
+const posixDisk: Disk = {
   open: (path, mode) =>
     guarded("open", path, () => new NodeDiskFile(path, fs.openSync(path, openFlags[mode], 0o644))),
   readFile: (path) => guarded("read", path, () => fs.readFileSync(path)),
@@ -234,8 +257,9 @@ export const nodeDisk: Disk = {
     const fd = guarded("open", path, () => fs.openSync(path, "r"));
     try {
       fs.fsyncSync(fd);
+      directorySyncs.worked();
     } catch (thrown) {
-      throw syncError(path, thrown);
+      if (directorySyncs.isFailure(path, codeOf(thrown))) throw syncError(path, thrown);
     } finally {
       fs.closeSync(fd);
     }
@@ -249,7 +273,8 @@ export const nodeDisk: Disk = {
         }
         fs.fsync(fd, (error) => {
           fs.close(fd, () => {
-            if (error === null) resolve();
+            if (error === null) directorySyncs.worked();
+            if (error === null || !directorySyncs.isFailure(path, codeOf(error))) resolve();
             else reject(syncError(path, error));
           });
         });
@@ -258,7 +283,10 @@ export const nodeDisk: Disk = {
   setModified: (path, modifiedMs) =>
     guarded("utimes", path, () => fs.utimesSync(path, modifiedMs / 1000, modifiedMs / 1000)),
   setPermissions: (path, mode) => guarded("chmod", path, () => fs.chmodSync(path, mode)),
-  lock: (path) => guarded("lock", path, () => lockFile(path)),
+  lock(path) {
+    refuseOtherRuntimes();
+    return guarded("lock", path, () => lockFile(path));
+  },
   space(path) {
     const stats = guarded("statfs", path, () => fs.statfsSync(path));
     return { freeBytes: stats.bavail * stats.bsize, totalBytes: stats.blocks * stats.bsize };
@@ -275,3 +303,6 @@ export const nodeDisk: Disk = {
     }
   },
 };
+
+/** The machine's files. */
+export const nodeDisk: Disk = isWindows ? windowsDisk(posixDisk) : posixDisk;
