@@ -5,7 +5,7 @@
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { rolldown, type Plugin } from "rolldown";
-import { asciiOnly, TARGET } from "./bundle.ts";
+import { asciiOnly, isDependency, TARGET } from "./bundle.ts";
 import { root } from "./lib.ts";
 
 const dist = join(root, "dist");
@@ -38,7 +38,7 @@ export async function bundleLibrary(): Promise<void> {
   const bundle = await rolldown({
     input: Object.fromEntries(entries.map((name) => [name, join(root, "src", `${name}.ts`)])),
     platform: "node",
-    external: /^[^./]/,
+    external: isDependency,
     transform: { target: TARGET },
     checks: { ineffectiveDynamicImport: false },
     plugins: [asciiOnly],

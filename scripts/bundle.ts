@@ -2,7 +2,7 @@
  * Bundles the command line. `moldau start` loads two files, because sixty small ones take 15 ms longer: `base` has the
  * modules of all commands, `broker` the rest.
  */
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 import { rolldown, type InputOptions, type Plugin } from "rolldown";
 import { root } from "./lib.ts";
 
@@ -15,6 +15,9 @@ const startCommand = join(cli, "commands", "start.ts");
 const schemaThread = join(root, "src", "registry", "work", "schema-thread.ts");
 /** The oldest Node that runs the package. */
 export const TARGET = "node22.15";
+
+/** Whether an import names a package, and not a file. */
+export const isDependency = (id: string): boolean => !id.startsWith(".") && !isAbsolute(id);
 
 export interface BundleOptions {
   readonly folder: string;
@@ -79,7 +82,7 @@ export async function bundleCommandLine({ folder, isMinified }: BundleOptions): 
   const common = {
     platform: "node",
     // Dependencies stay as npm installs them; only our own modules are bundled.
-    external: /^[^./]/,
+    external: isDependency,
     transform: { target: TARGET },
     preserveEntrySignatures: false,
     checks: { ineffectiveDynamicImport: false },

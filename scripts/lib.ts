@@ -1,11 +1,18 @@
 import { spawn } from "node:child_process";
 import * as fs from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
 
 /** The folder of the clone. */
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
+
+const dependencies = join(root, "node_modules");
+
+/** A path relative to the clone, with `/` on every system. */
+export function pathInClone(path: string): string {
+  return relative(root, path).replaceAll(sep, "/");
+}
 
 /** Folders whose sources are formatted and linted. */
 export const sourceFolders = ["src", "scripts", "test", "bench", "docker", "examples"];
@@ -19,7 +26,7 @@ export function filesBelow(folder: string, ending: string): string[] {
     for (const entry of fs.readdirSync(path, { withFileTypes: true })) {
       const child = join(path, entry.name);
       if (entry.isDirectory() && !skippedFolders.has(entry.name)) walk(child);
-      else if (entry.isFile() && entry.name.endsWith(ending)) found.push(relative(root, child));
+      else if (entry.isFile() && entry.name.endsWith(ending)) found.push(pathInClone(child));
     }
   };
   const start = join(root, folder);
@@ -52,7 +59,8 @@ export function run(
   return new Promise((resolve) => {
     let output = "";
     let stdout = "";
-    const child = spawn(file, args, {
+    const isScript = process.platform === "win32" && file.startsWith(dependencies);
+    const child = spawn(isScript ? process.execPath : file, isScript ? [file, ...args] : args, {
       cwd: options.cwd ?? root,
       env: options.env ?? process.env,
       stdio: ["pipe", "pipe", "pipe"],
@@ -73,10 +81,20 @@ export function run(
   });
 }
 
-/** The path of a program from a dependency. */
+/**
+ * The path of a program from a dependency, for {@link run}. On Windows it is the script itself, because only a shell
+ * can start the `.cmd` files of npm.
+ */
 export function binary(name: string): string {
-  const suffix = process.platform === "win32" ? ".cmd" : "";
-  return join(root, "node_modules", ".bin", `${name}${suffix}`);
+  if (process.platform !== "win32") return join(dependencies, ".bin", name);
+  const { packages } = JSON.parse(fs.readFileSync(join(root, "package-lock.json"), "utf8")) as {
+    packages: Record<string, { bin?: Record<string, string> }>;
+  };
+  for (const [folder, { bin }] of Object.entries(packages)) {
+    const isAtTop = folder.lastIndexOf("node_modules/") === 0;
+    if (isAtTop && bin?.[name] !== undefined) return join(root, folder, bin[name]);
+  }
+  throw new Error(`no dependency has the program ${name}`);
 }
 
 /** One check, or one part of a build. */

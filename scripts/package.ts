@@ -43,7 +43,8 @@ async function pack(): Promise<string> {
 /** Installs a version of Node from the registry; resolves with its path. */
 async function fetchNode(version: string): Promise<string> {
   const platform = process.platform === "win32" ? "win" : process.platform;
-  const name = `node-${platform}-${process.arch}`;
+  const prefix = platform === "darwin" && process.arch === "arm64" ? "node-bin" : "node";
+  const name = `${prefix}-${platform}-${process.arch}`;
   const folder = join(root, ".cache", "nodes", version);
   const node = join(folder, "node_modules", name, "bin", "node");
   if (fs.existsSync(node)) return node;

@@ -3,9 +3,9 @@
 // install script when a user installs the packed file.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { installRuntime, pinnedNode, root } from "./set-up.mjs";
+import { chooseNode, installRuntime, pinnedNode, root } from "./set-up.mjs";
 
 if (pinnedNode() === undefined) await installRuntime();
-const node = pinnedNode() ?? process.execPath;
+const node = chooseNode();
 const { status } = spawnSync(node, [join(root, "scripts", "build.ts")], { stdio: "inherit" });
 process.exitCode = status ?? 1;

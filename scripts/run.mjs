@@ -1,14 +1,12 @@
 // Runs every npm script. Plain JavaScript for any Node from 18 on: it installs the pinned Node and the dependencies if
 // they are missing, then starts the script with that Node.
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { cachedBundle, keepWhileRunning, makeCachedBundle } from "./cached-bundle.mjs";
-import { fail, pinnedNode, root, setUp } from "./set-up.mjs";
-
-const [oldestMajor, oldestMinor] = [22, 15];
+import { chooseNode, fail, root, setUp } from "./set-up.mjs";
 
 /** How often to check that npm is still running. */
 const PARENT_CHECK_MS = 250;
@@ -40,19 +38,6 @@ const commands = {
   docs: { file: "scripts/docs.ts" },
 };
 
-function chooseNode() {
-  const pinned = pinnedNode();
-  if (pinned !== undefined && realpathSync(pinned) === process.execPath) return pinned;
-  if (pinned !== undefined && spawnSync(pinned, ["--version"]).status === 0) return pinned;
-  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  if (major > oldestMajor || (major === oldestMajor && minor >= oldestMinor))
-    return process.execPath;
-  return fail(
-    `this machine runs Node ${process.versions.node}, and there is no pinned Node that works on ` +
-      `${process.platform}-${process.arch}; install Node 24 and run the command again.`,
-  );
-}
-
 /** Runs a program in this process, which saves the start and the memory of a second one. */
 async function runHere(file, args) {
   process.argv = [process.execPath, file, ...args];
@@ -61,13 +46,14 @@ async function runHere(file, args) {
 }
 
 function runBeside(node, args) {
+  // Windows calls this variable Path, and only `process.env` itself ignores letter case.
+  process.env.PATH = `${dirname(node)}${delimiter}${process.env.PATH ?? ""}`;
   const child = spawn(node, args, {
     stdio: "inherit",
     env: {
       // Keeps the compiled sources, types stripped. Without it each test file spends a second of the processor on them.
       NODE_COMPILE_CACHE: join(root, ".cache", "compiled"),
       ...process.env,
-      PATH: `${dirname(node)}${delimiter}${process.env.PATH ?? ""}`,
     },
   });
   // A terminal sends Ctrl-C to all processes in the foreground, so the child has it already.
@@ -103,6 +89,9 @@ const source = join(root, command.file);
 if (!existsSync(source)) fail(`"${name}" has nothing to run: ${command.file} is missing.`);
 await setUp();
 const node = chooseNode();
+if (name === "test" && node === process.execPath && parseInt(process.versions.node, 10) < 24) {
+  fail("the tests need Node 24, and the pinned one does not run here; install Node 24.");
+}
 const args = [...(command.before ?? []), ...rest];
 let bundle;
 if (command.bundled || command.withPage || command.startsBundle) {

@@ -1,10 +1,11 @@
 // Installs the pinned Node and the dependencies if they are missing. Plain JavaScript for any Node from 18 on.
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
   existsSync,
   mkdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -23,12 +24,34 @@ const LOCK_STALE_MS = 30_000;
 const LOCK_TOUCH_MS = 5_000;
 const LOCK_WAIT_MAX_MS = 10 * 60_000;
 
-/** The pinned Node for this platform; `undefined` if it is not installed. */
+/** From these versions on, Node runs TypeScript without a flag: the minor version for each major one. */
+const TYPESCRIPT_SINCE = { 22: 18, 23: 6 };
+
+/** The name of the package on npm that has Node for this machine. */
+function nodePackage() {
+  const machine = `${process.platform === "win32" ? "win" : process.platform}-${process.arch}`;
+  return machine === "darwin-arm64" ? `node-bin-${machine}` : `node-${machine}`;
+}
+
+/** The pinned Node; `undefined` if it is not installed, or does not start, as on Alpine and NixOS. */
 export function pinnedNode() {
-  const platform = process.platform === "win32" ? "win" : process.platform;
   const name = process.platform === "win32" ? "node.exe" : "node";
-  const folder = join(runtimeDir, "node_modules", `node-${platform}-${process.arch}`);
-  return [join(folder, "bin", name), join(folder, name)].find((path) => existsSync(path));
+  const node = join(runtimeDir, "node_modules", nodePackage(), "bin", name);
+  if (!existsSync(node)) return undefined;
+  if (realpathSync(node) === process.execPath) return node;
+  return spawnSync(node, ["--version"]).status === 0 ? node : undefined;
+}
+
+/** The Node that runs the sources: the pinned one, or else this one if it is new enough. */
+export function chooseNode() {
+  const pinned = pinnedNode();
+  if (pinned !== undefined) return pinned;
+  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
+  if (major >= 24 || minor >= (TYPESCRIPT_SINCE[major] ?? Infinity)) return process.execPath;
+  return fail(
+    `this machine runs Node ${process.versions.node}, and there is no pinned Node that works on ` +
+      `${process.platform}-${process.arch}; install Node 24 and run the command again.`,
+  );
 }
 
 /** @returns {never} */
@@ -47,12 +70,12 @@ function fingerprint() {
 }
 
 /** Runs `npm ci` without blocking, so that the lock can be touched meanwhile. */
-function npmInstall(cwd) {
+function npmInstall(cwd, node) {
   const args = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
   // npm sets `npm_execpath` for its scripts; run that npm with the Node it expects.
   const npm = process.env.npm_execpath;
   const own = npm !== undefined && /npm-cli\.[cm]?js$/.test(npm) && existsSync(npm);
-  const [file, before] = own ? [pinnedNode() ?? process.execPath, [npm]] : ["npm", []];
+  const [file, before] = own ? [node, [npm]] : ["npm", []];
   return new Promise((resolve) => {
     const child = spawn(file, [...before, ...args], {
       cwd,
@@ -119,7 +142,7 @@ function linkPinnedNode() {
 }
 
 /** Installs the pinned Node alone. */
-export const installRuntime = () => npmInstall(runtimeDir);
+export const installRuntime = () => npmInstall(runtimeDir, process.execPath);
 
 export async function setUp() {
   const stamp = join(root, "node_modules", ".moldau-setup");
@@ -130,7 +153,7 @@ export async function setUp() {
       console.error("moldau: setting up (once): the pinned Node and the dependencies");
       // Node first, because npm then runs on it.
       await installRuntime();
-      await npmInstall(root);
+      await npmInstall(root, pinnedNode() ?? process.execPath);
       linkPinnedNode();
       writeFileSync(stamp, wanted);
     },

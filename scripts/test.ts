@@ -3,8 +3,15 @@
  * per file, then the slowest files, each failure, and the counts.
  */
 import { availableParallelism } from "node:os";
-import { join, relative, resolve } from "node:path";
-import { printResult, readArguments, refuseUsage, root, wholeNumberOf } from "./lib.ts";
+import { join, resolve } from "node:path";
+import {
+  pathInClone,
+  printResult,
+  readArguments,
+  refuseUsage,
+  root,
+  wholeNumberOf,
+} from "./lib.ts";
 import type { FileResult } from "./test-runner/file-result.ts";
 import { isAtOrBelow, suiteOf, SUITES, testFiles } from "./test-runner/suites.ts";
 import { FIXED_SEED, inParallel, TestProcess } from "./test-runner/test-process.ts";
@@ -46,7 +53,7 @@ function chosenFiles(): string[] {
   const unknown = values.suite.find((name) => !SUITES.some((suite) => suite === name));
   if (unknown !== undefined) refuseUsage(`there is no suite ${unknown}`, USAGE);
   const all = testFiles();
-  const paths = positionals.map((path) => relative(root, resolve(path)));
+  const paths = positionals.map((path) => pathInClone(resolve(path)));
   const isChosen = (file: string, path: string): boolean =>
     file === path || (isAtOrBelow(file, path) && values.suite.includes(suiteOf(file)));
   const chosen = all.filter((file) =>

@@ -1,4 +1,3 @@
-import { sep } from "node:path";
 import { filesBelow } from "../lib.ts";
 
 /** The name of a test file says which command runs it: `log.test.ts` is quick, `log.ci.test.ts` is for `.ci/run`. */
@@ -35,5 +34,5 @@ export function testFiles(): string[] {
 
 /** Whether a file is this path, or is in this folder. */
 export function isAtOrBelow(file: string, path: string): boolean {
-  return path === "" || file === path || file.startsWith(`${path}${sep}`);
+  return path === "" || file === path || file.startsWith(`${path}/`);
 }

@@ -3,9 +3,10 @@
 const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
 if (major < 22 || (major === 22 && minor < 15)) {
   const system = process.platform === "win32" ? "win" : process.platform;
+  const prefix = system === "darwin" && process.arch === "arm64" ? "node-bin" : "node";
   console.error(
     `moldau needs Node 22.15 or newer, but this is ${process.versions.node}; run it with: ` +
-      `npx -y -p node-${system}-${process.arch}@24 -p moldau moldau ${process.argv.slice(2).join(" ")}`,
+      `npx -y -p ${prefix}-${system}-${process.arch}@24 -p moldau moldau ${process.argv.slice(2).join(" ")}`,
   );
   process.exit(1);
 }
