@@ -17,6 +17,8 @@ export interface IdentityProviderOptions {
   readonly scope: string;
   /** More parameters of the authorization, such as `audience` or `resource`: they decide for whom tokens are. */
   readonly parameters: Readonly<Record<string, string>>;
+  /** The claim of an access token from which the brokers take the user's name. Default `sub`. */
+  readonly subjectClaim?: string | undefined;
 }
 
 export interface IdentityProviderContext {
