@@ -1,3 +1,4 @@
+import { bytesText } from "../../core/quantity-text.ts";
 import type { OutputOptions } from "../specs/common.ts";
 import type { OUTPUT_FORMATS } from "../parsing/choices.ts";
 import { renderCsv, renderTable, type Column } from "./table.ts";
@@ -113,18 +114,6 @@ export function stringifyJson(value: unknown, indent?: number): string {
   );
 }
 
-/** Formats a size, such as `1.4 GiB`. */
-export function bytesText(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  let value = bytes;
-  let unit = 0;
-  while (value >= 1024 && unit < units.length - 1) {
-    value /= 1024;
-    unit++;
-  }
-  return `${unit === 0 ? value : value.toFixed(value < 10 ? 1 : 0)} ${units[unit]}`;
-}
-
 /** Formats the free space of a volume, such as `12 GiB of 100 GiB`. */
 export function freeText({
   totalBytes,
@@ -137,7 +126,4 @@ export function freeText({
   return `${bytesText(usableBytes)} of ${bytesText(totalBytes)}`;
 }
 
-/** Formats a count with its noun: `3 partitions`, `1 partition`. */
-export function countText(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
-}
+export { bytesText, countText } from "../../core/quantity-text.ts";

@@ -64,6 +64,7 @@ export const healthShape = shape("Health", "the result of one check", {
   status: choice(["ok", "warning", "failed", "unknown"], "unknown if brokers do not report it"),
   detail: text("the result in words"),
   items: list(text(""), "affected partitions, brokers or directories"),
+  problems: list(text(""), "each problem with its reason and its remedy"),
 });
 
 export type HealthItem = ItemOf<typeof healthShape>;

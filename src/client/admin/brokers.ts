@@ -12,6 +12,7 @@ import {
   unregisterControllerRequest,
   unregisterControllerResponse,
 } from "../../protocol/messages/unregister-controller.ts";
+import type { BrokerConnection } from "../../wire/connection.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
@@ -94,7 +95,7 @@ export async function describeCluster(
 ): Promise<ClusterDescription> {
   const deadline = cluster.deadline(options);
   const [base, controllers, { features }] = await Promise.all([
-    brokersOf(cluster, deadline, options),
+    describeBrokers(cluster, options),
     controllersOf(cluster, deadline),
     describeFeatures(cluster, callOptions(deadline)),
   ]);
@@ -103,35 +104,45 @@ export async function describeCluster(
 
 type BrokersPart = Omit<ClusterDescription, "controllers" | "features">;
 
-function brokersOf(
+/** The part of {@link describeCluster} that a broker answers without a controller. */
+export function describeBrokers(
   cluster: Cluster,
+  options: DescribeClusterOptions = {},
+): Promise<BrokersPart> {
+  const deadline = cluster.deadline(options);
+  return deadline.retry(async () =>
+    describeBrokersAt(cluster, await cluster.anyConnection(deadline), deadline, options),
+  );
+}
+
+/** Asks one node for the brokers, once. */
+export async function describeBrokersAt(
+  cluster: Cluster,
+  connection: BrokerConnection,
   deadline: Deadline,
   options: DescribeClusterOptions,
 ): Promise<BrokersPart> {
   const { includeAuthorizedOperations = false, includeFencedBrokers = false } = options;
-  return deadline.retry(async () => {
-    const connection = await cluster.anyConnection(deadline);
-    const version = connection.versionOf(describeClusterCall);
-    if (version === undefined) return brokersByMetadata(cluster, deadline);
-    const body = {
-      includeClusterAuthorizedOperations: includeAuthorizedOperations,
-      endpointType: cluster.isOfControllers ? EndpointType.CONTROLLER : EndpointType.BROKER,
-      includeFencedBrokers:
-        includeFencedBrokers && !cluster.isOfControllers && version >= FENCED_BROKERS_VERSION,
-    };
-    const response = await connection.request(describeClusterCall, body, cluster.bounds(deadline));
-    throwOnError(response.errorCode, { api: "DescribeCluster" }, response.errorMessage);
-    return {
-      clusterId: response.clusterId,
-      controllerId: orNull(response.controllerId),
-      brokers: response.brokers
-        .map(({ brokerId: id, host, port, rack, isFenced }) => ({ id, host, port, rack, isFenced }))
-        .sort((a, b) => a.id - b.id),
-      authorizedOperations: includeAuthorizedOperations
-        ? aclOperationsOf(response.clusterAuthorizedOperations)
-        : null,
-    };
-  });
+  const version = connection.versionOf(describeClusterCall);
+  if (version === undefined) return brokersByMetadata(cluster, deadline);
+  const body = {
+    includeClusterAuthorizedOperations: includeAuthorizedOperations,
+    endpointType: cluster.isOfControllers ? EndpointType.CONTROLLER : EndpointType.BROKER,
+    includeFencedBrokers:
+      includeFencedBrokers && !cluster.isOfControllers && version >= FENCED_BROKERS_VERSION,
+  };
+  const response = await connection.request(describeClusterCall, body, cluster.bounds(deadline));
+  throwOnError(response.errorCode, { api: "DescribeCluster" }, response.errorMessage);
+  return {
+    clusterId: response.clusterId,
+    controllerId: orNull(response.controllerId),
+    brokers: response.brokers
+      .map(({ brokerId: id, host, port, rack, isFenced }) => ({ id, host, port, rack, isFenced }))
+      .sort((a, b) => a.id - b.id),
+    authorizedOperations: includeAuthorizedOperations
+      ? aclOperationsOf(response.clusterAuthorizedOperations)
+      : null,
+  };
 }
 
 /** For brokers older than DescribeCluster (KIP-700). */

@@ -8,9 +8,12 @@ import {
 } from "../../protocol/messages/describe-topic-partitions.ts";
 import { metadataRequest, metadataResponse } from "../../protocol/messages/metadata.ts";
 import type { ElementOf } from "../../protocol/schema.ts";
+import type { BrokerConnection, RequestOptions } from "../../wire/connection.ts";
+import type { TopicMetadata } from "../cluster/metadata-cache.ts";
+import { throwOnError } from "../errors.ts";
+import { requestTopics } from "../cluster/metadata-refresher.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import type { BrokerConnection } from "../../wire/connection.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
@@ -89,7 +92,20 @@ export async function listTopics(
   cluster: Cluster,
   options: ListTopicsOptions = {},
 ): Promise<readonly TopicDescription[]> {
-  const topics = await cluster.metadataOf(null, options);
+  return listOf(await cluster.metadataOf(null, options), options);
+}
+
+/** All topics as one broker knows them, with the internal ones. */
+export async function listTopicsAt(
+  connection: BrokerConnection,
+  bounds: RequestOptions,
+): Promise<readonly TopicDescription[]> {
+  const { errorCode, topics } = await requestTopics(connection, null, bounds);
+  throwOnError(errorCode, { broker: connection.where, api: "Metadata" });
+  return listOf(topics, { includeInternal: true });
+}
+
+function listOf(topics: readonly TopicMetadata[], options: ListTopicsOptions): TopicDescription[] {
   const described: TopicDescription[] = [];
   for (const topic of topics) {
     if (topic.name === null || (topic.isInternal && options.includeInternal !== true)) continue;

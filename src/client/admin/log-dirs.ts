@@ -11,6 +11,7 @@ import {
   type DescribeLogDirsResponse,
 } from "../../protocol/messages/describe-log-dirs.ts";
 import type { ElementOf } from "../../protocol/schema.ts";
+import type { BrokerConnection, RequestOptions } from "../../wire/connection.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, throwOnError, type KafkaError } from "../errors.ts";
@@ -120,7 +121,6 @@ export async function describeLogDirs(
 ): Promise<readonly Outcome<BrokerLogDirs>[]> {
   const deadline = cluster.deadline(options);
   const ids = brokers ?? (await brokerIds(cluster, deadline));
-  const topics = options.partitions === undefined ? null : topicsOf(options.partitions);
   const settled = await byBroker<number, BrokerLogDirs>({
     cluster,
     items: ids,
@@ -128,14 +128,27 @@ export async function describeLogDirs(
     contextOf: (id) => ({ broker: `broker ${id}` }),
     brokerOf: (id) => id,
     async ask(connection, items, settle) {
-      const bounds = cluster.bounds(deadline);
-      const response = await connection.request(describeLogDirsCall, { topics }, bounds);
-      throwOnError(response.errorCode, { broker: connection.where, api: "DescribeLogDirs" });
-      const logDirs = response.results.map(logDirOf);
+      const logDirs = await describeLogDirsAt(
+        connection,
+        options.partitions,
+        cluster.bounds(deadline),
+      );
       for (const brokerId of items) settle.done(brokerId, { brokerId, logDirs });
     },
   });
   return ids.map((id) => ({ name: `broker ${id}`, ...resultOf(settled, id) }));
+}
+
+/** Asks one broker for its log directories, once. Without `partitions` they list all replicas. */
+export async function describeLogDirsAt(
+  connection: BrokerConnection,
+  partitions: readonly TopicPartition[] | undefined,
+  bounds: RequestOptions,
+): Promise<readonly LogDir[]> {
+  const topics = partitions === undefined ? null : topicsOf(partitions);
+  const response = await connection.request(describeLogDirsCall, { topics }, bounds);
+  throwOnError(response.errorCode, { broker: connection.where, api: "DescribeLogDirs" });
+  return response.results.map(logDirOf);
 }
 
 function topicsOf(partitions: readonly TopicPartition[]) {

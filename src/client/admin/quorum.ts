@@ -15,6 +15,7 @@ import {
   removeRaftVoterResponse,
 } from "../../protocol/messages/remove-raft-voter.ts";
 import type { ElementOf } from "../../protocol/schema.ts";
+import type { BrokerConnection, RequestOptions } from "../../wire/connection.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { throwOnError } from "../errors.ts";
@@ -99,26 +100,42 @@ type WireReplica = ElementOf<
   ElementOf<ElementOf<DescribeQuorumResponse["topics"]>["partitions"]>["currentVoters"]
 >;
 
+const quorumRequest = {
+  topics: [
+    {
+      topicName: InternalTopic.CLUSTER_METADATA,
+      partitions: [{ partitionIndex: METADATA_PARTITION }],
+    },
+  ],
+};
+
 /** Describes the quorum of controllers. */
 export async function describeMetadataQuorum(
   cluster: Cluster,
   options: CallOptions = {},
 ): Promise<QuorumDescription> {
   const deadline = cluster.deadline(options);
-  const body = {
-    topics: [
-      {
-        topicName: InternalTopic.CLUSTER_METADATA,
-        partitions: [{ partitionIndex: METADATA_PARTITION }],
-      },
-    ],
-  };
+  return quorumOf(await askAny(cluster, describeQuorumCall, quorumRequest, deadline, checkQuorum));
+}
+
+/** Asks one node for the quorum, once. */
+export async function describeQuorumAt(
+  connection: BrokerConnection,
+  bounds: RequestOptions,
+): Promise<QuorumDescription> {
+  const response = await connection.request(describeQuorumCall, quorumRequest, bounds);
+  checkQuorum(response);
+  return quorumOf(response);
+}
+
+function checkQuorum(response: DescribeQuorumResponse): void {
   const context = { api: "DescribeQuorum" };
-  const response = await askAny(cluster, describeQuorumCall, body, deadline, (answer) => {
-    throwOnError(answer.errorCode, context, answer.errorMessage);
-    const partition = answer.topics[0]?.partitions[0];
-    throwOnError(partition?.errorCode ?? -1, context, partition?.errorMessage ?? null);
-  });
+  throwOnError(response.errorCode, context, response.errorMessage);
+  const partition = response.topics[0]?.partitions[0];
+  throwOnError(partition?.errorCode ?? -1, context, partition?.errorMessage ?? null);
+}
+
+function quorumOf(response: DescribeQuorumResponse): QuorumDescription {
   const endpoints = new Map(response.nodes.map(({ nodeId, listeners }) => [nodeId, listeners]));
   const partition = response.topics[0]?.partitions[0];
   const { leaderId = -1, leaderEpoch = -1, highWatermark = -1 } = partition ?? {};

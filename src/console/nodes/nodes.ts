@@ -1,4 +1,5 @@
-import { describeNodes, type NodeDescription } from "../../client/admin/placement/nodes.ts";
+import { clusterFacts, type ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
+import { nodesOf, type NodeDescription } from "../../client/admin/placement/nodes.ts";
 import {
   cancelMoves,
   movesUnderWay,
@@ -16,6 +17,7 @@ import type { QuorumReplica } from "../../client/admin/quorum.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { LogDirRow, MovePlan, MoveRow, NodeRow, NodesInfo } from "../shared/api.ts";
+import { healthInfoOf } from "../state/warnings.ts";
 
 const CALL_MAX_MS = 15_000;
 /** All open pages share an answer of this age. */
@@ -34,10 +36,20 @@ export class Nodes {
   #known: { readonly untilMs: number; readonly value: Promise<NodesInfo> } | undefined;
   /** Topics whose moves this console has limited. */
   readonly #throttled = new Set<string>();
+  #facts: ClusterFacts | undefined;
   #timer: Timer | undefined;
 
   constructor(kafka: Kafka) {
     this.#kafka = kafka;
+  }
+
+  /** Asks all nodes for their state. */
+  async facts(): Promise<ClusterFacts> {
+    this.#facts = await clusterFacts(this.#kafka.cluster, {
+      withReplicas: true,
+      before: this.#facts,
+    });
+    return this.#facts;
   }
 
   info(): Promise<NodesInfo> {
@@ -64,19 +76,22 @@ export class Nodes {
 
   async #ask(): Promise<NodesInfo> {
     const { cluster } = this.#kafka;
-    const [{ nodes, quorum, awayFromPreferred }, moves, described] = await Promise.all([
-      describeNodes(cluster, bounds),
-      // Only the page's progress needs it, and the user may lack permission.
-      movesUnderWay(cluster, null, bounds).catch(() => []),
-      this.#kafka.admin.describeCluster({ ...bounds, includeAuthorizedOperations: true }),
-    ]);
+    const facts = await this.facts();
+    const { nodes, quorum, awayFromPreferred } = nodesOf(facts);
+    // Only the page's progress needs the moves. The controller lists them, and the user may lack permission.
+    const isAnyHanging = nodes.some(({ isSilent }) => isSilent);
+    const moves =
+      facts.quorum === "no controller"
+        ? []
+        : await movesUnderWay(cluster, null, isAnyHanging ? soon : bounds).catch(() => []);
     // A broker that hangs would hold up the answer.
     const answering = nodes.filter(({ logDirs }) => logDirs !== null).map(({ id }) => id);
     const throttle = await throttleOf(cluster, answering, soon).catch(() => null);
     return {
       atMs: cluster.platform.clock.nowMs(),
       nodes: nodes.map(nodeRow),
-      ...(isLimited(described) ? { isLimited: true as const } : {}),
+      health: healthInfoOf(facts),
+      ...(facts.isLimited ? { isLimited: true as const } : {}),
       ...(quorum === null
         ? {}
         : {
@@ -191,13 +206,6 @@ export class Nodes {
   }
 }
 
-/** Whether the user may not describe the cluster. */
-export function isLimited(cluster: {
-  readonly authorizedOperations: readonly string[] | null;
-}): boolean {
-  return cluster.authorizedOperations?.includes("describe") === false;
-}
-
 function nodeRow(node: NodeDescription): NodeRow {
   const { host, port, rack, isFenced, behindBytes, metadataLag, logDirs } = node;
   return {
@@ -207,6 +215,7 @@ function nodeRow(node: NodeDescription): NodeRow {
     ...(rack === null ? {} : { rack }),
     isActive: node.isActive,
     state: isFenced === null ? "unknown" : isFenced ? "fenced" : "in service",
+    ...(node.isSilent ? { isSilent: true } : {}),
     leaders: node.leaders,
     preferredLeaders: node.preferredLeaders,
     replicas: node.replicas,

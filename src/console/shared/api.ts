@@ -7,6 +7,7 @@
  * `Origin` is not the console's own is refused (403). Errors have {@link Problem} as their body.
  */
 
+import type { HealthInfo, Warning } from "./health-api.ts";
 import type { SchemaChoice, SchemaLabel } from "./schema-api.ts";
 import type { NoteRevision } from "./topic-note.ts";
 
@@ -102,6 +103,7 @@ export interface BrokerInfo {
 
 /** `GET /api/nodes`: brokers and controllers, and the partitions that move between them. */
 export interface NodesInfo {
+  readonly health: HealthInfo;
   readonly atMs: number;
   readonly nodes: readonly NodeRow[];
   /** As in {@link ClusterInfo}: directories and quorum are missing, and only this user's topics are counted. */
@@ -124,6 +126,8 @@ export interface NodeRow {
   readonly isActive: boolean;
   /** `fenced`: registered, but not in service. */
   readonly state: "in service" | "fenced" | "unknown";
+  /** It was asked and did not answer. */
+  readonly isSilent?: true;
   readonly leaders: number;
   readonly preferredLeaders: number;
   readonly replicas: number;
@@ -220,16 +224,6 @@ export interface RequestFigures {
   }[];
 }
 
-/** A problem of the cluster, shown on the overview. */
-export interface Warning {
-  readonly severity: "info" | "warning" | "error";
-  readonly title: string;
-  readonly why: string;
-  readonly remedy: string;
-  /** Address within the page, such as `#/groups/billing`. */
-  readonly link?: string;
-}
-
 /**
  * `GET /api/live` and `GET /api/flow`: server-sent events. `event:` is a key of this interface, `data:` the JSON of its
  * value. The first event of each kind comes at once, then about two a second if something changed.
@@ -242,7 +236,11 @@ export interface LiveEvents {
   readonly history: readonly OverviewPoint[];
   readonly overview: OverviewSample;
   /** The cluster does not answer. The next `overview` event ends this state. */
-  readonly trouble: { readonly message: string };
+  readonly trouble: {
+    readonly message: string;
+    /** The diagnosis, if some brokers still answer. */
+    readonly health?: HealthInfo;
+  };
   /** Sent by `/api/flow`, and by `/api/live?flow=1`. */
   readonly flow: FlowSample;
   /** Rows that changed since the last event. The first event has all rows. */
@@ -276,6 +274,9 @@ export interface OverviewSample {
   readonly offline: number;
   /** Brokers that are registered, but not in service. */
   readonly fenced: number;
+  /** Missing until the nodes were asked. */
+  readonly health?: HealthInfo;
+  /** Those of `health`, then those of groups. */
   readonly warnings: readonly Warning[];
   /** The broker's process, if the console runs in it. */
   readonly process?: {

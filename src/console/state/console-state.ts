@@ -18,7 +18,7 @@ import type { LagLimits } from "./lag-limits.ts";
 import { forgetOld, timeQueries } from "./record-times.ts";
 import { LagHistory } from "./lag-history.ts";
 import { Live } from "./live.ts";
-import { isLimited, Nodes } from "../nodes/nodes.ts";
+import { Nodes } from "../nodes/nodes.ts";
 import type { RegistryClient } from "../../schemas/registry-client.ts";
 import type { ConnectClient } from "../connect/connect-client.ts";
 import { Connectors } from "../connect/connectors.ts";
@@ -27,10 +27,11 @@ import type { Masks } from "../messages/masks.ts";
 import { TopicNotes } from "../notes/topic-notes.ts";
 import { MessageReader } from "../messages/message-reader.ts";
 import { Sampler } from "../sampling/sampler.ts";
-import { warningsOf } from "./warnings.ts";
+import { groupWarnings, healthInfoOf } from "./warnings.ts";
 import { recentChanges } from "../sampling/recent-changes.ts";
 import { TailPositions } from "../messages/tail-position.ts";
-import { AuthorizationError } from "../../client/errors.ts";
+import type { ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
+import type { HealthInfo } from "../shared/health-api.ts";
 
 const BROKERS_EVERY_MS = 10_000;
 const CALL_MAX_MS = 10_000;
@@ -96,6 +97,11 @@ export class ConsoleState {
   #brokers: { readonly atMs: number; readonly value: Promise<readonly BrokerInfo[]> } | undefined;
   #knownBrokers: readonly BrokerInfo[] = [];
   #controllerId = -1;
+  #isLimited = false;
+  #health: HealthInfo | undefined;
+  #isAskingBrokers = false;
+  /** The numbers of offline and under-replicated partitions when the brokers were last asked. */
+  #symptoms = "0 0";
   #counters: Counters | undefined;
   #process: OverviewSample["process"];
   #isLearning = false;
@@ -141,7 +147,10 @@ export class ConsoleState {
       },
       onSample: (sample) => this.#take(sample),
       onRetention: (retention) => this.view.learnRetention(retention),
-      onTrouble: (reason) => this.live.publishTrouble(reason),
+      onTrouble: (reason) => {
+        this.live.publishTrouble(reason, this.#health);
+        this.brokers().catch(() => undefined);
+      },
     });
   }
 
@@ -171,20 +180,17 @@ export class ConsoleState {
   }
 
   async cluster(): Promise<ClusterInfo> {
-    const described = await this.kafka.admin.describeCluster({
-      timeoutMs: CALL_MAX_MS,
-      includeAuthorizedOperations: true,
-    });
+    const { features } = await this.kafka.admin.describeFeatures({ timeoutMs: CALL_MAX_MS });
     const brokers = await this.brokers();
-    const version = described.features.find(({ name }) => name === "metadata.version");
+    const version = features.find(({ name }) => name === "metadata.version");
     const level = version?.level;
     return {
-      clusterId: described.clusterId ?? "",
+      clusterId: this.kafka.cluster.clusterId ?? "",
       controllerId: this.#controllerId,
       brokers,
       moldauVersion,
       product: this.insight === undefined ? "other" : "moldau",
-      ...(isLimited(described) ? { isLimited: true as const } : {}),
+      ...(this.#isLimited ? { isLimited: true as const } : {}),
       ...(level === undefined || level === null ? {} : { metadataVersion: String(level) }),
       bootstrap: this.#options.bootstrap,
       ...(this.connectors === undefined ? {} : { hasConnectors: true as const }),
@@ -198,7 +204,8 @@ export class ConsoleState {
   brokers(): Promise<readonly BrokerInfo[]> {
     const nowMs = this.kafka.cluster.platform.clock.monotonicMs();
     const known = this.#brokers;
-    if (known !== undefined && nowMs - known.atMs < BROKERS_EVERY_MS) return known.value;
+    if (known !== undefined && (this.#isAskingBrokers || nowMs - known.atMs < BROKERS_EVERY_MS))
+      return known.value;
     const value = this.#askBrokers();
     this.#brokers = { atMs: nowMs, value };
     value.then(
@@ -235,22 +242,34 @@ export class ConsoleState {
     return this.kafka.close();
   }
 
+  async #learnHealth(): Promise<ClusterFacts> {
+    this.#isAskingBrokers = true;
+    let facts: ClusterFacts | undefined;
+    try {
+      facts = await this.nodes.facts();
+      return facts;
+    } finally {
+      this.#isAskingBrokers = false;
+      this.#health = facts && healthInfoOf(facts);
+      this.live.explainTrouble(this.#health);
+    }
+  }
+
+  /** Asks the brokers when it is time, and at once if partitions have changed their state. */
+  #followBrokers({ offline, underReplicated }: OverviewSample): void {
+    if (this.#isAskingBrokers) return;
+    const symptoms = `${offline} ${underReplicated}`;
+    if (symptoms !== this.#symptoms) this.#brokers = undefined;
+    this.#symptoms = symptoms;
+    this.brokers().catch(() => undefined);
+  }
+
   async #askBrokers(): Promise<readonly BrokerInfo[]> {
-    const { admin } = this.kafka;
-    const bounds = { timeoutMs: CALL_MAX_MS };
-    const [described, topics, quorum] = await Promise.all([
-      admin.describeCluster({ ...bounds, includeFencedBrokers: true }),
-      admin.listTopics({ ...bounds, includeInternal: true }),
-      // The description of a cluster names a random broker as its controller. Not every user may ask the quorum.
-      admin.describeMetadataQuorum({ timeoutMs: FRESH_WAIT_MAX_MS }).catch(() => undefined),
-    ]);
-    const inService = described.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id);
-    const dirs = await admin.describeLogDirs(inService, bounds);
-    const isRefused = dirs.some(({ error }) => error instanceof AuthorizationError);
-    this.view.learnSizes(isRefused ? "not allowed" : sizesOf(dirs));
-    this.#controllerId = quorum?.leaderId ?? -1;
-    const dirsOf = new Map(dirs.map(({ value }) => [value?.brokerId, value?.logDirs ?? []]));
-    return described.brokers.map(({ id, host, port, rack, isFenced }) => {
+    const { nodes, topics, quorum, isLimited } = await this.#learnHealth();
+    this.view.learnSizes(isLimited ? "not allowed" : sizesOf(nodes));
+    this.#isLimited = isLimited;
+    this.#controllerId = typeof quorum === "string" ? -1 : quorum.leaderId;
+    return nodes.map(({ id, host, port, rack, isFenced, logDirs = [] }) => {
       const replicas = topics.flatMap(({ partitions }) =>
         partitions.filter((partition) => partition.replicas.includes(id)),
       );
@@ -263,7 +282,7 @@ export class ConsoleState {
         ...(isFenced ? { isFenced } : {}),
         partitions: replicas.length,
         leaders: replicas.filter(({ leader }) => leader === id).length,
-        logDirs: (dirsOf.get(id) ?? []).map((dir) => ({
+        logDirs: logDirs.map((dir) => ({
           path: dir.path,
           usedBytes: dir.replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
           ...(dir.totalBytes === null ? {} : { totalBytes: dir.totalBytes }),
@@ -281,10 +300,11 @@ export class ConsoleState {
       if (lag !== undefined) this.history.take(sample.atMs, group, lag);
     }
     this.history.forget(changes.groups.removed);
-    this.brokers().catch(() => undefined);
+    const overview = this.#overview(sample);
+    this.#followBrokers(overview);
     this.#next.resolve();
     this.#next = Promise.withResolvers<void>();
-    this.live.publish(changes, this.#overview(sample));
+    this.live.publish(changes, overview);
     if (this.live.wantsFlow) this.live.publishFlow(this.flow());
     this.notes.follow(sample);
     void this.#learnTimes();
@@ -357,7 +377,8 @@ export class ConsoleState {
       underReplicated: sum(rows.map(({ underReplicated }) => underReplicated)),
       offline: offline.length,
       fenced: this.#knownBrokers.filter(({ isFenced }) => isFenced).length,
-      warnings: warningsOf(this.view, this.#knownBrokers),
+      ...(this.#health === undefined ? {} : { health: this.#health }),
+      warnings: [...(this.#health?.warnings ?? []), ...groupWarnings(this.view)],
       ...(process === undefined ? {} : { process, clients: process.connections }),
     };
   }
@@ -415,12 +436,10 @@ function processSums(
 }
 
 /** Bytes of each topic over all its replicas. */
-function sizesOf(
-  dirs: Awaited<ReturnType<Kafka["admin"]["describeLogDirs"]>>,
-): ReadonlyMap<string, number> {
+function sizesOf(nodes: ClusterFacts["nodes"]): ReadonlyMap<string, number> {
   const sizes = new Map<string, number>();
-  for (const { value } of dirs) {
-    for (const { replicas } of value?.logDirs ?? []) {
+  for (const { logDirs = [] } of nodes) {
+    for (const { replicas } of logDirs) {
       for (const { topic, sizeBytes } of replicas) {
         sizes.set(topic, (sizes.get(topic) ?? 0) + sizeBytes);
       }

@@ -1,5 +1,6 @@
 import type { Clock } from "../../platform/clock.ts";
 import type { FlowSample, LiveEvents, OverviewPoint, OverviewSample } from "../shared/api.ts";
+import type { HealthInfo } from "../shared/health-api.ts";
 import type { ClusterView, ViewChanges } from "./cluster-view.ts";
 import { eventText } from "../http/event-stream.ts";
 
@@ -18,7 +19,7 @@ export class Live {
   readonly #clock: Clock;
   #overview: OverviewSample | undefined;
   /** Why the cluster does not answer. */
-  #trouble: string | undefined;
+  #trouble: LiveEvents["trouble"] | undefined;
   #points: OverviewPoint[] = [];
 
   constructor(view: ClusterView, clock: Clock) {
@@ -36,7 +37,7 @@ export class Live {
       listener(eventText("history", this.#points));
       listener(eventText("overview", this.#overview));
     }
-    if (this.#trouble !== undefined) listener(troubleText(this.#trouble));
+    if (this.#trouble !== undefined) listener(eventText("trouble", this.#trouble));
     return () => this.#listeners.delete(listener);
   }
 
@@ -74,9 +75,14 @@ export class Live {
   }
 
   /** Reports that the cluster does not answer. */
-  publishTrouble(reason: string): void {
-    this.#trouble = reason;
-    this.#send(troubleText(reason));
+  publishTrouble(message: string, health: HealthInfo | undefined): void {
+    this.#trouble = { message, ...(health === undefined ? {} : { health }) };
+    this.#send(eventText("trouble", this.#trouble));
+  }
+
+  /** Adds a new diagnosis to the trouble, if there is any. Otherwise the next sample has it. */
+  explainTrouble(health: HealthInfo | undefined): void {
+    if (this.#trouble !== undefined) this.publishTrouble(this.#trouble.message, health);
   }
 
   publishFlow(flow: FlowSample): void {
@@ -87,8 +93,4 @@ export class Live {
   #send(text: string): void {
     for (const listener of this.#listeners) listener(text);
   }
-}
-
-function troubleText(message: string): string {
-  return eventText("trouble", { message } satisfies LiveEvents["trouble"]);
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { GroupRow } from "../shared/api.ts";
-import { warningsOf } from "./warnings.ts";
+import { groupWarnings } from "./warnings.ts";
 
 function group(name: string, changes: Partial<GroupRow>): GroupRow {
   const row = { name, type: "classic", state: "Stable", members: 1, topics: ["orders"] } as const;
@@ -18,9 +18,7 @@ function group(name: string, changes: Partial<GroupRow>): GroupRow {
 
 function titlesOf(groupRows: readonly GroupRow[]): string[] {
   const sample = { atMs: 10_000_000, topics: [], groups: [] } as never;
-  return warningsOf({ sample, topicRows: [], groupRows: [...groupRows] }, []).map(
-    ({ title }) => title,
-  );
+  return groupWarnings({ sample, groupRows: [...groupRows] }).map(({ title }) => title);
 }
 
 test("a group in trouble comes before unused ones", () => {

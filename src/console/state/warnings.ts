@@ -1,8 +1,13 @@
-import type { BrokerInfo, GroupRow, Warning } from "../shared/api.ts";
+import { isDown } from "../../client/admin/health/broker-health.ts";
+import type { ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
+import { healthOf } from "../../client/admin/health/cluster-health.ts";
+import { named } from "../../client/admin/health/health-check.ts";
+import type { GroupRow } from "../shared/api.ts";
+import type { HealthInfo, Warning } from "../shared/health-api.ts";
 import type { ClusterView } from "./cluster-view.ts";
 
 /** What is known of the cluster. */
-type Cluster = Pick<ClusterView, "sample" | "topicRows" | "groupRows">;
+type Cluster = Pick<ClusterView, "sample" | "groupRows">;
 
 type KnownGroup = GroupRow & { readonly lag: number; readonly members: number };
 
@@ -10,122 +15,32 @@ function isKnown(row: GroupRow): row is KnownGroup {
   return row.lag !== undefined && row.members !== undefined;
 }
 
-/** A disk with less free space than this share is nearly full. */
-const FREE_SHARE_MIN = 0.1;
-/** Names listed in one warning. */
+const SEVERITIES = ["error", "warning", "info"] as const;
+/** Groups of one kind that get a warning of their own. */
 const NAMED_MAX = 3;
 const MINUTE_MS = 60_000;
 
-/** Problems of the cluster, the worst first. */
-export function warningsOf(view: Cluster, brokers: readonly BrokerInfo[]): Warning[] {
-  const down = brokers.filter(({ isFenced }) => isFenced === true);
-  return [
-    ...offline(view),
-    ...fenced(down),
-    ...disks(brokers),
-    ...underReplicated(view, down),
-    ...groups(view),
-  ];
-}
-
-function named(names: readonly string[]): string {
-  const rest = names.length - NAMED_MAX;
-  return names.slice(0, NAMED_MAX).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
+/** The problems that `moldau cluster health` reports too, the worst first. */
+export function healthInfoOf(facts: ClusterFacts): HealthInfo {
+  const { nodes, quorum } = facts;
+  const warnings = healthOf(facts)
+    .flatMap(({ problems }) => problems)
+    .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
+    .map((problem) => ({ ...problem, link: "#/nodes" }));
+  return {
+    brokers: nodes.length,
+    brokersUp: nodes.filter((node) => !isDown(node)).length,
+    controller: typeof quorum === "string" ? quorum : quorum.leaderId,
+    warnings,
+  };
 }
 
 function counted(count: number, noun: string): string {
   return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-function offline(view: Cluster): Warning[] {
-  const without = view.sample.topics
-    .filter(({ partitions }) => partitions.some(({ leader }) => leader < 0))
-    .map(({ name }) => name);
-  if (without.length === 0) return [];
-  return [
-    {
-      severity: "error",
-      title: `${named(without)}: partitions without a leader`,
-      why: "Clients cannot write to these partitions or read from them, because no broker with an in-sync replica is running.",
-      remedy: "Start the brokers that have their replicas.",
-    },
-  ];
-}
-
-function disks(brokers: readonly BrokerInfo[]): Warning[] {
-  const warnings: Warning[] = [];
-  for (const { id, logDirs } of brokers) {
-    for (const { path, totalBytes, freeBytes, error } of logDirs) {
-      if (error !== undefined) {
-        warnings.push({
-          severity: "error",
-          title: `Broker ${id} cannot use ${path}`,
-          why: error,
-          remedy: "Check the disk and the broker's log, then restart the broker.",
-          link: "#/nodes",
-        });
-      } else if (
-        totalBytes !== undefined &&
-        freeBytes !== undefined &&
-        freeBytes < totalBytes * FREE_SHARE_MIN
-      ) {
-        warnings.push({
-          severity: "warning",
-          title: `The disk of broker ${id} is nearly full`,
-          why: `${path} has ${Math.round((freeBytes / totalBytes) * 100)} % free. Writes fail if the disk is full.`,
-          remedy:
-            "Free some space, or shorten the retention of topics (retention.ms, retention.bytes).",
-          link: "#/nodes",
-        });
-      }
-    }
-  }
-  return warnings;
-}
-
-function fenced(down: readonly BrokerInfo[]): Warning[] {
-  return down.map(({ id, host, port, partitions }) => ({
-    severity: partitions === 0 ? "info" : "warning",
-    title: `Broker ${id} is down`,
-    why: `The controller gets no heartbeats from ${host}:${port}, and has fenced it. It has ${counted(partitions, "replica")}.`,
-    remedy:
-      partitions === 0
-        ? "Start it, or unregister it."
-        : "Start it, or move its replicas. If another broker fails, partitions may go offline.",
-    link: "#/nodes",
-  }));
-}
-
-/** Replicas that are not in sync, apart from those of brokers that are down. */
-function underReplicated({ sample }: Cluster, down: readonly BrokerInfo[]): Warning[] {
-  const topics = new Set<string>();
-  const slow = new Set<number>();
-  for (const { name, partitions } of sample.topics) {
-    for (const { replicas, isr } of partitions) {
-      if (isr.length >= replicas.length) continue;
-      for (const id of replicas) {
-        if (isr.includes(id) || down.some((broker) => broker.id === id)) continue;
-        topics.add(name);
-        slow.add(id);
-      }
-    }
-  }
-  if (topics.size === 0) return [];
-  const ids = named([...slow].sort((a, b) => a - b).map(String));
-  return [
-    {
-      severity: "warning",
-      title: `${named([...topics])}: not all replicas are in sync`,
-      why: `The replicas on ${slow.size === 1 ? "broker" : "brokers"} ${ids} are behind. If another broker fails, partitions may go offline.`,
-      remedy:
-        "Brokers catch up after a start or a move. Otherwise check their disks and their network.",
-      link: "#/nodes",
-    },
-  ];
-}
-
 /** Groups that make no progress, then late ones, then those that fall behind, then those without members. */
-function groups({ groupRows: all, sample }: Cluster): Warning[] {
+export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
   const groupRows = all.filter(isKnown);
   const byLag = (a: KnownGroup, b: KnownGroup): number => b.lag - a.lag;
   const isUsed = ({ members, isRestarting }: KnownGroup): boolean => members > 0 || isRestarting;

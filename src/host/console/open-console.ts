@@ -1,3 +1,4 @@
+import { describeBrokers } from "../../client/admin/brokers.ts";
 import { AuditLog } from "../../console/audit/audit-log.ts";
 import { clustersApp } from "../../console/clusters/clusters-app.ts";
 import { OnDemandConsole } from "../../console/clusters/on-demand-console.ts";
@@ -113,7 +114,7 @@ async function usersOf(
     { kafka, login }: LoggedIn,
     credentials?: Credentials,
   ): Promise<UserConsole> => {
-    const { authorizedOperations } = await kafka.admin.describeCluster({
+    const { authorizedOperations } = await describeBrokers(kafka.cluster, {
       includeAuthorizedOperations: true,
     });
     // The broker's own counters are about all topics and clients.

@@ -1,4 +1,5 @@
-import { describeNodes } from "../../../client/admin/placement/nodes.ts";
+import { clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
+import { nodesOf } from "../../../client/admin/placement/nodes.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { bytesText, printItems, type Listing } from "../../output/listing.ts";
 import { controllerText } from "../../resources/active-controller.ts";
@@ -7,7 +8,7 @@ import type { clusterNodes } from "../../specs/cluster.ts";
 import type { ClusterNodeRow } from "../../shapes/cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-import { voterStateOf } from "./quorum-health.ts";
+import { voterStateOf } from "../../../client/admin/health/quorum-health.ts";
 
 const VOTER_TEXTS = { "in-sync": "", behind: "behind", "lost-disk": "new disk, no vote" } as const;
 
@@ -18,7 +19,9 @@ export function run(
   options: Options<typeof clusterNodes>,
 ): Promise<ExitCode> {
   return withCluster(terminal, options, async (cluster) => {
-    const { nodes, quorum } = await describeNodes(cluster);
+    const facts = await clusterFacts(cluster, { withReplicas: true });
+    const { nodes, quorum } = nodesOf(facts);
+    const silent = new Set(nodes.filter(({ isSilent }) => isSilent).map(({ id }) => id));
     const voters = new Map(quorum?.voters.map((one) => [one.replicaId, voterStateOf(quorum, one)]));
     const items = nodes.map((node): ClusterNodeRow => ({
       id: node.id,
@@ -35,12 +38,19 @@ export function run(
       metadataLag: node.metadataLag,
       voter: voters.get(node.id) ?? null,
     }));
-    await printItems(terminal, options, listing(items));
-    return ExitCode.ok;
+    await printItems(terminal, options, listing(items, silent));
+    if (facts.quorum !== "no controller") return ExitCode.ok;
+    terminal.stderr.write(
+      "No active controller answers. For a diagnosis run: moldau cluster health\n",
+    );
+    return ExitCode.failed;
   });
 }
 
-function listing(items: readonly ClusterNodeRow[]): Listing<ClusterNodeRow> {
+function listing(
+  items: readonly ClusterNodeRow[],
+  silent: ReadonlySet<number>,
+): Listing<ClusterNodeRow> {
   const lag = ({ outOfSync, behindBytes }: ClusterNodeRow): string => {
     const by = behindBytes === null ? "" : ` by ${bytesText(behindBytes)}`;
     return outOfSync === 0 ? "in sync" : `${outOfSync} behind${by}`;
@@ -73,8 +83,9 @@ function listing(items: readonly ClusterNodeRow[]): Listing<ClusterNodeRow> {
         title: "state",
         field: "fenced",
         of: ({ fenced }) => fenced,
-        text: ({ fenced }) => (fenced === true ? "fenced" : "in service"),
-        color: ({ fenced }) => (fenced === true ? "yellow" : "green"),
+        text: ({ id, fenced }) =>
+          fenced === true ? "fenced" : silent.has(id) ? "no answer" : "in service",
+        color: ({ id, fenced }) => (fenced === true || silent.has(id) ? "yellow" : "green"),
       },
       { title: "leads", field: "leaders", of: ({ leaders }) => leaders, right: true },
       { title: "replicas", of: ({ replicas }) => replicas, right: true },

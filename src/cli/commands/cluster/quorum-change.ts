@@ -18,7 +18,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
-import { isSilent } from "./quorum-health.ts";
+import { isSilent } from "../../../client/admin/health/quorum-health.ts";
 
 interface VoterChange extends Change {
   readonly replica: QuorumReplica;

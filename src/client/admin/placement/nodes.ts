@@ -1,13 +1,9 @@
 /** The nodes of a cluster: roles, racks, directories, and how far their replicas are behind. */
 import { topicPartitionName } from "../../../core/topic-partition.ts";
-import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { KafkaError } from "../../errors.ts";
-import { describeCluster, type BrokerDescription } from "../brokers.ts";
-import { listTopics, type TopicDescription } from "../describe-topics.ts";
-import { describeLogDirs, type LogDir } from "../log-dirs.ts";
-import { describeMetadataQuorum, type QuorumDescription } from "../quorum.ts";
-
-const LOG_DIRS_MAX_MS = 3000;
+import type { TopicDescription } from "../describe-topics.ts";
+import type { ClusterFacts } from "../health/cluster-facts.ts";
+import type { LogDir } from "../log-dirs.ts";
+import type { QuorumDescription } from "../quorum.ts";
 
 /** A broker, a controller, or both. */
 export interface NodeDescription {
@@ -21,6 +17,8 @@ export interface NodeDescription {
   readonly isActive: boolean;
   /** Registered, but not in service; null for a controller. */
   readonly isFenced: boolean | null;
+  /** Whether it was asked and did not answer. */
+  readonly isSilent: boolean;
   /** Partitions that it leads. */
   readonly leaders: number;
   /** Partitions whose preferred leader it is. */
@@ -38,40 +36,33 @@ export interface NodeDescription {
 
 export interface NodesDescription {
   readonly nodes: readonly NodeDescription[];
-  /** Null if the cluster has none, or does not describe it for this client. */
+  /** Null if no controller answers, or if the cluster does not describe it for this client. */
   readonly quorum: QuorumDescription | null;
   /** Partitions that another broker than their preferred leader leads. */
   readonly awayFromPreferred: number;
 }
 
-/** Describes all nodes, in the order of their ids. */
-export async function describeNodes(
-  cluster: Cluster,
-  options: CallOptions = {},
-): Promise<NodesDescription> {
-  // Controllers describe neither brokers nor topics.
-  const describing = describeCluster(cluster, { ...options, includeFencedBrokers: true }).then(
-    (described) => (cluster.isOfControllers ? { ...described, brokers: [] } : described),
-  );
-  const [{ brokers, controllers }, topics, dirsOf, quorum] = await Promise.all([
-    describing,
-    cluster.isOfControllers ? [] : listTopics(cluster, { ...options, includeInternal: true }),
-    describing.then((described) => logDirsOf(cluster, described.brokers, options)),
-    orNull(describeMetadataQuorum(cluster, options)),
-  ]);
+/** Describes all nodes, in the order of their ids. The facts must have the replicas of the directories. */
+export function nodesOf(facts: ClusterFacts): NodesDescription {
+  const { topics } = facts;
+  const brokers = facts.isOfControllers ? [] : facts.nodes;
+  const quorum = typeof facts.quorum === "string" ? null : facts.quorum;
+  const dirsOf = new Map<number, readonly LogDir[]>();
+  for (const { id, logDirs } of brokers) if (logDirs !== undefined) dirsOf.set(id, logDirs);
   const { countsOf, awayFromPreferred } = countReplicas(topics, dirsOf);
   // A voter with a new disk is an observer too. Its entry as a voter counts, which falls behind.
   const members = new Map(
     [...(quorum?.observers ?? []), ...(quorum?.voters ?? [])].map((one) => [one.replicaId, one]),
   );
   const voters = quorum?.voters.map(({ replicaId }) => replicaId);
-  const controllerIds = controllers?.map(({ id }) => id) ?? voters ?? [];
+  const controllerIds = voters ?? (facts.isOfControllers ? facts.nodes.map(({ id }) => id) : []);
   const ids = new Set([...brokers.map(({ id }) => id), ...controllerIds]);
   const nodes = [...ids]
     .sort((a, b) => a - b)
     .map((id): NodeDescription => {
       const broker = brokers.find((one) => one.id === id);
-      const endpoint = controllers?.find((one) => one.id === id)?.endpoints[0];
+      const asked = facts.nodes.find((one) => one.id === id);
+      const endpoint = members.get(id)?.endpoints[0] ?? asked;
       const count = countsOf(id);
       return {
         ...count,
@@ -85,34 +76,13 @@ export async function describeNodes(
         rack: broker?.rack ?? null,
         isActive: id === quorum?.leaderId,
         isFenced: broker?.isFenced ?? null,
+        isSilent: asked?.failure !== undefined,
         behindBytes: dirsOf.size === 0 ? null : count.behindBytes,
         metadataLag: members.get(id)?.lag ?? null,
         logDirs: dirsOf.get(id) ?? null,
       };
     });
   return { nodes, quorum, awayFromPreferred };
-}
-
-/** The directories of the brokers that answer soon. One that hangs must not hold up the others. */
-async function logDirsOf(
-  cluster: Cluster,
-  brokers: readonly BrokerDescription[],
-  options: CallOptions,
-): Promise<ReadonlyMap<number, readonly LogDir[]>> {
-  const found = new Map<number, readonly LogDir[]>();
-  const bounds = {
-    ...options,
-    timeoutMs: Math.min(options.timeoutMs ?? Infinity, LOG_DIRS_MAX_MS),
-  };
-  const inService = brokers.filter(({ isFenced }) => !isFenced);
-  await Promise.all(
-    inService.map(async ({ id }) => {
-      const described = await describeLogDirs(cluster, [id], bounds).catch(() => []);
-      const logDirs = described[0]?.value?.logDirs;
-      if (logDirs !== undefined) found.set(id, logDirs);
-    }),
-  );
-  return found;
 }
 
 /** Counts leaders and replicas of each broker, and those that are behind. */
@@ -165,20 +135,4 @@ interface Counts {
   replicas: number;
   outOfSync: number;
   behindBytes: number | null;
-}
-
-const notForUs: ReadonlySet<string> = new Set([
-  "UNSUPPORTED_API",
-  "UNSUPPORTED_VERSION",
-  "CLUSTER_AUTHORIZATION_FAILED",
-]);
-
-/** The answer; null if the brokers do not serve the request, or not for this client. */
-async function orNull<T>(answer: Promise<T>): Promise<T | null> {
-  try {
-    return await answer;
-  } catch (thrown) {
-    if (thrown instanceof KafkaError && notForUs.has(thrown.code)) return null;
-    throw thrown;
-  }
 }

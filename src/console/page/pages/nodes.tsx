@@ -10,6 +10,7 @@ import { Requests } from "../parts/nodes/requests.tsx";
 import { nodesSnippets } from "../parts/code/snippets.ts";
 import { showProblem, showToast } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReload } from "../state/api.ts";
+import { Warnings } from "../parts/common/warnings.tsx";
 import * as format from "../state/format.ts";
 import { cluster } from "../state/live.ts";
 import { Unknown } from "../parts/common/figure.tsx";
@@ -56,6 +57,7 @@ export function Nodes(): JSX.Element {
         ) : null
       ) : (
         <>
+          <Warnings of={value.health.warnings} />
           <Overview info={value} onElected={reload} />
           <Moves info={value} onChange={reload} />
           <div class="columns">
@@ -90,10 +92,9 @@ export function Nodes(): JSX.Element {
 }
 
 function Overview({ info, onElected }: { info: NodesInfo; onElected: () => void }): JSX.Element {
-  const { nodes, quorum, awayFromPreferred } = info;
+  const { nodes, quorum, awayFromPreferred, health } = info;
   const brokers = nodes.filter(({ roles }) => roles.includes("broker"));
-  const down = brokers.filter(({ state }) => state === "fenced");
-  const fenced = down.length;
+  const down = brokers.filter(({ state, isSilent }) => state === "fenced" || isSilent === true);
   const waiting = down.filter(({ preferredLeaders }) => preferredLeaders > 0).map(({ id }) => id);
   const unknown = <Unknown isNotAllowed={info.isLimited} />;
   const elect = async (): Promise<void> => {
@@ -111,12 +112,20 @@ function Overview({ info, onElected }: { info: NodesInfo; onElected: () => void 
         facts={[
           {
             name: "Brokers",
-            value: format.count(brokers.length),
-            note: fenced === 0 ? "in service" : `${fenced} fenced`,
+            value:
+              down.length === 0
+                ? format.count(health.brokers)
+                : `${health.brokersUp} of ${health.brokers}`,
+            note: "in service",
           },
           {
             name: "Active controller",
-            value: quorum === undefined ? unknown : `node ${quorum.leaderId}`,
+            value:
+              health.controller === "no controller"
+                ? "none"
+                : quorum === undefined
+                  ? unknown
+                  : `node ${quorum.leaderId}`,
             note: quorum === undefined ? undefined : `epoch ${quorum.leaderEpoch}`,
           },
           {
@@ -138,7 +147,7 @@ function Overview({ info, onElected }: { info: NodesInfo; onElected: () => void 
           </strong>
           <span>
             {waiting.length === 0
-              ? "That is usual after a restart. Brokers correct it within five minutes."
+              ? "By default the preferred leaders lead again within five minutes after they are in sync."
               : `${waiting.length === 1 ? `Broker ${waiting.join()} is` : `Brokers ${waiting.join(", ")} are`} down. Others lead until the preferred leaders are back and in sync.`}
           </span>
           <div class="row" data-changes>
@@ -173,6 +182,9 @@ function Node({
           Node {node.id}{" "}
           {node.isActive ? <span class="badge accent">active controller</span> : null}{" "}
           {node.state === "fenced" ? <span class="badge bad">fenced</span> : null}
+          {node.state !== "fenced" && node.isSilent === true ? (
+            <span class="badge bad">no answer</span>
+          ) : null}
         </>
       }
       actions={
@@ -260,6 +272,7 @@ function Pair({ name, children }: { name: string; children: ComponentChildren })
 
 function Lag({ node }: { node: NodeRow }): JSX.Element {
   const { outOfSync, behindBytes } = node;
+  if (outOfSync === 0 && node.isSilent === true) return <Unknown />;
   if (outOfSync === 0) return <span>all replicas in sync</span>;
   const by = behindBytes === undefined ? "" : ` by ${format.bytes(behindBytes)}`;
   return (

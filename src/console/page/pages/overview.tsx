@@ -6,9 +6,10 @@ import { Card, Page, Tile, Waiting } from "../parts/common/page.tsx";
 import { Spark } from "../parts/common/spark.tsx";
 import { overviewSnippets } from "../parts/code/snippets.ts";
 import { GettingStarted } from "../parts/topics/getting-started.tsx";
+import { Warnings } from "../parts/common/warnings.tsx";
 import * as format from "../state/format.ts";
 import { connection } from "../state/connection.ts";
-import { cluster, groupList, history, overview, topicList } from "../state/live.ts";
+import { cluster, groupList, health, history, overview, topicList } from "../state/live.ts";
 import { linkTo } from "../state/router.ts";
 import { GroupBadge } from "../parts/groups/state-badge.tsx";
 import { Figure, Unknown } from "../parts/common/figure.tsx";
@@ -21,7 +22,11 @@ export function Overview(): JSX.Element {
   if (now === undefined) {
     return (
       <Page title="Overview">
-        {connection.value === "waiting" ? null : <Waiting what="the cluster" />}
+        {connection.value === "waiting" ? (
+          <Warnings of={health.value?.warnings ?? []} />
+        ) : (
+          <Waiting what="the cluster" />
+        )}
       </Page>
     );
   }
@@ -42,32 +47,12 @@ export function Overview(): JSX.Element {
       }
       actions={<AsCode of={overviewSnippets()} />}
     >
-      <Warnings />
+      <Warnings
+        of={(connection.value === "waiting" ? health.value?.warnings : undefined) ?? now.warnings}
+      />
       <Figures />
       {isEmpty ? <GettingStarted /> : <Busiest />}
     </Page>
-  );
-}
-
-function Warnings(): JSX.Element | null {
-  const { warnings = [] } = overview.value ?? {};
-  if (warnings.length === 0) return null;
-  return (
-    <ul class="warnings" aria-label="Warnings">
-      {warnings.map((warning) => (
-        <li key={`${warning.title}${warning.link ?? ""}`} class={`notice ${warning.severity}`}>
-          <strong>
-            {warning.link === undefined ? (
-              warning.title
-            ) : (
-              <a href={warning.link}>{warning.title}</a>
-            )}
-          </strong>
-          <span>{warning.why}</span>
-          <span class="muted">{warning.remedy}</span>
-        </li>
-      ))}
-    </ul>
   );
 }
 
@@ -183,15 +168,15 @@ function Figures(): JSX.Element | null {
 }
 
 function Brokers(): JSX.Element {
-  const info = cluster.value;
-  if (info === undefined) return <Tile name="Brokers" value="…" note="" />;
-  const all = info.brokers.length;
-  const up = all - (overview.value?.fenced ?? 0);
+  const known = health.value ?? overview.value?.health;
+  if (known === undefined) return <Tile name="Brokers" value="…" note="" />;
+  const { brokers: all, brokersUp: up, controller } = known;
+  const withoutId = controller === "no controller" ? "no active controller" : "";
   return (
     <Tile
       name="Brokers"
       value={up === all ? format.count(all) : `${up} of ${all}`}
-      note={info.controllerId < 0 ? "" : `controller ${info.controllerId}`}
+      note={typeof controller === "number" ? `controller ${controller}` : withoutId}
     />
   );
 }

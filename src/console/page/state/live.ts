@@ -10,6 +10,7 @@ import type {
   TopicRow,
   TopicRows,
 } from "../../shared/api.ts";
+import type { HealthInfo } from "../../shared/health-api.ts";
 import { ApiError, call } from "./api.ts";
 import { learnSession } from "./session.ts";
 import { reconnects, connection, trouble } from "./connection.ts";
@@ -22,6 +23,8 @@ const HIDDEN_MS = 5000;
 
 export const cluster = signal<ClusterInfo | undefined>(undefined);
 export const overview = signal<OverviewSample | undefined>(undefined);
+/** Also known while the figures cannot be read, if some brokers answer. */
+export const health = signal<HealthInfo | undefined>(undefined);
 export const history = signal<readonly OverviewPoint[]>([]);
 export const flow = signal<FlowSample | undefined>(undefined);
 export const topics = signal<ReadonlyMap<string, TopicRow>>(new Map());
@@ -156,7 +159,8 @@ function followLive(path: () => string, begin: MoreEvents["begin"] | undefined):
     on("groups", (rows: GroupRows) => {
       groups.value = merge(begun.has("groups") ? groups.peek() : new Map(), rows);
     });
-    on("trouble", ({ message }) => {
+    on("trouble", ({ message, health: diagnosis }) => {
+      health.value = diagnosis;
       trouble.value = message;
       connection.value = "waiting";
     });
@@ -165,6 +169,7 @@ function followLive(path: () => string, begin: MoreEvents["begin"] | undefined):
       void learnCluster();
     });
     source.addEventListener("error", () => {
+      health.value = undefined;
       // A refused stream: the console has not reached the cluster since its start, and knows why.
       if (source.readyState === EventSource.CLOSED) {
         connection.value = "waiting";
@@ -187,6 +192,7 @@ function isLive(): void {
 
 function takeOverview(sample: OverviewSample): void {
   overview.value = sample;
+  health.value = sample.health;
   const { atMs, inRecords, outBytes, totalLag } = sample;
   if (atMs - (history.peek().at(-1)?.atMs ?? 0) < POINT_EVERY_MS) return;
   const point = { atMs, inRecords, totalLag, ...(outBytes === undefined ? {} : { outBytes }) };

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from "preact";
 import { connection, trouble } from "../../state/connection.ts";
-import { groups, overview, cluster, topics } from "../../state/live.ts";
+import { groups, health, overview, cluster, topics } from "../../state/live.ts";
 import { route } from "../../state/router.ts";
 import { short } from "../../state/format.ts";
 import { call } from "../../state/api.ts";
@@ -132,7 +132,11 @@ function WaitingNotice(): JSX.Element | null {
   const why = trouble.value ?? "The console's server does not answer. It stops with the broker.";
   return (
     <div class="notice warning" role="status" style={{ marginBottom: "16px" }}>
-      <strong>The broker does not answer.</strong>
+      <strong>
+        {health.value?.warnings.find(({ severity }) => severity === "error")?.title ??
+          "The broker does not answer"}
+        .
+      </strong>
       <span>
         {overview.value === undefined ? "" : "The figures below are the last known ones. "}
         The page reconnects automatically.

@@ -1,0 +1,216 @@
+/** Asks every node for its state, so that neither a node that hangs nor a missing controller hides the rest. */
+import type { BrokerConnection } from "../../../wire/connection.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { AuthorizationError, KafkaError, UnsupportedError } from "../../errors.ts";
+import { describeBrokersAt, type BrokerDescription } from "../brokers.ts";
+import { ConfigResourceType } from "../config-values.ts";
+import { describeConfigs } from "../configs.ts";
+import { listTopicsAt, type TopicDescription } from "../describe-topics.ts";
+import { describeLogDirsAt, type LogDir } from "../log-dirs.ts";
+import { describeQuorumAt, latestObserver, type QuorumDescription } from "../quorum.ts";
+
+/** The time that a node has for its answer. An election of a controller takes less. */
+const ANSWER_MS_MAX = 5000;
+/** Several brokers are asked for the quorum, because one of them may be cut off from the controllers. */
+const QUORUM_BROKERS_MAX = 3;
+const NODE_CHANNEL = "health";
+/** Without a controller, DescribeQuorum holds up all later requests on its connection. */
+const QUORUM_CHANNEL = "health-quorum";
+const QUORUM_SETTINGS = ["controller.quorum.voters", "controller.quorum.bootstrap.servers"];
+
+/** A node as this client finds it. */
+export interface NodeFacts extends BrokerDescription {
+  /** Why the node did not answer. Fenced brokers are not asked. */
+  readonly failure: KafkaError | undefined;
+  /** When it last fetched metadata from the controller or answered this client, if that is known. */
+  readonly lastSeenMs: number | undefined;
+  readonly logDirs: readonly LogDir[] | undefined;
+}
+
+/** The input of the rules of health. */
+export interface ClusterFacts {
+  /** If so, `nodes` are the controllers and there are no topics. Otherwise `nodes` are the brokers. */
+  readonly isOfControllers: boolean;
+  /** Whether the user may not describe the cluster. */
+  readonly isLimited: boolean;
+  readonly nodes: readonly NodeFacts[];
+  readonly quorum: QuorumDescription | "no controller" | "not reported";
+  /** Without a controller: the controllers in the settings of a broker, if the user may read them. */
+  readonly configuredControllers: string | undefined;
+  readonly topics: readonly TopicDescription[];
+  /** `min.insync.replicas` of the topics that have replicas out of sync, as far as it is known. */
+  readonly minInSyncReplicas: ReadonlyMap<string, number>;
+}
+
+export interface ClusterFactsOptions {
+  /** Lists the replicas in each log directory too. */
+  readonly withReplicas?: boolean;
+  /** The result of the last call. A new controller does not know when a node was last seen. */
+  readonly before?: ClusterFacts | undefined;
+}
+
+type Probe = Partial<Pick<NodeFacts, "failure" | "lastSeenMs" | "logDirs">>;
+
+/** Collects the facts. It throws only if no node describes the cluster. */
+export async function clusterFacts(
+  cluster: Cluster,
+  { withReplicas = false, before }: ClusterFactsOptions = {},
+): Promise<ClusterFacts> {
+  const { isOfControllers } = cluster;
+  const { probes, quorum, sourceId } = await askNodes(cluster, withReplicas);
+  const deadline = cluster.deadline();
+  // If no advertised address can be reached from here, a bootstrap address may still answer.
+  const source = await (sourceId === undefined
+    ? cluster.anyConnection(cluster.deadline(soon(cluster)))
+    : cluster.connectionTo(sourceId, deadline, NODE_CHANNEL));
+  const wanted = { includeFencedBrokers: true, includeAuthorizedOperations: true };
+  const [{ brokers, authorizedOperations }, topics] = await Promise.all([
+    describeBrokersAt(cluster, source, cluster.deadline(soon(cluster)), wanted),
+    isOfControllers ? [] : listTopicsAt(source, cluster.bounds(deadline)),
+  ]);
+  const [minInSyncReplicas, configuredControllers] = await Promise.all([
+    minInSyncReplicasOf(cluster, topics),
+    quorum === "no controller" && !isOfControllers && sourceId !== undefined
+      ? controllersInSettingsOf(cluster, sourceId)
+      : undefined,
+  ]);
+  const nodes = brokers.map((broker): NodeFacts => {
+    const { failure, logDirs, lastSeenMs } = probes.get(broker.id) ?? {};
+    const earlierMs = before?.nodes.find(({ id }) => id === broker.id)?.lastSeenMs;
+    const seenMs = lastSeenMs ?? lastFetchMs(quorum, broker.id) ?? earlierMs;
+    return { ...broker, failure, logDirs, lastSeenMs: seenMs };
+  });
+  const isLimited = authorizedOperations?.includes("describe") === false;
+  return {
+    isOfControllers,
+    isLimited,
+    nodes,
+    quorum,
+    configuredControllers,
+    topics,
+    minInSyncReplicas,
+  };
+}
+
+/** Asks all nodes at once. `sourceId` is a node that answers, if possible one that reaches the controller. */
+async function askNodes(cluster: Cluster, withReplicas: boolean) {
+  const probes = new Map<number, Probe>();
+  const found: { quorum: ClusterFacts["quorum"]; sourceId?: number } = { quorum: "no controller" };
+  const decided = new AbortController();
+  const questions: Promise<void>[] = [];
+  const askQuorum = async (id: number | undefined): Promise<void> => {
+    const quorum = await quorumAt(cluster, id, decided.signal);
+    if (quorum === "no controller" || decided.signal.aborted) return;
+    found.quorum = quorum;
+    if (id !== undefined) found.sourceId = id;
+    decided.abort();
+  };
+  const ask = async (id: number): Promise<void> => {
+    if (probes.has(id)) return;
+    probes.set(id, {});
+    const answer = await probe(cluster, id, withReplicas);
+    probes.set(id, answer);
+    if (answer.failure !== undefined) return;
+    found.sourceId ??= id;
+    const isNeeded = cluster.isOfControllers || questions.length < QUORUM_BROKERS_MAX;
+    if (isNeeded && !decided.signal.aborted) questions.push(askQuorum(id));
+  };
+  const askKnown = () => Promise.all(Array.from(cluster.brokers.keys(), ask));
+  await Promise.all([askKnown(), orError(cluster.metadataOf([], soon(cluster))).then(askKnown)]);
+  if (questions.length === 0) {
+    await cluster.anyConnection(cluster.deadline(soon(cluster)));
+    questions.push(askQuorum(undefined));
+  }
+  await Promise.all(questions);
+  return { probes, ...found };
+}
+
+async function probe(cluster: Cluster, id: number, withReplicas: boolean): Promise<Probe> {
+  const deadline = cluster.deadline(soon(cluster));
+  const reach = async (): Promise<BrokerConnection> => {
+    const connection = await cluster.connectionTo(id, deadline, NODE_CHANNEL);
+    await describeBrokersAt(cluster, connection, deadline, {});
+    return connection;
+  };
+  const wasOpen = cluster.openConnectionTo(id, NODE_CHANNEL) !== undefined;
+  let reached = await orError(reach());
+  // The connection may be from before a restart of the node.
+  if (wasOpen && reached instanceof KafkaError && reached.code === "CONNECTION_CLOSED") {
+    reached = await orError(reach());
+  }
+  if (reached instanceof KafkaError) return { failure: reached };
+  const lastSeenMs = cluster.platform.clock.nowMs();
+  if (cluster.isOfControllers) return { lastSeenMs };
+  const logDirs = await orError(
+    describeLogDirsAt(reached, withReplicas ? undefined : [], soon(cluster)),
+  );
+  return logDirs instanceof KafkaError ? { lastSeenMs } : { lastSeenMs, logDirs };
+}
+
+async function quorumAt(
+  cluster: Cluster,
+  id: number | undefined,
+  signal: AbortSignal,
+): Promise<ClusterFacts["quorum"]> {
+  const deadline = cluster.deadline({ ...soon(cluster), signal });
+  const answer = await orError(
+    deadline.retry(async () => {
+      const connection = await (id === undefined
+        ? cluster.anyConnection(deadline)
+        : cluster.connectionTo(id, deadline, QUORUM_CHANNEL));
+      return describeQuorumAt(connection, cluster.bounds(deadline));
+    }),
+  );
+  if (answer instanceof AuthorizationError || answer instanceof UnsupportedError)
+    return "not reported";
+  return answer instanceof KafkaError ? "no controller" : answer;
+}
+
+function lastFetchMs(quorum: ClusterFacts["quorum"], id: number): number | undefined {
+  if (typeof quorum === "string") return undefined;
+  return (
+    latestObserver([...quorum.voters, ...quorum.observers], id)?.lastFetchTimestamp ?? undefined
+  );
+}
+
+async function minInSyncReplicasOf(
+  cluster: Cluster,
+  topics: readonly TopicDescription[],
+): Promise<ReadonlyMap<string, number>> {
+  const found = new Map<string, number>();
+  const resources = topics
+    .filter(({ partitions }) =>
+      partitions.some(({ isr, replicas }) => isr.length < replicas.length),
+    )
+    .map(({ name }) => ({ type: ConfigResourceType.topic, name }));
+  if (resources.length === 0) return found;
+  const options = { ...soon(cluster), names: ["min.insync.replicas"], includeSynonyms: false };
+  const configs = await orError(describeConfigs(cluster, resources, options));
+  if (configs instanceof KafkaError) return found;
+  for (const [index, { name }] of resources.entries()) {
+    const value = configs[index]?.value?.[0]?.value;
+    if (typeof value === "string") found.set(name, Number(value));
+  }
+  return found;
+}
+
+async function controllersInSettingsOf(cluster: Cluster, id: number): Promise<string | undefined> {
+  const resource = { type: ConfigResourceType.broker, name: String(id) };
+  const options = { ...soon(cluster), names: QUORUM_SETTINGS };
+  const configs = await orError(describeConfigs(cluster, [resource], options));
+  if (configs instanceof KafkaError) return undefined;
+  return configs[0]?.value?.map(({ value }) => value ?? "").find((value) => value !== "");
+}
+
+function soon({ requestTimeoutMs }: Cluster): { readonly timeoutMs: number } {
+  return { timeoutMs: Math.min(requestTimeoutMs, ANSWER_MS_MAX) };
+}
+
+async function orError<T>(answer: Promise<T>): Promise<T | KafkaError> {
+  try {
+    return await answer;
+  } catch (thrown) {
+    if (thrown instanceof KafkaError) return thrown;
+    throw thrown;
+  }
+}

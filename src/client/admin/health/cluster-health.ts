@@ -1,0 +1,15 @@
+import { brokersHealth, directoriesHealth } from "./broker-health.ts";
+import type { ClusterFacts } from "./cluster-facts.ts";
+import type { HealthCheck } from "./health-check.ts";
+import { partitionsHealth } from "./partition-health.ts";
+import { quorumHealth } from "./quorum-health.ts";
+
+/**
+ * The rules of `moldau cluster health` and of the console's warnings. With `needsAllVoters` one voter that is behind is a
+ * failure, because a rolling restart that went on could take the majority.
+ */
+export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): HealthCheck[] {
+  const quorum = quorumHealth(facts, needsAllVoters);
+  if (facts.isOfControllers) return [quorum];
+  return [brokersHealth(facts), ...partitionsHealth(facts), directoriesHealth(facts), quorum];
+}

@@ -1,0 +1,152 @@
+import { countText } from "../../../core/quantity-text.ts";
+import { topicPartitionName } from "../../../core/topic-partition.ts";
+import type { PartitionDescription } from "../describe-topics.ts";
+import { isDown } from "./broker-health.ts";
+import type { ClusterFacts } from "./cluster-facts.ts";
+import {
+  brokersText,
+  named,
+  plainCheck,
+  type HealthCheck,
+  type HealthProblem,
+} from "./health-check.ts";
+
+interface Partition extends Pick<
+  PartitionDescription,
+  "partition" | "leader" | "replicas" | "isr"
+> {
+  readonly topic: string;
+}
+
+/** The checks `leaders` and `replicas`, and if they find something, `balance` and `writes`. */
+export function partitionsHealth(facts: ClusterFacts): HealthCheck[] {
+  const all = facts.topics.flatMap(({ name: topic, partitions }) =>
+    partitions.map(({ partition, leader, replicas, isr }) => ({
+      topic,
+      partition,
+      leader,
+      replicas,
+      isr,
+    })),
+  );
+  const down = new Set(facts.nodes.filter(isDown).map(({ id }) => id));
+  const behind = all.filter(
+    ({ leader, isr, replicas }) => leader !== null && isr.length < replicas.length,
+  );
+  return [
+    leadersHealth(all, down),
+    behind.length > 0 ? replicasBehind(behind, down) : replicasInSync(all, down, facts),
+    ...balanceHealth(all),
+    ...writesHealth(behind, facts),
+  ];
+}
+
+function leadersHealth(all: readonly Partition[], down: ReadonlySet<number>): HealthCheck {
+  const offline = all.filter(({ leader }) => leader === null);
+  const unserved = all.filter(({ leader }) => leader !== null && down.has(leader));
+  const details: string[] = [];
+  const problems: HealthProblem[] = [];
+  if (offline.length > 0) {
+    const brokers = brokersText(offline.flatMap(({ replicas }) => replicas));
+    details.push(
+      `${countText(offline.length, "partition")} without a leader (offline), with replicas on ${brokers}`,
+    );
+    problems.push({
+      severity: "error",
+      title: `${topicsText(offline)}: partitions without a leader`,
+      why: `Clients cannot write to these partitions or read from them. Their replicas are on ${brokers}.`,
+      remedy: "Start the brokers that are down, and check the log directories of the others.",
+    });
+  }
+  if (unserved.length > 0) {
+    const brokers = brokersText(unserved.flatMap(({ leader }) => leader ?? []));
+    details.push(
+      `${countText(unserved.length, "partition")} whose leader does not answer (${brokers})`,
+    );
+  }
+  if (details.length === 0)
+    return plainCheck("leaders", "ok", `${countText(all.length, "partition")}, each with a leader`);
+  const items = namesOf([...offline, ...unserved]);
+  return { check: "leaders", status: "failed", detail: details.join("; "), items, problems };
+}
+
+function replicasBehind(behind: readonly Partition[], down: ReadonlySet<number>): HealthCheck {
+  const runs = (id: number): boolean => !down.has(id);
+  const slow = behind.filter((partition) => outOfSync(partition).some(runs));
+  const problem: HealthProblem = {
+    severity: "warning",
+    title: `${topicsText(slow)}: not all replicas are in sync`,
+    why: `The replicas on ${brokersText(slow.flatMap(outOfSync).filter(runs))} are behind. If another broker fails, partitions may go offline.`,
+    remedy:
+      "Brokers catch up after a start or a move. Otherwise check their disks and their network.",
+  };
+  return {
+    check: "replicas",
+    status: "failed",
+    detail: `${countText(behind.length, "partition")} with replicas out of sync, on ${brokersText(behind.flatMap(outOfSync))}`,
+    items: namesOf(behind),
+    problems: slow.length > 0 ? [problem] : [],
+  };
+}
+
+/** Only a leader and a controller together shrink the in-sync replicas, so a complete list may be outdated. */
+function replicasInSync(
+  all: readonly Partition[],
+  down: ReadonlySet<number>,
+  { quorum }: ClusterFacts,
+): HealthCheck {
+  if (quorum === "no controller")
+    return plainCheck("replicas", "unknown", "not known without a controller");
+  if (all.some(({ leader }) => leader === null))
+    return plainCheck("replicas", "unknown", "not known for partitions without a leader");
+  const silent = [...down].filter((id) => all.some(({ isr }) => isr.includes(id)));
+  return silent.length > 0
+    ? plainCheck("replicas", "unknown", `not known for ${brokersText(silent)}`)
+    : plainCheck("replicas", "ok", "all in sync");
+}
+
+function balanceHealth(all: readonly Partition[]): HealthCheck[] {
+  const moved = all.filter(({ leader, replicas }) => leader !== null && leader !== replicas[0]);
+  if (moved.length === 0) return [];
+  const detail = `${moved.length} not led by the preferred replica`;
+  return [{ ...plainCheck("balance", "warning", detail), items: namesOf(moved) }];
+}
+
+function writesHealth(
+  behind: readonly Partition[],
+  { minInSyncReplicas }: ClusterFacts,
+): HealthCheck[] {
+  const refusing = behind.filter(
+    ({ topic, isr }) => isr.length < (minInSyncReplicas.get(topic) ?? 0),
+  );
+  if (refusing.length === 0) {
+    const unknown = behind.filter(({ topic }) => !minInSyncReplicas.has(topic));
+    const detail = `min.insync.replicas is not reported for ${topicsText(unknown)}`;
+    return unknown.length === 0 ? [] : [plainCheck("writes", "unknown", detail)];
+  }
+  const count = countText(refusing.length, "partition");
+  const problem: HealthProblem = {
+    severity: "error",
+    title: `${topicsText(refusing)}: writes with acks=all are refused`,
+    why: `Fewer replicas than min.insync.replicas are in sync for ${count}.`,
+    remedy: `Bring the replicas on ${brokersText(refusing.flatMap(outOfSync))} back in sync.`,
+  };
+  const detail = `${count} with fewer replicas in sync than min.insync.replicas, which refuse acks=all`;
+  return [
+    { check: "writes", status: "failed", detail, items: namesOf(refusing), problems: [problem] },
+  ];
+}
+
+function outOfSync({ replicas, isr }: Partition): number[] {
+  return replicas.filter((id) => !isr.includes(id));
+}
+
+function namesOf(partitions: readonly Partition[]): string[] {
+  return partitions.map(({ topic, partition }) => topicPartitionName(topic, partition));
+}
+
+/** The topics of users come before internal ones. */
+function topicsText(partitions: readonly Partition[]): string {
+  const names = [...new Set(partitions.map(({ topic }) => topic))];
+  return named(names.sort((a, b) => Number(a.startsWith("_")) - Number(b.startsWith("_"))));
+}
