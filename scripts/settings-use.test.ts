@@ -7,6 +7,7 @@ import { importsOf, readSources, type SourceFile } from "./check-layers.ts";
 
 /** `src/config` reads these itself, in functions about listeners and the quorum. */
 const READ_BY_CONFIG: ReadonlySet<string> = new Set([
+  "config.providers",
   "listeners",
   "advertised.listeners",
   "listener.security.protocol.map",

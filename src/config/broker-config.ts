@@ -7,6 +7,8 @@ import {
   type ConfigSynonym,
   type DescribeOptions,
 } from "./config-description.ts";
+import { providerNames, PROVIDERS, refersTo } from "./providers/references.ts";
+import type { JaasFile } from "./security/jaas.ts";
 import { type Setting } from "./setting.ts";
 
 type Texts = ReadonlyMap<string, string>;
@@ -14,6 +16,13 @@ const NO_TEXTS: Texts = new Map();
 
 /** Receives the names of the settings whose value has changed. */
 export type ConfigListener = (changed: ReadonlySet<string>) => void;
+
+/** The parts of a configuration that were read from outside of its settings. */
+export interface ExternalValues {
+  /** The settings whose values came from config providers, as the operator wrote them. */
+  readonly references: Texts;
+  readonly jaasFile: JaasFile | undefined;
+}
 
 /** The current value of a setting. */
 interface Effective {
@@ -29,16 +38,22 @@ interface Effective {
 export class BrokerConfig {
   readonly #static: Texts;
   readonly #explicit: ReadonlySet<string>;
+  readonly #external: ExternalValues | undefined;
   readonly #listeners = new Set<ConfigListener>();
   #clusterDefaults = NO_TEXTS;
   #broker = NO_TEXTS;
   #effective: ReadonlyMap<string, Effective>;
 
   /** The texts must be valid: use `loadBrokerConfig` outside of this module. */
-  constructor(texts: Texts, explicit: ReadonlySet<string>) {
+  constructor(texts: Texts, explicit: ReadonlySet<string>, external?: ExternalValues) {
+    this.#external = external;
     this.#static = texts;
     this.#explicit = explicit;
     this.#effective = this.#resolveAll();
+  }
+
+  get jaasFile(): JaasFile | undefined {
+    return this.#external?.jaasFile;
   }
 
   get nodeId(): number {
@@ -87,8 +102,8 @@ export class BrokerConfig {
    */
   applyDynamic(resourceName: string, texts: Texts): void {
     const former = resourceName === "" ? this.#clusterDefaults : this.#broker;
-    if (resourceName === "") this.#clusterDefaults = new Map(texts);
-    else if (resourceName === String(this.nodeId)) this.#broker = new Map(texts);
+    if (resourceName === "") this.#clusterDefaults = withoutReferences(texts);
+    else if (resourceName === String(this.nodeId)) this.#broker = withoutReferences(texts);
     else return;
     const before = this.#effective;
     this.#effective = this.#resolveAll();
@@ -104,7 +119,7 @@ export class BrokerConfig {
 
   /** A copy of this configuration with a dynamic change applied. */
   proposed(resourceName: string, texts: Texts): BrokerConfig {
-    const other = new BrokerConfig(this.#static, this.#explicit);
+    const other = new BrokerConfig(this.#static, this.#explicit, this.#external);
     other.applyDynamic("", this.#clusterDefaults);
     other.applyDynamic(String(this.nodeId), this.#broker);
     other.applyDynamic(resourceName, texts);
@@ -129,7 +144,10 @@ export class BrokerConfig {
     return this.#describeNames(
       names,
       options,
-      (name) => this.text(name),
+      (name) =>
+        (this.#broker.has(name) || this.#clusterDefaults.has(name)
+          ? undefined
+          : this.#shownReference(name)) ?? this.text(name),
       () => true,
     );
   }
@@ -160,7 +178,10 @@ export class BrokerConfig {
     };
     add((of) => this.#broker.get(of), ConfigSource.DYNAMIC_BROKER_CONFIG);
     add((of) => this.#clusterDefaults.get(of), ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG);
-    add((of) => this.#static.get(of), ConfigSource.STATIC_BROKER_CONFIG);
+    add(
+      (of) => this.#shownReference(of) ?? this.#static.get(of),
+      ConfigSource.STATIC_BROKER_CONFIG,
+    );
     add(defaultTextOf, ConfigSource.DEFAULT_CONFIG);
     // Entries before the setting itself belong to a synonym that Kafka does not report.
     const own = found.findIndex((synonym) => synonym.name === name);
@@ -195,6 +216,13 @@ export class BrokerConfig {
     return described;
   }
 
+  /** Texts of logins, such as a client id or a URL, can be secrets although their type is not `password`. */
+  #shownReference(name: string): string | undefined {
+    const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
+    const mayBeSecret = declared?.type.kind === "string" && /^(?:sasl|ssl)\./.test(declared.name);
+    return mayBeSecret ? this.#external?.references.get(name) : undefined;
+  }
+
   #rawText(name: string): string | undefined {
     return this.#broker.get(name) ?? this.#clusterDefaults.get(name) ?? this.#static.get(name);
   }
@@ -214,6 +242,12 @@ export class BrokerConfig {
     }
     return { value: declared.type.defaultValue, text: declared.type.defaultText ?? null };
   }
+}
+
+/** Apache Kafka may have stored references. They are not resolved here, and their text must not become a password. */
+function withoutReferences(texts: Texts): Texts {
+  const providers = providerNames(texts.get(PROVIDERS));
+  return new Map([...texts].filter(([, text]) => !refersTo(providers, text)));
 }
 
 const LISTENER_PREFIX = /^listener\.name\.([^.]+)\.(.+)$/;

@@ -105,9 +105,9 @@ function deriveListeners(texts: Map<string, string>, origins: Map<string, string
   origins.set("listeners", DERIVED_LISTENERS);
 }
 
-/** The same listeners with every host replaced by 0.0.0.0. */
+/** The same listeners with every host replaced by 0.0.0.0. A host may have references to config providers. */
 export function onEveryInterface(listeners: string): string {
-  return listeners.replace(/:\/\/(\[[^\]]*\]|[^:,]*):/g, "://0.0.0.0:");
+  return listeners.replace(/:\/\/(\[[^\]]*\]|(?:\$\{[^}]*\}|[^:,{])*):/g, "://0.0.0.0:");
 }
 
 const LEVELS: Readonly<Record<string, LogLevel>> = {

@@ -1,5 +1,5 @@
 import { authorizerProblems, settingsOfAuthorizer } from "./security/authorizer-settings.ts";
-import { BrokerConfig, listenerSetting } from "./broker-config.ts";
+import { BrokerConfig, listenerSetting, type ExternalValues } from "./broker-config.ts";
 import { brokerSettings, brokerSettingsByName } from "./settings/broker-settings.ts";
 import { settingProblems } from "./config-checks.ts";
 import { refuse, type ConfigProblem } from "./config-error.ts";
@@ -8,6 +8,7 @@ import { listenerProblems } from "./listeners.ts";
 import { nearestName } from "../core/nearest-name.ts";
 import { numberMeant } from "./number-meant.ts";
 import { isQuoted } from "./properties.ts";
+import { isProviderSetting } from "./providers/references.ts";
 import { quorumProblems, unreachableListener } from "./quorum-checks.ts";
 import { type Setting } from "./setting.ts";
 import { systemProperties } from "./system-properties.ts";
@@ -22,6 +23,8 @@ export interface ConfigLayer {
   readonly origins?: ReadonlyMap<string, string>;
   /** Defaults of Moldau, about which there are no notices. */
   readonly implied?: boolean;
+  /** The same for all layers that have them. */
+  readonly external?: ExternalValues;
 }
 
 /** Something that the operator should know, logged once at startup. */
@@ -51,7 +54,8 @@ export function loadBrokerConfig(layers: readonly ConfigLayer[]): LoadedConfig {
   refuse(valueProblems(texts, originOf));
   const explicit = new Set<string>();
   for (const [name, layer] of origins) if (layer.implied !== true) explicit.add(name);
-  const config = new BrokerConfig(texts, explicit);
+  const external = layers.find((layer) => layer.external !== undefined)?.external;
+  const config = new BrokerConfig(texts, explicit, external);
   const ofListeners = listenerProblems(config, originOf);
   refuse([
     ...settingProblems(config, originOf),
@@ -162,7 +166,7 @@ function noticesOf(
   const ofAuthorizer: string[] = [];
   for (const name of [...texts.keys()].filter((given) => explicit.has(given)).sort()) {
     const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
-    if (systemProperties.has(name)) continue;
+    if (systemProperties.has(name) || isProviderSetting(name)) continue;
     if (settingsOfAuthorizer.includes(name)) ofAuthorizer.push(name);
     else if (declared === undefined) notices.push(unknownNotice(name));
     else if (declared.dynamicOnly) notices.push(dynamicOnlyNotice(name));

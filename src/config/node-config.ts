@@ -3,6 +3,8 @@ import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import { DERIVED_LISTENERS, type EnvironmentConfig, onEveryInterface } from "./environment.ts";
 import { type ConfigLayer, type LoadedConfig, loadBrokerConfig } from "./load-broker-config.ts";
 import { parseProperties } from "./properties.ts";
+import type { ValueSources } from "./providers/config-providers.ts";
+import { withResolvedLayers } from "./providers/resolved-layers.ts";
 
 /** Flags that set several settings at once, or one under a shorter name. */
 export interface NodeFlags {
@@ -23,6 +25,8 @@ export interface NodeConfigInputs {
   readonly file?: { readonly name: string; readonly text: string };
   readonly environment?: EnvironmentConfig;
   readonly flags?: NodeFlags;
+  /** For config providers and the JAAS file. Without it there are no variables and no files. */
+  readonly sources?: ValueSources;
   /** Defaults of an image, say; all settings of the operator override them. */
   readonly preset?: ReadonlyMap<string, string>;
 }
@@ -31,6 +35,12 @@ const DEFAULT_PORT = 9092;
 const DEFAULT_CONTROLLER_PORT = 9093;
 const LOCAL = "127.0.0.1";
 const PROTOCOL_MAP = "listener.security.protocol.map";
+const NO_SOURCES: ValueSources = {
+  env: {},
+  readText: (path) => {
+    throw new Error(`only a node of the command line can read ${path}`);
+  },
+};
 
 /**
  * The configuration of a node. With `process.roles` the settings describe a whole node, and only Kafka's
@@ -40,13 +50,23 @@ const PROTOCOL_MAP = "listener.security.protocol.map";
  * @throws ConfigError with everything that is wrong
  */
 export function loadNodeConfig(inputs: NodeConfigInputs): LoadedConfig {
-  const flags = inputs.flags ?? {};
   const operators: ConfigLayer[] = [];
   if (inputs.file !== undefined) {
     operators.push({ origin: inputs.file.name, texts: parseProperties(inputs.file.text) });
   }
   if (inputs.environment !== undefined) operators.push(inputs.environment.layer);
-  const set = setLayer(flags.set ?? []);
+  const set = setLayer(inputs.flags?.set ?? []);
+  return withResolvedLayers([...operators, set], inputs.sources ?? NO_SOURCES, (resolve) =>
+    loadWithDefaults(inputs, operators.map(resolve), resolve(set)),
+  );
+}
+
+function loadWithDefaults(
+  inputs: NodeConfigInputs,
+  operators: readonly ConfigLayer[],
+  set: ConfigLayer,
+): LoadedConfig {
+  const flags = inputs.flags ?? {};
   const wholeNode = merged([...operators, set]).has("process.roles");
   const given = wholeNode ? operators : [...presetLayers(inputs.preset), ...operators];
   const implied = impliedLayer([...given, set], inputs.dataDirectory, wholeNode, flags.port);

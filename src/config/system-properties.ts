@@ -6,18 +6,38 @@ import type { BrokerConfig } from "./broker-config.ts";
  */
 export const ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
 
-/** Java system properties of Kafka that have an effect here. */
-export const systemProperties: ReadonlySet<string> = new Set([ALLOWED_URLS]);
+/** The path of the JAAS file. */
+export const JAAS_FILE = "java.security.auth.login.config";
+/** The classes that `config.providers` may use. */
+export const ALLOWED_PROVIDERS = "org.apache.kafka.automatic.config.providers";
+/** The login modules that listeners may use. If it is set, {@link DISALLOWED_MODULES} does not count. */
+export const ALLOWED_MODULES = "org.apache.kafka.allowed.login.modules";
+export const DISALLOWED_MODULES = "org.apache.kafka.disallowed.login.modules";
 
-/** Those of them in `KAFKA_OPTS`, as in `-Dname=value`. */
+/** Java system properties that have an effect here. */
+export const systemProperties: ReadonlySet<string> = new Set([
+  ALLOWED_URLS,
+  JAAS_FILE,
+  ALLOWED_PROVIDERS,
+  ALLOWED_MODULES,
+  DISALLOWED_MODULES,
+]);
+
+/** Those of them in `KAFKA_OPTS`. */
 export function systemPropertiesIn(javaOptions: string): Map<string, string> {
-  const found = new Map<string, string>();
-  for (const [, name = "", quoted, bare = ""] of javaOptions.matchAll(
-    /(?:^|\s)-D([\w.]+)=(?:"([^"]*)"|(\S*))/g,
-  )) {
-    if (systemProperties.has(name)) found.set(name, quoted ?? bare);
-  }
-  return found;
+  return new Map([...javaPropertiesIn(javaOptions)].filter(([name]) => systemProperties.has(name)));
+}
+
+/** Each `-Dname=value` in `KAFKA_OPTS`. An `--env-file` keeps the quotes around the whole value. */
+export function javaPropertiesIn(javaOptions: string): Map<string, string> {
+  const options = javaOptions.trim().replace(/^(["'])(.*)\1$/s, "$2");
+  const matches = options.matchAll(/(?:^|\s)-D([\w.-]+)=(?:"([^"]*)"|'([^']*)'|(\S*))/g);
+  return new Map(
+    Array.from(matches, ([, name = "", double, single, bare = ""]) => [
+      name,
+      double ?? single ?? bare,
+    ]),
+  );
 }
 
 /** Whether the operator allows a URL. Without a list none is allowed. */

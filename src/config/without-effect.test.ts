@@ -13,7 +13,6 @@ test("a node does not start if its settings need a feature that is missing", () 
     "client.quota.callback.class=com.example.Quotas",
     "remote.log.storage.system.enable=true",
     "cordoned.log.dirs=*",
-    "config.providers=env",
   ]) {
     const [name = ""] = setting.split("=");
     assert.throws(() => load(setting), new RegExp(`^ConfigError: ${name.replaceAll(".", "\\.")}=`));

@@ -7,6 +7,7 @@ import { nearestName } from "../core/nearest-name.ts";
 import { listenerSetting, type BrokerConfig } from "./broker-config.ts";
 import { brokerSettingsByName } from "./settings/broker-settings.ts";
 import type { ConfigProblem } from "./config-error.ts";
+import { isProviderSetting, providerNames, PROVIDERS, refersTo } from "./providers/references.ts";
 import { groupSettingsByName } from "./settings/group-settings.ts";
 import { TLS_SETTINGS } from "./security/tls-settings.ts";
 import type { Setting } from "./setting.ts";
@@ -21,7 +22,6 @@ const reliedOn: ReadonlyMap<string, string> = new Map([
   ["create.topic.policy.class.name", NO_POLICIES],
   ["alter.config.policy.class.name", NO_POLICIES],
   ["client.quota.callback.class", "quota callbacks are Java classes, which Moldau does not load"],
-  ["config.providers", "references in values are not followed; write the values themselves"],
   ["cordoned.log.dirs", "new replicas would still be placed there"],
   ["remote.log.storage.system.enable", NO_TIERED_STORAGE],
 ]);
@@ -34,6 +34,7 @@ const reliedOnOfTopics: ReadonlyMap<string, string> = new Map([
 
 /** Kafka can add listeners to a running broker; Moldau reads these only at startup. */
 const takesRestart: ReadonlySet<string> = new Set([
+  PROVIDERS,
   "listeners",
   "listener.security.protocol.map",
   "ssl.client.auth",
@@ -94,6 +95,10 @@ function topicChange(name: string, text: string): string | undefined {
 }
 
 function brokerChange(config: BrokerConfig, name: string, text: string): string | undefined {
+  // Otherwise the right to change settings would be the right to read the files and variables of a node.
+  if (isProviderSetting(name) || refersTo(providerNames(config.text(PROVIDERS)), text)) {
+    return refusal(name, "config providers work only in the settings with which a node starts");
+  }
   const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
   if (declared === undefined) {
     const nearest = nearestName(name, brokerSettingsByName.keys());

@@ -1,6 +1,7 @@
 import type { ConnectionOptions } from "../specs/common.ts";
 import { givenOf } from "../specs/option.ts";
 import { usageProblem } from "../terminal/problem.ts";
+import { loginOfJaasFile, referredValues } from "./external-values.ts";
 import { ProfileStore } from "./profile-store.ts";
 import { DEFAULT_BOOTSTRAP } from "../parsing/choices.ts";
 import { nearest } from "../parsing/nearest-word.ts";
@@ -36,7 +37,13 @@ export function connectionSettings(
     if (value !== undefined && value !== "") layers.add(`$${variable}`, [[name, value]]);
   }
   layers.addOptions(options);
-  return { properties: layers.properties, sources: layers.sources, profile };
+  const { properties, sources } = layers;
+  for (const [name, value] of referredValues(terminal, properties, sources))
+    properties.set(name, value);
+  layers.addSwitches(options);
+  const login = loginOfJaasFile(terminal, properties);
+  if (login !== undefined) layers.add("$KAFKA_OPTS", [["sasl.jaas.config", login]]);
+  return { properties, sources, profile };
 }
 
 /** Whether options, environment or profile name a schema registry. */
@@ -44,10 +51,11 @@ export function hasRegistry(terminal: Terminal, options: ConnectionOptions): boo
   return (connectionSettings(terminal, options).properties.get("schema.registry.url") ?? "") !== "";
 }
 
-/** The properties from options alone, for a new profile. */
+/** The properties from options alone, for a new profile. References stay, so that the profile has no copy of a secret. */
 export function propertiesOfOptions(options: ConnectionOptions): Map<string, string> {
   const layers = new Layers();
   layers.addOptions(options);
+  layers.addSwitches(options);
   return layers.properties;
 }
 
@@ -95,11 +103,10 @@ class Layers {
       const value = options[flag];
       if (value !== undefined) this.add(`--${flag}`, [[name, value]]);
     }
-    this.#addSwitches(options);
   }
 
   /** Derives the security protocol from `--tls` and `--insecure`, and from a user or a certificate. */
-  #addSwitches(options: ConnectionOptions): void {
+  addSwitches(options: ConnectionOptions): void {
     const was = this.properties.get("security.protocol")?.toUpperCase();
     if (options.insecure) {
       this.add("--insecure", [["enable.ssl.certificate.verification", "false"]]);

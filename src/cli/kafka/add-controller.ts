@@ -1,9 +1,11 @@
 import { addRaftVoter } from "../../client/admin/quorum.ts";
 import { metadataLogDirOf } from "../../config/config-checks.ts";
 import { nodeListeners } from "../../config/listeners.ts";
+import { readEnvironment } from "../../config/environment.ts";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { readMetaProperties } from "../../storage/directories/meta-properties.ts";
 import { readPropertiesText } from "../files/read-file.ts";
+import { valueSourcesOf } from "../files/value-sources.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { kafkaMetadataQuorumAddController } from "../specs/kafka-tools.ts";
@@ -26,8 +28,10 @@ export function runAddController(
 ): Promise<ExitCode> {
   const file = needed(options, "command-config");
   const { config } = loadNodeConfig({
+    sources: valueSourcesOf(terminal),
     dataDirectory: DEFAULT_DIRECTORY,
     file: { name: file, text: readPropertiesText(file) },
+    environment: readEnvironment({ KAFKA_OPTS: terminal.env["KAFKA_OPTS"] }),
   });
   if (!config.get("process.roles").includes("controller")) {
     throw usageProblem(`process.roles in ${file} does not contain controller`);

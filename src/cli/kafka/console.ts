@@ -115,7 +115,7 @@ export async function runConsumer(
     throw usageProblem("only one of --topic and --include");
   }
   const single = [options["consumer-property"], options["command-property"]];
-  const client = clientProperties(options, ...single);
+  const client = clientProperties(terminal, options, ...single);
   const connection = connectionOptions(options, ...single);
   const { partition } = options;
   if (options.offset !== undefined && partition === undefined)

@@ -2,6 +2,7 @@ import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { ConnectionOptions } from "../specs/common.ts";
 import type { common } from "../specs/kafka-common.ts";
 import { givenOf, type Values } from "../specs/option.ts";
+import { withReferredValues } from "../connection/external-values.ts";
 import { readClientProperties } from "../connection/property-file.ts";
 import { withCluster } from "../connection/with-cluster.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -20,10 +21,12 @@ type Properties = ReadonlyMap<string, string>;
 
 /** The client properties of a command line: from files, overridden by single ones. */
 export function clientProperties(
+  terminal: Terminal,
   options: KafkaConnection,
   ...single: readonly Properties[]
 ): Properties {
-  return merged([...configFiles(options).map((file) => readClientProperties(file)), ...single]);
+  const files = configFiles(options).map((file) => readClientProperties(file));
+  return withReferredValues(terminal, merged([...files, ...single]));
 }
 
 function merged(all: readonly Properties[]): Properties {

@@ -9,6 +9,7 @@ import { parseProperties } from "../../config/properties.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { start } from "../specs/start.ts";
 import { readPropertiesText } from "../files/read-file.ts";
+import { valueSourcesOf } from "../files/value-sources.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
@@ -39,6 +40,7 @@ export function readNodeConfiguration(
   }
   try {
     const loaded = loadNodeConfig({
+      sources: valueSourcesOf(terminal),
       dataDirectory: resolve(DATA_FOLDER),
       environment,
       ...(file === undefined ? {} : { file: { name: file, text: serverProperties(file) } }),

@@ -1,14 +1,13 @@
 /** What listeners with TLS or SASL need, as far as it can be seen without reading files. */
 import type { BrokerConfig } from "../broker-config.ts";
 import type { BrokerSettingName, BrokerValues } from "../settings/broker-settings.ts";
-import { parseJaas } from "./jaas.ts";
+import { isModule, LOGIN_MODULES, loginEntry } from "./jaas.ts";
+import { checkJaas, jaasEntries, jaasSetting, type Report } from "./listener-jaas.ts";
 import type { ConfigProblem } from "../config-error.ts";
 import { messageOf } from "../../core/errors.ts";
 import { principalMapping } from "./principal-mapping.ts";
-import { nodeListeners, type Listener } from "../listeners.ts";
+import { nodeListeners, protocolOfListener, type Listener } from "../listeners.ts";
 import { ALLOWED_URLS, isAllowedUrl } from "../system-properties.ts";
-
-type Report = (setting: string, reason: string, remedy: string) => void;
 
 /** The mechanisms that this broker offers. */
 export const SERVED_MECHANISMS = [
@@ -42,20 +41,20 @@ export function jaasOptions(
   listener: string,
   mechanism: string,
 ): ReadonlyMap<string, string> | undefined {
-  return parseJaas(config.text(jaasSetting(listener, mechanism)) ?? "")?.options;
+  return loginEntry(jaasEntries(config, listener, mechanism), mechanism)?.options;
 }
 
 /** The passwords of the users of PLAIN, by name. */
 export function plainUsers(config: BrokerConfig, listener: string): ReadonlyMap<string, string> {
   const users = new Map<string, string>();
-  for (const [name, password] of jaasOptions(config, listener, "PLAIN") ?? []) {
-    if (name.startsWith(USER_PREFIX)) users.set(name.slice(USER_PREFIX.length), password);
+  // The first entry that has a user counts.
+  for (const entry of jaasEntries(config, listener, "PLAIN").toReversed()) {
+    if (!isModule(entry, LOGIN_MODULES.plain)) continue;
+    for (const [name, password] of entry.options) {
+      if (name.startsWith(USER_PREFIX)) users.set(name.slice(USER_PREFIX.length), password);
+    }
   }
   return users;
-}
-
-function jaasSetting(listener: string, mechanism: string): string {
-  return `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`;
 }
 
 /** Everything that is wrong with the security of listeners whose addresses are valid. */
@@ -65,13 +64,19 @@ export function securityProblems(
 ): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   const report: Report = (setting, reason, remedy) => {
+    if (problems.some((one) => one.setting === setting && one.reason === reason)) return;
     // Some values have passwords.
     problems.push({ setting, value: undefined, origin: originOf(setting), reason, remedy });
   };
-  const { brokers, controllers } = nodeListeners(config);
+  const { brokers, controllers, controllerNames } = nodeListeners(config);
   for (const listener of [...brokers, ...controllers]) {
     if (usesTls(listener)) checkTls(config, listener, report);
     if (usesSasl(listener)) checkSasl(config, listener, report);
+  }
+  // A broker logs in at this listener even if it does not have it.
+  const [controller] = controllerNames;
+  if (controller !== undefined && usesSasl({ protocol: protocolOfListener(config, controller) })) {
+    checkJaas(config, controller, config.get("sasl.mechanism.controller.protocol"), report);
   }
   return problems;
 }
@@ -109,10 +114,13 @@ function checkSasl(config: BrokerConfig, { name }: Listener, report: Report): vo
   }
   checkHandlers(config, name, enabled, report);
   if (enabled.includes("OAUTHBEARER")) checkTokens(config, name, report);
+  if (!enabled.every((mechanism) => checkJaas(config, name, mechanism, report))) return;
   if (!enabled.includes("PLAIN") || plainUsers(config, name).size > 0) return;
+  const file = config.text(jaasSetting(name, "PLAIN")) === null ? config.jaasFile : undefined;
+  const where = file === undefined ? "" : ` here or in its section KafkaServer of ${file.path}`;
   report(
     jaasSetting(name, "PLAIN"),
-    `the listener ${name} offers PLAIN, and there are no users for it`,
+    `the listener ${name} offers PLAIN, and there are no users for it${where}`,
     'Write: org.apache.kafka.common.security.plain.PlainLoginModule required user_ada="secret";',
   );
 }

@@ -22,7 +22,9 @@ export const operationsSettings = settings(
   setting("config.providers", list({ default: [] }), {
     changes: "cluster-wide",
     importance: "low",
-    about: "Names of Java classes that look up references in values; Moldau follows no references.",
+    implemented: true,
+    about:
+      "Names of the providers that take values from environment variables, files or directories. Moldau reads them only at startup.",
   }),
   setting("create.topic.policy.class.name", javaClass({ default: null }), {
     importance: "low",

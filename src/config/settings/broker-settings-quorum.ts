@@ -29,8 +29,8 @@ export const quorumSettings = settings(
   }),
   setting("controlled.shutdown.enable", boolean({ default: true }), {
     importance: "medium",
-
-    about: "Transfers leadership to other replicas before stopping.",
+    about:
+      "A broker always transfers its leaderships to other replicas before it stops, even if this is false.",
   }),
   setting("controller.listener.names", list({ nonEmpty: true }), {
     importance: "high",

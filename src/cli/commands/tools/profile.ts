@@ -11,6 +11,7 @@ import type {
   profileShow,
   profileUse,
 } from "../../specs/profile.ts";
+import { loginOfJaasFile, withReferredValues } from "../../connection/external-values.ts";
 import { knownNames, shownValue } from "../../connection/properties.ts";
 import { readClientProperties } from "../../connection/property-file.ts";
 import { jaasText } from "../../../config/security/jaas.ts";
@@ -69,17 +70,28 @@ async function propertiesOf(
   if (!kept.has("bootstrap.servers")) {
     throw usageProblem("a profile needs an address", "add -b host:9092");
   }
-  bootstrapOf(kept);
+  const resolved = withReferredValues(terminal, kept);
+  const refersToLogin = [...kept].some(
+    ([name, text]) => name.startsWith("sasl.") && resolved.get(name) !== text,
+  );
+  bootstrapOf(resolved);
   const file = options["password-file"];
   const fromEnvironment = terminal.env["MOLDAU_PASSWORD"];
   if (file !== undefined) kept.set("sasl.password", await passwordIn(terminal, file));
   else if (options.user !== undefined && fromEnvironment !== undefined && fromEnvironment !== "") {
     kept.set("sasl.password", fromEnvironment);
   }
-  checkSecurity(kept);
+  checkSecurity(resolved);
   // Without a type, Java would read the file as a JKS store.
   if (options.ca !== undefined) kept.set("ssl.truststore.type", "PEM");
-  const login = await completeLogin(terminal, options, loginOf(kept), kept);
+  // A login that is kept elsewhere is not copied.
+  if (refersToLogin || loginOfJaasFile(terminal, resolved) !== undefined) return kept;
+  const login = await completeLogin(
+    terminal,
+    options,
+    loginOf(withReferredValues(terminal, kept)),
+    resolved,
+  );
   if (login !== undefined && login.mechanism !== "OAUTHBEARER") {
     kept.set("sasl.mechanism", login.mechanism);
     kept.set("sasl.jaas.config", jaasText(login.mechanism, login.username, login.password ?? ""));
@@ -240,8 +252,9 @@ export async function runEdit(
   try {
     await edit(editor, draft);
     const after = readClientProperties(draft);
-    bootstrapOf(after);
-    checkSecurity(after);
+    const resolved = withReferredValues(terminal, after);
+    bootstrapOf(resolved);
+    checkSecurity(resolved);
     const differences = differencesOf(profile.properties, after);
     const change: Change = {
       kind: "profile",
