@@ -2,7 +2,7 @@ import type { HostPlatform } from "../platform/host-platform.ts";
 import type { Parsed } from "./command-line/parse.ts";
 import { CLUSTER_NODE } from "./start/cluster-messages.ts";
 import { ExitCode } from "./terminal/exit-code.ts";
-import { printProblem, problemOf } from "./terminal/problem.ts";
+import { logProblem, printProblem, problemOf } from "./terminal/problem.ts";
 import { write, type Streams, type Terminal } from "./terminal/terminal.ts";
 
 /** Runs a command line; resolves with the exit code. */
@@ -22,7 +22,9 @@ export async function main(
     return await runParsed(terminal, await parseCommandLine(argv));
   } catch (thrown) {
     const problem = problemOf(thrown);
-    printProblem(terminal, problem, wantsJson(terminal, argv));
+    const asJson = wantsJson(terminal, argv);
+    if (asJson && argv[0] === "start") logProblem(terminal, problem);
+    else printProblem(terminal, problem, asJson);
     return problem.exitCode;
   }
 }

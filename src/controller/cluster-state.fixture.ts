@@ -211,7 +211,8 @@ export async function answerIn<Request, Response>(
     submit(decide, submitted) {
       const decision = inOneStep(decide(state));
       records = decision.records.map(describeRecord);
-      options = submitted;
+      const { reason: _reason, ...writing } = submitted ?? {};
+      options = Object.keys(writing).length === 0 ? undefined : writing;
       return Promise.resolve(decision.reply);
     },
   };

@@ -16,6 +16,7 @@ import type { StandardAuthorizer } from "../security/authorizer/standard-authori
 import type { Logger } from "../logging/logger.ts";
 import { authorizeRequest } from "./authorization.ts";
 import { BrokerSessions } from "./broker-sessions.ts";
+import { logChange, type DecidedChange } from "./change-lines.ts";
 import { decideBootstrap } from "./decisions/bootstrap.ts";
 import { decideFenceBroker } from "./decisions/fence-broker.ts";
 import { EarlyFencing } from "./early-fencing.ts";
@@ -98,6 +99,9 @@ const NODE = { type: "User", name: "ANONYMOUS" };
 /** How long a decision is worked on before other events are handled. */
 const DECISION_STEP_MS = 2;
 
+const PREFERRED_REASON = "its preferred replica is in sync (auto.leader.rebalance.enable)";
+const RECOVERY_REASON = "it had no leader, and a replica can be elected now";
+
 const beginTransaction: ClusterRecord = {
   kind: "BeginTransactionRecord",
   version: 0,
@@ -139,7 +143,7 @@ export class Controller implements DecidingController, QuorumListener {
     this.#periodic = new PeriodicDecisions({
       clock,
       config,
-      submit: (decide) => this.submit(decide),
+      submit: (decide) => this.submit(decide, { reason: () => PREFERRED_REASON }),
       recover: () => this.#recoveries?.lookSoon(),
     });
     this.#sessions = new BrokerSessions(clock, brokerSessionMs);
@@ -278,7 +282,8 @@ export class Controller implements DecidingController, QuorumListener {
   }
 
   #append<R>({ records, reply }: Decision<R>, options: SubmitOptions): Promise<R> {
-    const { proposer } = this.#options;
+    const { proposer, state } = this.#options;
+    const before = state.head;
     if (records.some(concernsRecoveries)) this.#recoveries?.lookSoon();
     for (const { kind, value } of records) {
       if (kind !== "BrokerRegistrationChangeRecord" || value.inControlledShutdown === 0) continue;
@@ -291,7 +296,27 @@ export class Controller implements DecidingController, QuorumListener {
     for (let from = 0; from < records.length; from += batchMax) {
       proposer.propose(records.length <= batchMax ? records : records.slice(from, from + batchMax));
     }
-    return this.#whenCommitted(reply);
+    const committed = this.#whenCommitted(reply);
+    const { reason } = options;
+    if (reason !== undefined && records.length > 0) {
+      this.#logWhenSettled(committed, { before, after: state.head, records, reason });
+    }
+    return committed;
+  }
+
+  #logWhenSettled(committed: Promise<unknown>, change: Omit<DecidedChange, "isCommitted">): void {
+    // A single node fences and elects itself at every stop and start, which is no news.
+    if (this.#isAloneIn(change.before) && this.#isAloneIn(change.after)) return;
+    const { logger } = this.#options;
+    committed.then(
+      () => logChange(logger, { ...change, isCommitted: true }),
+      () => logChange(logger, { ...change, isCommitted: false }),
+    );
+  }
+
+  #isAloneIn({ brokers }: MetadataImage): boolean {
+    const { localBrokerId } = this.#options;
+    return localBrokerId !== undefined && [...brokers.keys()].every((id) => id === localBrokerId);
   }
 
   /** Decides for a few milliseconds. `undefined` if there is more to decide. */
@@ -372,7 +397,7 @@ export class Controller implements DecidingController, QuorumListener {
     this.#early.start();
     this.#recoveries = new PartitionRecoveries({
       ...this.#options,
-      submit: (decide) => this.submit(decide, { inParts: true }),
+      submit: (decide) => this.submit(decide, { inParts: true, reason: () => RECOVERY_REASON }),
     });
     this.#recoveries.lookSoon();
     this.submit((now) => decideBootstrap(now, proposer.bootstrapRecords)).catch(failed);
@@ -438,17 +463,21 @@ export class Controller implements DecidingController, QuorumListener {
     const { state, clock, brokerSessionMs, localBrokerId } = this.#options;
     this.#sessionTimer?.cancel();
     this.#sessionTimer = undefined;
-    const { brokers } = state.head;
     // A heartbeat of another broker begins the checks.
-    if (localBrokerId !== undefined && [...brokers.keys()].every((id) => id === localBrokerId))
-      return;
+    if (this.#isAloneIn(state.head)) return;
     for (const broker of this.#early.due(state.head)) {
       this.#early.fenced(broker);
-      this.#fence(broker, "its process has ended");
+      this.#fence(
+        broker,
+        `the connections of broker ${broker.id} were closed, and its port refuses new ones`,
+      );
     }
     for (const broker of this.#sessions.expired(state.head)) {
       if (broker.id === localBrokerId) continue;
-      this.#fence(broker, `it has sent no heartbeat for ${brokerSessionMs} ms`);
+      this.#fence(
+        broker,
+        `no heartbeat of broker ${broker.id} has arrived for ${brokerSessionMs} ms`,
+      );
     }
     this.#sessionTimer = clock.setTimer(brokerSessionMs / SESSION_CHECKS, () => {
       if (this.isActive) this.#checkSessions();
@@ -456,13 +485,9 @@ export class Controller implements DecidingController, QuorumListener {
   }
 
   #fence(broker: BrokerImage, reason: string): void {
-    this.submit((now) => decideFenceBroker(now, broker), { inParts: true }).then(
-      (isFenced) => {
-        if (isFenced) this.#options.logger.info(`broker ${broker.id} is fenced: ${reason}`);
-      },
-      // The next check tries again, or that of another controller.
-      () => undefined,
-    );
+    const options = { inParts: true, reason: () => reason };
+    // If it fails, the next check tries again, or that of another controller.
+    this.submit((now) => decideFenceBroker(now, broker), options).catch(() => undefined);
   }
 
   /** A NoOpRecord at intervals shows the other replicas that the log moves, and the high watermark. */

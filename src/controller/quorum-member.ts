@@ -107,7 +107,7 @@ export class QuorumMember {
           leader: (leaderId, _epoch, isSelf) => {
             if (isSelf && !isLeader) this.#listener?.elected();
             if (!isSelf && isLeader)
-              this.#listener?.resigned("another controller leads the quorum");
+              this.#listener?.resigned("this controller does not lead the quorum any more");
             isLeader = isSelf;
             if (leaderId !== undefined) this.#onLeader?.();
           },

@@ -44,6 +44,7 @@ import { SnapshotCleaner, type SnapshotRetention } from "./log/snapshot-cleaner.
 import type { RaftBatch, RaftListener, RecordCodec } from "./state-machine.ts";
 import type { Transition } from "./transitions.ts";
 import { supportedKraftVersions, VoterChanges } from "./voters/voter-changes.ts";
+import { VoterLines } from "./voters/voter-lines.ts";
 import {
   VoterHistory,
   type ReplicaKey,
@@ -101,6 +102,7 @@ export class RaftDriver<T> implements AnsweringReplica {
   readonly #server: LogServer;
   readonly #replicator: Replicator<T>;
   readonly #cleaner: SnapshotCleaner;
+  readonly #voterLines: VoterLines;
   /** Changes of the voters, while this node leads. */
   readonly voterChanges: VoterChanges;
   #ownEntry: OwnVoterEntry | undefined;
@@ -137,6 +139,7 @@ export class RaftDriver<T> implements AnsweringReplica {
     this.#bootstrap = directory.readBootstrap();
     if (this.#bootstrap !== undefined) this.#loader.noteSnapshotVoters(this.#bootstrap, -1);
     const latestSnapshot = this.#loader.load();
+    this.#voterLines = new VoterLines(voters, log.logEndOffset, logger);
     if (log.logEndOffset === 0 && !voters.voters.isOnlyVoter(options.self)) {
       directory.setCatchingUp(true);
     }
@@ -263,6 +266,13 @@ export class RaftDriver<T> implements AnsweringReplica {
   get hasReachedLeader(): boolean {
     const { state } = this.#raft;
     return state.kind === "leader" || (state.kind === "follower" && state.hasFetched);
+  }
+
+  /** The leader, if it is this node or a fetch from it has succeeded within the fetch timeout. */
+  get answeringLeaderId(): number | undefined {
+    const { state } = this.#raft;
+    const isSilent = state.kind === "follower" && state.fetchDeadlineMs < this.#clock.monotonicMs();
+    return this.hasReachedLeader && !isSilent ? this.leaderId : undefined;
   }
 
   /** Records below can no longer be lost; 0 before that is known. */
@@ -525,14 +535,19 @@ export class RaftDriver<T> implements AnsweringReplica {
     for (const transition of ready.transitions) this.#logTransition(transition);
     if (election !== undefined) this.#writeElection(election);
     if (truncateTo !== undefined) {
+      const { logEndOffset } = this.#log;
       this.#log.truncateTo(truncateTo);
       this.#loader.revert();
+      this.#options.logger.info(
+        `truncated the metadata log from offset ${logEndOffset} to ${truncateTo}: the leader of epoch ${this.epoch} lacks these uncommitted records`,
+      );
     }
     if (elected !== undefined) this.#beginEpoch(elected);
     if (highWatermark !== undefined) {
       this.#log.advanceHighWatermark(highWatermark);
       listener.commit(highWatermark);
       this.voterChanges.committed(highWatermark);
+      this.#voterLines.committed(highWatermark, this.#isCatchingUp);
       if (this.#raft.isRemovedLeader) {
         this.#raft.resign(this.#clock.monotonicMs(), "it is no voter any more");
       }

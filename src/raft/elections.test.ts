@@ -479,5 +479,5 @@ test("after the end of the leader's process a follower asks for votes, also afte
   raft.answered(2, fetchRequest(), fetchResponse(), NOW);
   raft.tick(NOW);
   assert.equal(stateOf(raft), "candidate 6, voted 1");
-  assert.equal(lastReason(raft), "the process of the leader has ended");
+  assert.equal(lastReason(raft), "the port of the leader is closed");
 });

@@ -154,7 +154,7 @@ export class Elections {
         return this.#becomeProspective(nowMs, "no majority granted a vote in time");
       case "follower":
         return state.leaderHasEnded
-          ? this.#becomeCandidate(state.epoch + 1, nowMs, "the process of the leader has ended")
+          ? this.#becomeCandidate(state.epoch + 1, nowMs, "the port of the leader is closed")
           : this.#becomeProspective(nowMs, "the leader has resigned or does not answer");
       case "leader":
         return this.resign(nowMs, "no majority of the voters has fetched in time");

@@ -22,6 +22,20 @@ export function joinNotice(config: BrokerConfig, { driver, image }: QuorumMember
   return `${waiting}; the session of an earlier process with node.id ${config.nodeId}, at ${addresses}, has not ended`;
 }
 
+/** Says what a node without an active controller knows. It cannot tell a node that is down from one that is cut off. */
+export function noControllerNotice(config: BrokerConfig, { driver }: QuorumMember): string {
+  const { leaderId, epoch, voters } = driver;
+  if (voters.size === 0) return withoutLeader(config);
+  const last =
+    leaderId === undefined
+      ? `it knows no leader of epoch ${epoch}`
+      : `it cannot fetch from node ${leaderId}, the last leader that it knows`;
+  const names = voters.voters.map(
+    ({ id, endpoints }) => `${id}@${endpoints.map(addressText).join("/")}`,
+  );
+  return `${last}; an election takes ${voters.majority} of the voters ${names.join(", ")}`;
+}
+
 function withoutLeader(config: BrokerConfig): string {
   const voters = quorumVotersOf(config).map(({ id, host, port }) => `${id}@${host}:${port}`);
   if (voters.length > 0) {
@@ -29,5 +43,5 @@ function withoutLeader(config: BrokerConfig): string {
     return `waiting for an active controller, which takes ${majority} of ${voters.length}: ${voters.join(", ")}`;
   }
   const others = otherControllerAddresses(config).map(addressText);
-  return `waiting for an active controller at ${others.join(", ")}; the first one is formatted with --standalone`;
+  return `waiting for an active controller at ${others.join(", ")}; the first controller of a new cluster must be formatted with --standalone`;
 }

@@ -24,6 +24,8 @@ import type { LogManager } from "../storage/log-manager.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { WatchProcess } from "../wire/process-watch.ts";
 import { ControllerRegistrationManager } from "./controller-registration-manager.ts";
+import { ControllerWatch } from "./controller-watch.ts";
+import { noControllerNotice } from "./join-notice.ts";
 
 /** Connections to the controllers of other nodes, by what they are for. */
 export interface OtherControllers {
@@ -67,6 +69,7 @@ export class NodeRoles {
   readonly brokerWatches: BrokerWatches | undefined;
   readonly #nodeId: number;
   readonly #registrationManager: ControllerRegistrationManager | undefined;
+  readonly #controllerWatch: ControllerWatch | undefined;
   #isClosed = false;
 
   /**
@@ -125,6 +128,7 @@ export class NodeRoles {
       this.quorum.onMetadata((image) => manager.publish(image));
     }
     this.brokerWatches = this.#watchBrokers(options);
+    this.#controllerWatch = this.#watchController(options);
     if (!roles.includes("broker")) return;
     this.lifecycle = new BrokerLifecycle({
       nodeId,
@@ -147,6 +151,25 @@ export class NodeRoles {
   /** Waits until a cluster of several nodes knows this one. */
   async join(): Promise<void> {
     if (!this.isOnlyController) await this.lifecycle?.join();
+  }
+
+  #watchController({
+    config,
+    platform,
+    logger,
+    logManager,
+  }: NodeRolesOptions): ControllerWatch | undefined {
+    if (this.isOnlyController) return undefined;
+    return new ControllerWatch({
+      clock: platform.clock,
+      logger,
+      isBroker: config.get("process.roles").includes("broker"),
+      controllerId: () => this.quorum.driver.answeringLeaderId,
+      explain: () => {
+        const disk = logManager.isMetadataSpaceUsedUp ? "its disk has no space for metadata; " : "";
+        return disk + noControllerNotice(config, this.quorum);
+      },
+    });
   }
 
   #watchBrokers({
@@ -209,6 +232,7 @@ export class NodeRoles {
 
   #closeChannel(): void {
     this.#registrationManager?.close();
+    this.#controllerWatch?.close();
     this.brokerWatches?.close();
     if (this.channel instanceof QuorumChannel) this.channel.close();
   }

@@ -1,4 +1,3 @@
-import { silentLogger } from "../logging/logger.ts";
 import { Chronicle } from "./cluster/chronicle.ts";
 import { countCopies } from "./cluster/copy-counter.ts";
 import { FencedBrokers } from "./cluster/fenced-brokers.ts";
@@ -8,6 +7,7 @@ import { LinkNemesis } from "./faults/link-nemesis.ts";
 import { IN_SYNC_MIN, type ClusterPlan } from "./knobs/cluster-plan.ts";
 import { playStory, watchPromises } from "./play-story.ts";
 import { STEPS, type RunOptions } from "./run-options.ts";
+import { runLogger } from "./run-logger.ts";
 import type { SimWorld } from "./sim-platform.ts";
 import { ClientPrograms } from "./workloads/client-programs.ts";
 import { makeScene } from "./workloads/make-scene.ts";
@@ -27,7 +27,7 @@ export class ClusterRun {
     this.#plan = plan;
     this.scene = makeScene(world, plan, {
       stepsMax: options.steps ?? STEPS,
-      logger: options.logger ?? silentLogger,
+      logger: runLogger(options, world.clock),
       wallClockMaxMs: () => Infinity,
     });
     const { cluster, history } = this.scene;

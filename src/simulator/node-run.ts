@@ -1,8 +1,8 @@
-import { silentLogger } from "../logging/logger.ts";
 import { Nemesis } from "./faults/nemesis.ts";
 import type { SeedPlan } from "./knobs/seed-plan.ts";
 import { playStory, watchPromises } from "./play-story.ts";
 import { STEPS, type RunOptions } from "./run-options.ts";
+import { runLogger } from "./run-logger.ts";
 import type { SimWorld } from "./sim-platform.ts";
 import type { Actor } from "./workloads/actor.ts";
 import { Admin } from "./workloads/admin.ts";
@@ -37,7 +37,7 @@ export class NodeRun {
     this.#world = world;
     this.scene = makeScene(world, plan, {
       stepsMax: options.steps ?? STEPS,
-      logger: options.logger ?? silentLogger,
+      logger: runLogger(options, world.clock),
       wallClockMaxMs: () => this.#nemesis.wallClockMaxMs(),
     });
     this.#admin = new Admin(this.scene, "admin");

@@ -1,4 +1,4 @@
-import type { Logger } from "../logging/logger.ts";
+import type { LogSink } from "../logging/logger.ts";
 
 /** Default number of steps. */
 export const STEPS = 300;
@@ -9,7 +9,8 @@ export interface RunOptions {
   readonly nodes?: number;
   /** Parts of the plan that the run does without, as `knobs/reductions.ts` names them. */
   readonly without?: readonly string[];
-  readonly logger?: Logger;
+  /** Receives the log lines of the nodes. */
+  readonly log?: LogSink;
   /** Errors have stack traces, which take 4 % of the time of a run. The trace hash is the same without them. */
   readonly hasStacks?: boolean;
   /** Receives every event as a line. */

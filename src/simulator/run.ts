@@ -6,7 +6,6 @@
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { nodeClock } from "../platform/node/clock.ts";
-import { createLogger, silentLogger } from "../logging/logger.ts";
 import { linesOfPlan } from "./knobs/plan-text.ts";
 import { hasParts } from "./knobs/reductions.ts";
 import { STEPS } from "./run-options.ts";
@@ -103,14 +102,6 @@ const steps = Number(values.steps);
 const nodes = Number(values.nodes);
 const without = values.without === "" ? [] : values.without.split(",");
 const needed = values.with === "" ? [] : values.with.split(",");
-const logger = values.log
-  ? createLogger({
-      level: "debug",
-      format: "text",
-      sink: (text) => process.stdout.write(text),
-      nowMs: () => 0,
-    })
-  : silentLogger;
 const startedMs = nodeClock.monotonicMs();
 let last = first;
 let passed = 0;
@@ -123,7 +114,7 @@ for (const seed of seedsToRun()) {
     steps,
     nodes,
     without,
-    logger,
+    ...(values.log ? { log: (text: string) => void process.stdout.write(text) } : {}),
     hasStacks: count === 1,
     ...(values.trace ? { watch: write } : {}),
   });

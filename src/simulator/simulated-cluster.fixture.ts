@@ -39,6 +39,7 @@ export class SimulatedCluster {
   /** What the nodes logged as errors. */
   readonly errors: string[] = [];
   readonly warnings: string[] = [];
+  readonly infos: string[] = [];
   readonly world: SimWorld;
   readonly #network: Network;
   readonly #nodes = new Map<number, RunningNode>();
@@ -123,6 +124,7 @@ export class SimulatedCluster {
   #loggerOf(id: number): Logger {
     return {
       ...silentLogger,
+      info: (message) => void this.infos.push(`${id}: ${message}`),
       warn: (message) => void this.warnings.push(`${id}: ${message}`),
       error: (message) => void this.errors.push(`${id}: ${message}`),
     };

@@ -49,6 +49,7 @@ test("a leader with a full disk hands over at once, stays out while it is full, 
     await cluster.pause(AT_ONCE_MS);
     const { leader, partitionEpoch } = orders.leader!.state;
     assert.deepEqual([leader, orders.isr], [2, [2, 3]]);
+    assert.match(cluster.infos.join("\n"), /orders-0 has the leader 2 .*: broker 1 .* is full$/m);
     const { metadata } = orders.node(2).broker;
     assert.deepEqual(metadata.offlineReplicas(metadata.image.partition("orders", 0)!), [1]);
     // It has every record, so that a fetch would make it join again.

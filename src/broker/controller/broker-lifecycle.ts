@@ -76,6 +76,8 @@ export class BrokerLifecycle {
   #shutdown: Promise<void> | undefined;
   #brokers: MetadataImage["brokers"] | undefined;
   #isAmending = false;
+  /** The last line about fencing says that this broker is fenced. */
+  #isLoggedAsFenced = false;
 
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options;
@@ -124,9 +126,22 @@ export class BrokerLifecycle {
     this.#amendRegistration(image);
     if (image.brokers === this.#brokers) return;
     this.#brokers = image.brokers;
+    this.#logFencing(image);
     // A broker that stops waits until the others have reported that they know the new leaders.
     const isAwaited = [...image.brokers.values()].some((b) => b.inControlledShutdown && !b.fenced);
     if (isAwaited && this.#timer !== undefined) this.#scheduleHeartbeat(0);
+  }
+
+  /** Every broker is fenced while it starts and stops. In between its operator should hear of it. */
+  #logFencing(image: MetadataImage): void {
+    const { nodeId, logger } = this.#options;
+    const own = image.brokers.get(nodeId);
+    if (this.#timer === undefined || own?.epoch !== this.#brokerEpoch) return;
+    if (own.fenced === this.#isLoggedAsFenced) return;
+    this.#isLoggedAsFenced = own.fenced;
+    if (!own.fenced) return logger.warn("this broker is unfenced again");
+    const why = this.#unfitness ?? "the log of the controller has the reason";
+    logger.warn(`this broker is fenced and leads no partitions; ${why}`);
   }
 
   /** A registration from before the metadata.version had directories names none, so it is repeated after the upgrade. */
@@ -303,7 +318,7 @@ export class BrokerLifecycle {
   #reportStop({ errorCode }: BrokerHeartbeatResponse): void {
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.NOT_CONTROLLER) return;
     const reason = errorName(errorCode);
-    this.#options.logger.warn(`the controller did not note that this broker stops: ${reason}`);
+    this.#options.logger.warn(`the controller did not confirm that this broker stops: ${reason}`);
   }
 
   /** Sends a heartbeat whose answer does not matter: the next request shows whether it had an effect. */
@@ -317,7 +332,7 @@ export class BrokerLifecycle {
       brokerId: nodeId,
       brokerEpoch: this.#brokerEpoch,
       currentMetadataOffset: metadata().provenance.offset,
-      wantFence: this.#timer !== undefined && this.#isUnfit,
+      wantFence: this.#timer !== undefined && this.#unfitness !== undefined,
       wantShutDown: false,
       offlineLogDirs: this.#logDirs(true),
       cordonedLogDirs: this.#options.heartbeats === undefined ? null : this.#cordonedLogDirs(),
@@ -332,11 +347,12 @@ export class BrokerLifecycle {
     return version >= CORDONED_VERSION && has(metadata(), "cordonedLogDirs") ? [] : null;
   }
 
-  /** Whether other brokers must take over: this one cannot store the metadata any more, or has no log directory left. */
-  get #isUnfit(): boolean {
+  /** Why other brokers must take over, if they must. */
+  get #unfitness(): string | undefined {
     const { logManager } = this.#options;
     const areAllOffline = logManager.directories().every(({ isOffline }) => isOffline);
-    return areAllOffline || logManager.isMetadataSpaceUsedUp;
+    if (areAllOffline) return "all its log directories are offline";
+    return logManager.isMetadataSpaceUsedUp ? "its disk has no space for metadata" : undefined;
   }
 
   /** Ids of the log directories that are offline, or of those that are not. */

@@ -25,6 +25,13 @@ export function startProblem(thrown: unknown, config: BrokerConfig, platform: Pl
         remedy: "use an address of this machine in listeners, or no host",
         cause: thrown,
       });
+    case "EAI_AGAIN":
+    case "ENOTFOUND":
+      return new Problem(thrown.code, `${thrown.message}: the host name does not resolve`, {
+        remedy:
+          "leave the host out of listeners and name it in advertised.listeners, or start when the name resolves",
+        cause: thrown,
+      });
     case "LOG_DIRECTORY_LOCKED":
       return lockProblem(thrown, config);
     case "LOG_DIRECTORY_UNFORMATTED":

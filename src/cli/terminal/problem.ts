@@ -244,6 +244,19 @@ export function afterColon(remedy: string): string {
   return (remedy[0]?.toLowerCase() ?? "") + remedy.slice(1).replace(/\.$/, "");
 }
 
+/** Pino's level of an error that ends the process. */
+const FATAL_LEVEL = 60;
+
+/** Prints why a node ends to stderr, as JSON that also has the level, time and message of a log line. */
+export function logProblem({ stderr, platform }: Terminal, problem: Problem): void {
+  const { code } = problem;
+  const time = platform.clock.nowMs();
+  for (const { message: error, remedy } of [problem, ...problem.others]) {
+    const line = { error, code, remedy, level: FATAL_LEVEL, time, msg: error };
+    stderr.write(`${JSON.stringify(line)}\n`);
+  }
+}
+
 /** Prints a problem to stderr: as two lines, or as one JSON object. */
 export function printProblem(terminal: Terminal, problem: Problem, asJson: boolean): void {
   const paint = paintFor(terminal, terminal.stderr);

@@ -32,7 +32,9 @@ type Response = AlterPartitionReassignmentsResponse;
 export const alterPartitionReassignments: ControllerApi<Request, Response> = {
   call: remoteCall(alterPartitionReassignmentsRequest, alterPartitionReassignmentsResponse),
   answer: (controller, request) =>
-    controller.submit((state) => decideAlterPartitionReassignments(state, request)),
+    controller.submit((state) => decideAlterPartitionReassignments(state, request), {
+      reason: () => "a client has requested or cancelled a reassignment",
+    }),
   refuse: refuseAll,
 };
 

@@ -30,6 +30,8 @@ export const alterPartition: ControllerApi<AlterPartitionRequest, AlterPartition
   answer: (controller, request, apiVersion) =>
     controller.submit((state) => decideAlterPartition(state, request, apiVersion), {
       inParts: true,
+      reason: () =>
+        `broker ${request.brokerId}, as the leader, has reported which replicas are in sync`,
     }),
   refuse: (_request, { code }) => response(code, []),
 };

@@ -9,7 +9,7 @@ import {
   type AssignReplicasToDirsRequest,
   type AssignReplicasToDirsResponse,
 } from "../../protocol/messages/assign-replicas-to-dirs.ts";
-import type { ControllerApi } from "../rules/controller-api.ts";
+import type { ChangeReason, ControllerApi } from "../rules/controller-api.ts";
 import { metadataVersionOf, type ControllerState, type Decision } from "../rules/decision.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 import {
@@ -26,7 +26,10 @@ export const assignReplicasToDirs: ControllerApi<
 > = {
   call: remoteCall(assignReplicasToDirsRequest, assignReplicasToDirsResponse),
   answer: (controller, request) =>
-    controller.submit((state) => decideAssignReplicasToDirs(state, request), { inParts: true }),
+    controller.submit((state) => decideAssignReplicasToDirs(state, request), {
+      inParts: true,
+      reason: reasonOf(request),
+    }),
   refuse: (_request, { code }) => response(code, []),
 };
 
@@ -62,6 +65,16 @@ export function decideAssignReplicasToDirs(
     })),
   }));
   return { records, reply: response(ErrorCode.NONE, directories) };
+}
+
+function reasonOf({ brokerId }: AssignReplicasToDirsRequest): ChangeReason {
+  return (image, partition) => {
+    const subject = `broker ${brokerId} reports that the log directory of its replica`;
+    if (partition === undefined || isDirectoryOnline(image, partition, brokerId)) {
+      return `${subject} was replaced or has space again`;
+    }
+    return `${subject} is ${isDirectoryFull(image, partition, brokerId) ? "full" : "offline"}`;
+  };
 }
 
 /** The record, `undefined` if the directory is known already, or an error code. */

@@ -22,10 +22,26 @@ export const brokerHeartbeat: ControllerApi<BrokerHeartbeatRequest, BrokerHeartb
   call: remoteCall(brokerHeartbeatRequest, brokerHeartbeatResponse),
   answer(controller, request, _apiVersion, { connection }) {
     controller.heardFrom(request, connection);
-    return controller.submit((state) => decideBrokerHeartbeat(state, request), { inParts: true });
+    return controller.submit((state) => decideBrokerHeartbeat(state, request), {
+      inParts: true,
+      reason: (before) => reasonOf(request, before),
+    });
   },
   refuse: (_request, { code }) => refuse(code),
 };
+
+function reasonOf(request: BrokerHeartbeatRequest, before: MetadataImage): string {
+  const { brokerId, wantShutDown, wantFence, offlineLogDirs } = request;
+  const broker = before.brokers.get(brokerId);
+  const reasons: string[] = [];
+  if (offlineLogDirs.some((id) => broker?.logDirs.includes(id) === true)) {
+    reasons.push("reports a failed log directory");
+  }
+  if (wantShutDown) reasons.push("has asked to shut down");
+  else if (wantFence) reasons.push("has asked to be fenced");
+  else if (broker?.fenced === true) reasons.push("sends heartbeats");
+  return `broker ${brokerId} ${reasons.join(" and ")}`;
+}
 
 /**
  * BrokerHeartbeat: the state in which a broker is, and wants to be. It is unfenced once it has applied its

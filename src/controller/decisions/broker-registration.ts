@@ -27,9 +27,21 @@ export const brokerRegistration: ControllerApi<
 > = {
   call: remoteCall(brokerRegistrationRequest, brokerRegistrationResponse),
   answer: (controller, request) =>
-    controller.submit((state) => decideBrokerRegistration(state, request), { inParts: true }),
+    controller.submit((state) => decideBrokerRegistration(state, request), {
+      inParts: true,
+      reason: (before) => reasonOf(request, before),
+    }),
   refuse: (_request, { code }) => response(code, -1),
 };
+
+function reasonOf(request: BrokerRegistrationRequest, before: MetadataImage): string {
+  const { brokerId, incarnationId, previousBrokerEpoch } = request;
+  const known = before.brokers.get(brokerId);
+  if (known === undefined) return `broker ${brokerId} is new in the cluster`;
+  if (known.incarnationId === incarnationId) return `broker ${brokerId} has registered again`;
+  const how = previousBrokerEpoch === known.epoch ? "after" : "and does not report";
+  return `broker ${brokerId} has restarted ${how} a clean shutdown`;
+}
 
 /**
  * BrokerRegistration. A new process of a broker starts fenced, and leaves the in-sync replicas. If it does not

@@ -39,6 +39,7 @@ export const electLeaders: ControllerApi<ElectLeadersRequest, ElectLeadersRespon
     const findingsIn = isUnclean ? await controller.askReplicas() : undefined;
     return controller.submit((state) => decideElectLeaders(state, request, findingsIn?.(state)), {
       inParts: true,
+      reason: () => `a client has asked for ${isUnclean ? "an unclean" : "a preferred"} election`,
     });
   },
   refuse: refuseAll,

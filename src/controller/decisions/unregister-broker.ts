@@ -18,7 +18,10 @@ import { remoteCall } from "../rules/remote-call.ts";
 export const unregisterBroker: ControllerApi<UnregisterBrokerRequest, UnregisterBrokerResponse> = {
   call: remoteCall(unregisterBrokerRequest, unregisterBrokerResponse),
   answer: (controller, request) =>
-    controller.submit((state) => decideUnregisterBroker(state, request), { inParts: true }),
+    controller.submit((state) => decideUnregisterBroker(state, request), {
+      inParts: true,
+      reason: () => `a client has asked to unregister broker ${request.brokerId}`,
+    }),
   refuse: (_request, error) => response(error),
 };
 

@@ -1,3 +1,4 @@
+import type { MetadataImage, PartitionImage } from "../../metadata/image.ts";
 import type { QuorumDescription } from "../../raft/quorum-description.ts";
 import type { VoterChanges } from "../../raft/voters/voter-changes.ts";
 import type { ApiError, ControllerState, Decide } from "./decision.ts";
@@ -5,7 +6,12 @@ import type { MutationQuota } from "./mutation-quota.ts";
 import type { RemoteCall } from "./remote-call.ts";
 import type { FindingsOf } from "./unclean-recovery.ts";
 
+/** Why a broker or a partition changes, from the metadata before the decision and the partition after it. */
+export type ChangeReason = (before: MetadataImage, partition?: PartitionImage) => string;
+
 export interface SubmitOptions {
+  /** Of a decision that may change brokers, leaders or replicas: the changes are logged with it. Not with `inSteps`. */
+  readonly reason?: ChangeReason;
   /** Writes thousands of records in steps, as a metadata transaction, so that other requests get their turn. */
   readonly inSteps?: boolean;
   /** Writes thousands of records in several batches, each of which makes sense by itself. */

@@ -254,6 +254,6 @@ function isNothing(value: MutableChange): boolean {
   );
 }
 
-function sameIds(a: readonly number[], b: readonly number[]): boolean {
+export function sameIds(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && a.every((id, i) => id === b[i]);
 }

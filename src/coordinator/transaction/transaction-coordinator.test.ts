@@ -21,6 +21,7 @@ class Setting {
   readonly clock = new SimClock({ startMs: START_MS });
   readonly log: MemoryLog;
   readonly coordinator: TransactionCoordinator;
+  readonly lines: string[] = [];
   readonly markers: TransactionMarker[] = [];
   /** Errors of the next markers. */
   readonly markerErrors: ErrorCode[] = [];
@@ -32,7 +33,7 @@ class Setting {
     this.log = log;
     this.coordinator = new TransactionCoordinator({
       clock: this.clock,
-      logger: silentLogger,
+      logger: { ...silentLogger, info: (line) => void this.lines.push(line) },
       log,
       settings: {
         shards: {
@@ -230,6 +231,9 @@ test("a transaction is aborted after its timeout, and its producer is fenced", a
   for (let i = 0; i < 3; i++) await setting.pass(10_000);
   assert.equal(setting.state, "CompleteAbort");
   assert.deepEqual(await setting.end(1000, 0), ["INVALID_TXN_STATE", -1, -1]);
+  assert.deepEqual(setting.lines, [
+    `aborted the transaction of "${ID}" (producer id 1000): it was open for longer than its timeout of ${TIMEOUT_MS} ms`,
+  ]);
   assert.equal(await setting.add(1000, 0), "PRODUCER_FENCED");
 });
 

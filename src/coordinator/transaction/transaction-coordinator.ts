@@ -4,6 +4,7 @@ import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { SummedLines } from "../../logging/summed-lines.ts";
 import type { CoordinatorLog } from "../runtime/coordinator-log.ts";
 import type { Decision } from "../runtime/coordinator-machine.ts";
 import { CoordinatorRuntime } from "../runtime/coordinator-runtime.ts";
@@ -274,16 +275,23 @@ export class TransactionCoordinator {
   }
 
   async #abortTimedOut(): Promise<void> {
+    const lines = new SummedLines(this.#options.logger);
     for (const partition of this.#runtime.partitions) {
       const machine = this.#runtime.read(partition);
       if (!(machine instanceof TransactionMachine)) continue;
       this.#completeForgotten(machine);
       for (const transaction of this.#timeouts.expired(machine)) {
-        await this.#withProducerId(transaction.transactionalId, (current, newProducerId) =>
+        const { transactionalId, producerId, timeoutMs } = transaction;
+        const { value } = await this.#withProducerId(transactionalId, (current, newProducerId) =>
           decideTimeout(current, transaction, { newProducerId, nowMs: this.#nowMs }),
         );
+        // The abort is not committed, or the transaction has changed meanwhile.
+        if (value === undefined) continue;
+        const line = `aborted the transaction of ${JSON.stringify(transactionalId)} (producer id ${producerId}): it was open for longer than its timeout of ${timeoutMs} ms`;
+        lines.add("info", "transactions were aborted after their timeouts", () => line);
       }
     }
+    lines.end();
   }
 
   async #forgetExpired(): Promise<void> {

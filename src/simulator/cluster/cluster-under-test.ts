@@ -45,6 +45,7 @@ export class ClusterUnderTest {
           ...options,
           ...(addresses.length > 1 ? { clusterId: CLUSTER_ID } : {}),
           address,
+          logger: options.logger.child({ node: address.id }),
           settings: [
             ...options.settings,
             ...clusterSettings(address, addresses, { listensAnywhere }),
