@@ -244,6 +244,12 @@ export class RaftDriver<T> implements AnsweringReplica {
     return this.#raft.state.kind === "leader" && !this.#isOver;
   }
 
+  /** This node's state in the consensus, such as `follower`; `observer` for a follower that may not vote. */
+  get stateName(): string {
+    const { state, isVoter } = this.#raft;
+    return state.kind === "follower" && !isVoter ? "observer" : state.kind;
+  }
+
   get epoch(): number {
     return this.#raft.epoch;
   }

@@ -36,8 +36,8 @@ export class VoterLines {
     }
     if (changes.length === 0) return;
     // A single node may get another port at every start.
-    const level = now.size === 1 && before.size === 1 ? "debug" : "info";
-    this.#logger[level](`the voters of the quorum are [${now.ids.join()}]: ${changes.join("; ")}`);
+    if (now.size === 1 && before.ids.join() === now.ids.join()) return;
+    this.#logger.info(`the voters of the quorum are [${now.ids.join()}]: ${changes.join("; ")}`);
   }
 }
 

@@ -46,6 +46,8 @@ test("the problem of a used port or folder names the process", async () => {
   assert.equal(samePort.code, 1);
   const [portProblem] = jsonLines(samePort.stderr);
   assert.equal(portProblem?.["code"], "MLD1003");
+  const { level, time, msg, error } = portProblem;
+  assert.deepEqual([level, typeof time, msg], [60, "number", error]);
   assert.match(String(portProblem?.["error"]), new RegExp(`port ${port} is in use`));
   assert.match(String(portProblem?.["remedy"]), /--port 0/);
   const sameFolder = await moldau(["start", "--port", "0", "--data", data]);
