@@ -276,7 +276,7 @@ export class ReplicaManager {
       directories.update(partition);
       this.#preferredDirectories.delete(name);
       if (this.#unopened.delete(name)) {
-        const wasNamed = this.#loggedCauses.values().some((named) => named === name);
+        const wasNamed = [...this.#loggedCauses.values()].includes(name);
         logger[wasNamed ? "info" : "debug"](`${name} is open now`);
       }
       return partition;
