@@ -12,11 +12,13 @@ import { SimProcess } from "../../src/simulator/sim-platform.ts";
 import { SimProcessLife } from "../../src/simulator/sim-process-life.ts";
 import { SimRandom } from "../../src/simulator/sim-random.ts";
 import { VirtualTime } from "../../src/testing/virtual-time.ts";
+import { CLUSTER_ID, HOSTS } from "../docs/recipes.fixture.ts";
 import { jsonLines, moldauHere, type CommandOutcome } from "./moldau.fixture.ts";
 
-const CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw";
-const HOSTS = ["operator", "one", "two", "three", "four"];
 const WAIT_MS_MAX = 60_000;
+
+/** Words with spaces between them, or a list if a word may contain a space. */
+type CommandLine = string | readonly string[];
 
 export const STATIC = "controller.quorum.voters=1@one:9093,2@two:9093,3@three:9093";
 export const DYNAMIC = "controller.quorum.bootstrap.servers=one:9093,two:9093,three:9093";
@@ -113,15 +115,15 @@ export class Machines implements Disposable {
   }
 
   /** Runs `moldau …`, by default on the operator's machine and against the broker `one`. */
-  run(line: string, { on = 0, input = "" } = {}): Promise<CommandOutcome> {
+  run(line: CommandLine, { on = 0, input = "" } = {}): Promise<CommandOutcome> {
     const env = { MOLDAU_BOOTSTRAP: "one:9092", XDG_CONFIG_HOME: "/nonexistent" };
     const platform = simHostPlatform(this.platformOf(on));
-    return moldauHere(line.split(" "), { platform, env, input });
+    return moldauHere(typeof line === "string" ? line.split(" ") : line, { platform, env, input });
   }
 
-  async ok(line: string, options: { on?: number; input?: string } = {}): Promise<string> {
+  async ok(line: CommandLine, options: { on?: number; input?: string } = {}): Promise<string> {
     const { code, stdout, stderr } = await this.run(line, options);
-    assert.equal(code, 0, `moldau ${line}\n${stdout}${stderr}`);
+    assert.equal(code, 0, `moldau ${String(line)}\n${stdout}${stderr}`);
     return stdout;
   }
 

@@ -32,7 +32,12 @@ import { schemasPart } from "./parts/schemas.ts";
 import { springPart } from "./parts/spring.ts";
 import { streamsPart } from "./parts/streams.ts";
 import { swapPart } from "./parts/swap.ts";
-import { adminMethodsPart, consoleExamplesPart, docsPart } from "./parts/test-files.ts";
+import {
+  adminMethodsPart,
+  consoleExamplesPart,
+  docsPart,
+  migrationPart,
+} from "./parts/test-files.ts";
 import { versionsPart } from "./parts/versions.ts";
 
 const confluentKafka: ClientProgram = {
@@ -114,6 +119,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   mixedCrashPart,
   mixedVotersPart,
   olderKafkaPart,
+  migrationPart,
   docsPart,
   consoleExamplesPart,
   adminMethodsPart,

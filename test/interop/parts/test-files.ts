@@ -1,5 +1,5 @@
 /** Parts that only fetch other clients, and then run test files that start their brokers themselves. */
-import { javaClassPath, need, nodeClients, python } from "../cache.ts";
+import { javaClassPath, need, nodeClients, olderKafkaClassPath, python } from "../cache.ts";
 import { runNodeTests } from "../node-tests.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
 
@@ -32,6 +32,13 @@ export const docsPart = partOf({
     "test/real-time/docs/migrating-from-kafkajs.interop.test.ts",
   ],
   fetches: [python, javaClassPath, nodeClients],
+});
+
+export const migrationPart = partOf({
+  name: "migration",
+  about: "a cluster moves from Apache Kafka to Moldau and back, as the manual says",
+  files: ["test/real-time/docs/moving-from-kafka.interop.test.ts"],
+  fetches: [javaClassPath, () => olderKafkaClassPath("3.9.1")],
 });
 
 export const consoleExamplesPart = partOf({
