@@ -19,50 +19,53 @@ const pages: readonly Page[] = [
   {
     name: "admin",
     title: "Admin",
-    about: "`kafka.admin`: its calls, their options and results.",
+    about: "`kafka.admin` manages topics, groups, settings, users and the cluster.",
     folders: ["src/client/admin"],
   },
   {
     name: "producer",
     title: "Producer and transactions",
-    about: "`kafka.producer()` and `kafka.transaction()`.",
+    about:
+      "`kafka.producer()` writes records, and `kafka.transaction()` makes several writes atomic.",
     folders: ["src/client/producer"],
   },
   {
     name: "consumer",
     title: "Consumer",
-    about: "`kafka.consume()`, with and without a group.",
+    about: "`kafka.consume()` reads records, alone or as a member of a group.",
     folders: ["src/client/consumer", "src/client/group", "src/client/reading"],
   },
   {
     name: "share",
     title: "Share groups",
-    about: "`kafka.share()`: records one by one, as from a queue.",
+    about:
+      "`kafka.share()` reads a topic as a job queue, in which each record is acknowledged by itself.",
     folders: ["src/client/share"],
   },
   {
     name: "topics",
     title: "Typed topics",
-    about: "Topics with codecs for keys, values and headers.",
+    about: "`topic()` declares a topic with the codecs that encode its keys, values and headers.",
     folders: ["src/client/topics"],
   },
   {
     name: "testing",
     title: "Test kit",
-    about: "`moldau/testing`: a real broker in the process of a test.",
+    about: "`moldau/testing` runs a real broker in the process of a test.",
     folders: ["src/testing", "src/simulator"],
   },
   {
     name: "protocol",
     title: "Protocol",
     about:
-      "`moldau/protocol`: the messages and stored records of Apache Kafka, and codecs for them.",
+      "`moldau/protocol` has the messages and stored records of Apache Kafka, and codecs for them.",
     folders: ["src/protocol"],
   },
   {
     name: "client",
     title: "Client",
-    about: "Connecting, errors, diagnostics, security.",
+    about:
+      "`connect()` opens a client. Its errors, diagnostics, TLS and authentication are here too.",
     folders: ["src"],
   },
 ];
@@ -172,7 +175,8 @@ type NameWithEntries = readonly [name: ExportedName, entries: readonly string[]]
 function index(names: readonly NameWithEntries[], pageIndex: PageIndex): string {
   const parts = [
     "# API\n",
-    "Made by `npm run docs` from the sources; do not edit. Every exported name with its signature.\n",
+    "<!-- Made by `npm run docs` from the sources; do not edit. -->\n",
+    "This index lists every name that the package exports. Each link leads to its signature and description.\nFor examples, begin with [the client](../client.md) or [the test kit](../testing.md).\n",
   ];
   for (const page of pages) {
     const own = names.filter(([name]) => pageIndex.pageOf(name) === page && !isSchema(name));
@@ -221,7 +225,7 @@ async function nameText(
     if (member.isOverride && member.doc === "") continue;
     parts.push(memberText(name, member, page, pageIndex));
   }
-  parts.push(`From ${from}, in \`${file}\`.\n`);
+  parts.push(`From ${from}.\n`);
   return parts.join("\n");
 }
 
@@ -265,8 +269,8 @@ function schemaTable(names: readonly ExportedName[]): string {
   const rows = [...byFile]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([file, schemas]) => {
-      const path = file.replace("src/protocol/", "");
+      const path = file.replace("src/protocol/", "").replace(/\.ts$/, "");
       return `| \`${path}\` | ${schemas.map((name) => `\`${name}\``).join(", ")} |`;
     });
-  return ["| file | schemas |", "|---|---|", ...rows, ""].join("\n");
+  return ["| request or record | schemas |", "|---|---|", ...rows, ""].join("\n");
 }

@@ -6,19 +6,19 @@ import { type AnyField, type AnyMessage, type Fields } from "../src/protocol/sch
 
 const INTRODUCTION = `# Formats
 
-Made by \`npm run docs\` from the schemas in \`src/protocol\`; do not edit.
+<!-- Made by "npm run docs" from the schemas in src/protocol; do not edit. -->
 
 ## Requests
 
-*Versions* have a schema here; *announced* is the range in the ApiVersions response of Apache Kafka 4.4; *flexible* is the first version
-with compact lengths and tagged fields. A broker forwards the *forwarded* ones to the controller. Moldau announces those that it
-implements (\`src/broker/handlers.ts\`).
+*Versions* are those for which Moldau has a schema. *Announced* is the range in the ApiVersions response of Apache Kafka 4.4. *Flexible* is
+the first version with compact lengths and tagged fields. A broker passes the *forwarded* requests on to the controller. Moldau announces
+only the requests that it implements, and \`moldau cluster api-versions\` lists them.
 `;
 
 const RECORDS = `## Stored records
 
 Each record with its versions and fields. A field has its type, and its versions if it is not in all. \`[…]\` is an array, \`?\` may be
-null, \`#n\` is a tagged field. The README of \`src/storage\` describes the files around them: batches, indexes, checkpoints.
+null, \`#n\` is a tagged field. \`moldau log dump\` prints the files in which a node stores such records.
 `;
 
 export function formatsDocument(): string {

@@ -46,22 +46,24 @@ const OTHERS: readonly (readonly [string, readonly Setting[]])[] = [
 
 const INTRODUCTION = `# Settings
 
-Made by \`npm run docs\` from the declarations in \`src/config\`; do not edit.
+<!-- Made by "npm run docs" from the declarations in src/config; do not edit. -->
 
 Names, types, defaults and bounds are those of Apache Kafka 4.4. A node reads settings from a \`server.properties\` file, then from
 environment variables (\`KAFKA_NUM_PARTITIONS=3\`: one underscore stands for a dot, two for an underscore, three for a dash), then from
-\`--set num.partitions=3\`; later ones override earlier ones. **Changes** says how to change a setting: with a *restart*, or while the
-cluster runs, for one *broker* or for the whole *cluster*.
+\`--set num.partitions=3\`; later ones override earlier ones.
 
-Settings marked *not implemented* have no effect in Moldau yet. Those that protect, limit or move data (policies and quota callbacks in
-Java, tiered storage) are refused unless they have their default value. The others are accepted in files, environment variables and flags,
-with one warning at startup; a running cluster refuses to change them.
+The column **Changes** says how you can change a setting. *Restart* means that the node has to start again. *Broker* means that
+\`moldau config set\` can change it on one running broker, and *cluster* that it can also change it for all brokers at once.
+**Inherits from** names the broker setting that applies if a topic or group has no value of its own.
+
+Settings marked *not implemented* have no effect in Moldau yet. If such a setting would protect, limit or move data, as Java
+policies, quota callbacks and tiered storage do, a node refuses every value but the default. It accepts the other ones in files,
+environment variables and flags, and names them in one warning at its start. A running cluster refuses to change them.
 `;
 
 export function settingsDocument(): string {
   const parts = [INTRODUCTION];
-  const sizes = [...BROKER, ...OTHERS].map(([title, list]) => `${title} ${list.length}`);
-  parts.push(`${sizes.join(" · ")}\n`);
+
   parts.push("## Brokers and controllers\n");
   for (const [title, list] of BROKER) parts.push(section("###", title, list, true));
   for (const [title, list] of OTHERS) parts.push(section("##", title, list, false));
@@ -75,7 +77,7 @@ function section(
   isBroker: boolean,
 ): string {
   const columns = isBroker ? ["Changes"] : ["Inherits from"];
-  const heads = ["Setting", "Default", "Value", ...columns, ""];
+  const heads = ["Setting", "Default", "Value", ...columns, "Meaning"];
   const rows = [...list]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((declared) => [

@@ -8,15 +8,21 @@ import { Blocks } from "./blocks.fixture.ts";
 
 const blocks = new Blocks();
 
-test("README.md opens with the two commands", () => {
+test("README.md opens with one paragraph on what Moldau is, and then the two commands", () => {
   const readme = fs.readFileSync(join(root, "README.md"), "utf8");
-  assert.match(readme, /^# Moldau\n\n {4}npm start .*\n {4}npm test /);
+  assert.match(readme, /^# Moldau\n\nMoldau is (?:.+\n)+\n {4}npm start .*\n {4}npm test /);
 });
 
 test("the block for the command line runs", async () => {
   const output = await blocks.run("sh", ["-ec", blocks.text("cli")]);
   assert.match(output, /"name":"notes","action":"create","result":"done"/);
   assert.match(output, /"key":"ada","value":"\{\\"text\\":\\"hello\\"\}"/);
+});
+
+test("the first commands of docs/schemas.md run", async () => {
+  const commands = blocks.text("first-schema").replace("http://127.0.0.1:8081", blocks.registry);
+  const script = blocks.write("first-schema.sh", `cd "$(dirname "$0")"\n${commands}`);
+  assert.match(await blocks.run("sh", ["-e", script]), /^\{"id":1,"total":"12.50"\}$/m);
 });
 
 test("schema show saves the schema itself in a file", async () => {
