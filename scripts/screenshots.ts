@@ -2,7 +2,7 @@
  * `npm run screenshots`: starts the Stream Store with its broker, drives both pages in a browser, and takes the
  * pictures in `docs/images`.
  */
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,8 +21,9 @@ const POISON = 120;
 const NARROW = { width: 360, height: 780 };
 const WAIT_MS = 180_000;
 
-// Without Chromium this throws before anything is started.
+// Without Chromium or pngquant these throw before anything is started.
 browserPath();
+execFileSync("pngquant", ["--version"]);
 await buildConsolePage();
 fs.mkdirSync(images, { recursive: true });
 const data = fs.mkdtempSync(join(tmpdir(), "screenshots-"));
@@ -69,12 +70,21 @@ try {
   await failing;
   await watching.close();
   await badDay(page);
+  shrinkPictures();
 } finally {
   await browser.close();
   const ended = new Promise((resolve) => shop.once("exit", resolve));
   shop.kill("SIGTERM");
   await ended;
   fs.rmSync(data, { recursive: true, force: true });
+}
+
+/** The pictures are in the package. With 256 colours they take less than half of the space. */
+function shrinkPictures(): void {
+  const files = fs.globSync("*.png", { cwd: images });
+  execFileSync("pngquant", ["--nofs", "--strip", "--force", "--ext", ".png", ...files], {
+    cwd: images,
+  });
 }
 
 async function take(page: Page, name: string): Promise<void> {
