@@ -46,7 +46,6 @@ const STRICTER: ReadonlyMap<string, string> = new Map([
 ]);
 const LOOSER: ReadonlyMap<string, string> = new Map([
   ["controller names lower", "names of listeners have no case"],
-  ["principal", "Moldau loads no Java classes, and says that the setting has no effect"],
 ]);
 
 test("a static configuration is accepted and refused as by Apache Kafka", () => {

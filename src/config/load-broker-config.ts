@@ -1,8 +1,10 @@
+import { accessProblems, settingsOfUnknownListeners } from "./security/access-settings.ts";
 import { authorizerProblems, settingsOfAuthorizer } from "./security/authorizer-settings.ts";
 import { BrokerConfig, listenerSetting, type ExternalValues } from "./broker-config.ts";
 import { brokerSettings, brokerSettingsByName } from "./settings/broker-settings.ts";
 import { settingProblems } from "./config-checks.ts";
 import { refuse, type ConfigProblem } from "./config-error.ts";
+import { controllerSettingsNotice } from "./controller-settings.ts";
 import { securityProblems } from "./security/listener-security.ts";
 import { listenerProblems } from "./listeners.ts";
 import { nearestName } from "../core/nearest-name.ts";
@@ -29,7 +31,12 @@ export interface ConfigLayer {
 
 /** Something that the operator should know, logged once at startup. */
 export interface ConfigNotice {
-  readonly kind: "unknown-setting" | "without-effect" | "dynamic-only" | "unreachable";
+  readonly kind:
+    | "unknown-setting"
+    | "without-effect"
+    | "dynamic-only"
+    | "unreachable"
+    | "for-controllers";
   readonly settings: readonly string[];
   readonly message: string;
 }
@@ -63,11 +70,23 @@ export function loadBrokerConfig(layers: readonly ConfigLayer[]): LoadedConfig {
     // These read the listeners, and would repeat their mistakes.
     ...(ofListeners.length > 0
       ? []
-      : [...quorumProblems(config, originOf), ...securityProblems(config, originOf)]),
+      : [
+          ...quorumProblems(config, originOf),
+          ...securityProblems(config, originOf),
+          ...accessProblems(config, explicit, originOf),
+        ]),
     ...authorizerProblems(config, originOf),
     ...reliedOnProblems(config, explicit, originOf),
   ]);
-  return { config, notices: [...noticesOf(texts, explicit), ...unreachableNotice(config)] };
+  return {
+    config,
+    notices: [
+      ...noticesOf(texts, explicit),
+      ...unreachableNotice(config),
+      ...unknownListenerNotice(config, explicit),
+      ...controllerSettingsNotice(config),
+    ],
+  };
 }
 
 /** `broker.id` is the older name of `node.id`: either sets both. */
@@ -196,6 +215,16 @@ function unreachableNotice(config: BrokerConfig): ConfigNotice[] {
     `brokers on other machines cannot connect to ${address}: ` +
     "set advertised.listeners to a name of this machine";
   return [{ kind: "unreachable", settings: ["advertised.listeners"], message }];
+}
+
+function unknownListenerNotice(
+  config: BrokerConfig,
+  explicit: ReadonlySet<string>,
+): ConfigNotice[] {
+  const settings = settingsOfUnknownListeners(config, explicit);
+  if (settings.length === 0) return [];
+  const message = `these settings have no effect, because their prefix is not the name of a listener in lower case: ${settings.join(", ")}`;
+  return [{ kind: "without-effect", settings, message }];
 }
 
 function unknownNotice(name: string): ConfigNotice {

@@ -13,14 +13,19 @@ export const ALLOWED_PROVIDERS = "org.apache.kafka.automatic.config.providers";
 /** The login modules that listeners may use. If it is set, {@link DISALLOWED_MODULES} does not count. */
 export const ALLOWED_MODULES = "org.apache.kafka.allowed.login.modules";
 export const DISALLOWED_MODULES = "org.apache.kafka.disallowed.login.modules";
+/** These two are refused where a JVM would apply them to the certificates of clients. */
+export const CHECKS_REVOCATION = "com.sun.net.ssl.checkRevocation";
+export const DEFAULT_TRUST_STORE = "javax.net.ssl.trustStore";
 
-/** Java system properties that have an effect here. */
+/** Java system properties that Moldau reads. */
 export const systemProperties: ReadonlySet<string> = new Set([
   ALLOWED_URLS,
   JAAS_FILE,
   ALLOWED_PROVIDERS,
   ALLOWED_MODULES,
   DISALLOWED_MODULES,
+  CHECKS_REVOCATION,
+  DEFAULT_TRUST_STORE,
 ]);
 
 /** Those of them in `KAFKA_OPTS`. */

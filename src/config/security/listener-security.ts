@@ -127,6 +127,7 @@ function checkSasl(config: BrokerConfig, { name }: Listener, report: Report): vo
 
 /** Kafka's own classes, which do what Moldau does without them. */
 const KNOWN_HANDLERS: ReadonlySet<string> = new Set([
+  "org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler",
   "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler",
   "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler",
 ]);
@@ -157,6 +158,8 @@ function checkTokens(config: BrokerConfig, listener: string, report: Report): vo
     get("sasl.oauthbearer.jwks.endpoint.url"),
     report,
   );
+  const usesHttps = /^https:/i.test(get("sasl.oauthbearer.jwks.endpoint.url") ?? "");
+  checkTokenOptions(config, listener, usesHttps, report);
   const isUnchecked = (unverified: boolean, expected: string | null | readonly string[]): boolean =>
     !unverified && (expected === null || expected.length === 0);
   const audience = get("sasl.oauthbearer.expected.audience");
@@ -175,6 +178,31 @@ function checkTokens(config: BrokerConfig, listener: string, report: Report): vo
       "Set it to the URL of the identity provider, or sasl.oauthbearer.allow.unverified.issuer=true.",
     );
   }
+}
+
+/** Options of the login module with which Kafka would accept fewer tokens than Moldau. */
+function checkTokenOptions(
+  config: BrokerConfig,
+  listener: string,
+  usesHttps: boolean,
+  report: Report,
+): void {
+  const names = [...(jaasOptions(config, listener, "OAUTHBEARER")?.keys() ?? [])];
+  const refuse = (form: RegExp, remedy: string): void => {
+    const name = names.find((one) => form.test(one));
+    if (name !== undefined)
+      report(
+        jaasSetting(listener, "OAUTHBEARER"),
+        `the login module's option ${name} would have no effect`,
+        remedy,
+      );
+  };
+  refuse(/^unsecuredValidator/, "Leave it out, and use the settings sasl.oauthbearer.*.");
+  if (usesHttps)
+    refuse(
+      /^ssl\.truststore\./,
+      "Leave it out, and name the authority of the identity provider in NODE_EXTRA_CA_CERTS.",
+    );
 }
 
 /** Checks the URL of keys or tokens: only those that the operator allows are read. */
