@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import type { oauthBearerOidc } from "../../client/oauth-bearer-oidc.ts";
 import type { TlsOptions } from "../../platform/network.ts";
 import { messageOf } from "../../core/errors.ts";
@@ -184,7 +185,7 @@ function tokenSourceOf(properties: Properties, jaas: ReadonlyMap<string, string>
       "set its source: -X sasl.oauthbearer.token.endpoint.url=https://…, or -X sasl.oauthbearer.token=…",
     );
   }
-  if (url.startsWith("file:")) return { kind: "file", path: new URL(url).pathname };
+  if (url.startsWith("file:")) return { kind: "file", path: fileURLToPath(url) };
   const of = (name: string, old: string): string => {
     const value = properties.get(name) ?? jaas.get(old) ?? "";
     if (value !== "") return value;

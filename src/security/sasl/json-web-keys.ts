@@ -1,4 +1,4 @@
-import type { JWTVerifyGetKey } from "jose";
+import type { JSONWebKeySet, JWTVerifyGetKey } from "jose";
 import { messageOf } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { SaslRefusal } from "./sasl-refusal.ts";
@@ -7,6 +7,8 @@ import { SaslRefusal } from "./sasl-refusal.ts";
 export const JWKS_BYTES_MAX = 512 * 1024;
 /** An unknown key makes the set be read again, but no more often than this. */
 const RELOAD_MS_MIN = 10_000;
+/** Logins wait so long for a refresh, so that a withdrawn key does not work once more after a quiet night. */
+const REFRESH_WAIT_MS_MAX = 1000;
 
 export interface JsonWebKeysOptions {
   /** Reads the set, as JSON of at most {@link JWKS_BYTES_MAX}. */
@@ -19,12 +21,25 @@ export interface JsonWebKeysOptions {
   readonly retryMsMax: number;
 }
 
+/** WebCrypto refuses a key that lists other operations beside `verify`. Kafka takes it. */
+function forVerifying(set: JSONWebKeySet): JSONWebKeySet {
+  if (!Array.isArray(set.keys)) return set;
+  return {
+    keys: set.keys.map((key) =>
+      Array.isArray(key.key_ops) && key.key_ops.includes("verify")
+        ? { ...key, key_ops: ["verify"] }
+        : key,
+    ),
+  };
+}
+
 /** The public keys of an identity provider (RFC 7517), read again from time to time. */
 export class JsonWebKeys {
   readonly #options: JsonWebKeysOptions;
   #keys: JWTVerifyGetKey | undefined;
   #loadedMs = Number.NEGATIVE_INFINITY;
   #loading: Promise<JWTVerifyGetKey> | undefined;
+  #refreshWait: Promise<void> | undefined;
   #failure: SaslRefusal | undefined;
   #retryAtMs = 0;
   #retryMs: number;
@@ -36,15 +51,20 @@ export class JsonWebKeys {
 
   /** @throws SaslRefusal if there are no keys yet and they can't be read */
   async get(): Promise<JWTVerifyGetKey> {
-    const isFresh = this.#ageMs < this.#options.refreshMs;
-    if (this.#keys !== undefined && isFresh) return this.#keys;
-    try {
-      return await this.#load();
-    } catch (error) {
-      // Older keys are better than none while the provider does not answer.
-      if (this.#keys !== undefined) return this.#keys;
-      throw error;
-    }
+    if (this.#keys === undefined) return this.#load();
+    if (this.#ageMs < this.#options.refreshMs) return this.#keys;
+    // Older keys are better than none while the provider does not answer.
+    const refreshed = this.#load().catch(() => undefined);
+    // All logins share one wait until a refresh has succeeded. After it, refreshes go on in the background.
+    this.#refreshWait ??= new Promise((resolve) => {
+      const timer = this.#options.clock.setTimer(REFRESH_WAIT_MS_MAX, resolve);
+      void refreshed.finally(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+    await this.#refreshWait;
+    return this.#keys;
   }
 
   /** The keys after a token named an unknown one; `undefined` if they were read only just now. */
@@ -71,10 +91,11 @@ export class JsonWebKeys {
     const { clock, load, retryMs, retryMsMax } = this.#options;
     try {
       const { createLocalJWKSet } = await import("jose");
-      const keys = createLocalJWKSet(JSON.parse(await load()));
+      const keys = createLocalJWKSet(forVerifying(JSON.parse(await load())));
       this.#keys = keys;
       this.#loadedMs = clock.monotonicMs();
       this.#failure = undefined;
+      this.#refreshWait = undefined;
       this.#retryMs = retryMs;
       return keys;
     } catch (thrown) {

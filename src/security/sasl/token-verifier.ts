@@ -39,11 +39,14 @@ export class TokenVerifier {
     const { scopeClaim, subjectClaim } = this.#rules;
     const claims = await this.#claimsOf(token);
     if (!isScope(claims[scopeClaim])) throw new SaslRefusal(`the token has a wrong ${scopeClaim}`);
+    const { exp = 0, iat = 0, nbf = 0 } = claims;
+    if (iat < 0) throw new SaslRefusal("the token has a negative iat");
+    if (exp < Math.max(iat, nbf)) throw new SaslRefusal("the token expires before it begins");
     const user = claims[subjectClaim];
     if (typeof user !== "string" || user.trim() === "") {
       throw new SaslRefusal(`the token has no ${subjectClaim}`);
     }
-    return { user: user.trim(), expiresMs: (claims.exp ?? 0) * 1000 };
+    return { user: user.trim(), expiresMs: exp * 1000 };
   }
 
   async #claimsOf(token: string): Promise<JWTPayload> {
@@ -63,7 +66,7 @@ export class TokenVerifier {
   }
 
   async #check(token: string, keys: JWTVerifyGetKey): Promise<JWTPayload> {
-    const { jwtVerify } = await import("jose");
+    const { errors, jwtVerify } = await import("jose");
     const { audiences, issuer, clockSkewSeconds } = this.#rules;
     const options: JWTVerifyOptions = {
       algorithms: ALGORITHMS,
@@ -73,7 +76,14 @@ export class TokenVerifier {
       ...(audiences.length === 0 ? {} : { audience: [...audiences] }),
       ...(issuer === undefined ? {} : { issuer }),
     };
-    return (await jwtVerify(token, keys, options)).payload;
+    try {
+      return (await jwtVerify(token, keys, options)).payload;
+    } catch (thrown) {
+      if (!(thrown instanceof errors.JWKSMultipleMatchingKeys)) throw thrown;
+      // The token does not say which key has signed it. Kafka tries only the first one.
+      for await (const key of thrown) return (await jwtVerify(token, key, options)).payload;
+      throw thrown;
+    }
   }
 }
 
@@ -83,9 +93,9 @@ function refusalOf(thrown: unknown): SaslRefusal {
     : new SaslRefusal(`the token is not valid: ${messageOf(thrown)}`);
 }
 
-/** A text, or different texts that are not empty. */
+/** A text, or different texts that are not empty. For Kafka a claim of another type means no scope. */
 function isScope(claim: unknown): boolean {
-  if (claim === undefined) return true;
+  if (typeof claim !== "string" && !Array.isArray(claim)) return true;
   const scopes: readonly unknown[] = Array.isArray(claim) ? claim : [claim];
   const texts = scopes.filter((scope) => typeof scope === "string").map((scope) => scope.trim());
   return (

@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { BrokerSettingName, BrokerValues } from "../../config/settings/broker-settings.ts";
 import { assert } from "../../core/assert.ts";
@@ -37,7 +38,7 @@ export function tokenVerifierOf(
 }
 
 async function readKeys({ disk, http }: Platform, url: URL): Promise<string> {
-  if (url.protocol === "file:") return readSmallFile(disk, decodeURIComponent(url.pathname));
+  if (url.protocol === "file:") return readSmallFile(disk, fileURLToPath(url));
   if (http === undefined) throw new MoldauError("there is no HTTP here", { code: "NO_HTTP" });
   const headers = { accept: "application/json" };
   const request = { url, headers, timeoutMs: TIMEOUT_MS, answerBytesMax: JWKS_BYTES_MAX };

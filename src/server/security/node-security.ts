@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { BrokerSettingName, BrokerValues } from "../../config/settings/broker-settings.ts";
 import {
@@ -112,7 +113,7 @@ function tokenSourceOf(
   assert(url !== null, "a URL that was checked is missing", { listener });
   const { disk, http } = platform;
   if (url.startsWith("file:")) {
-    const path = decodeURIComponent(new URL(url).pathname);
+    const path = fileURLToPath(url);
     return () => Promise.resolve({ value: readSmallFile(disk, path).trim() });
   }
   assert(http !== undefined, "a node with an identity provider has no HTTP");
