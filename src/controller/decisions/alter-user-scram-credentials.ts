@@ -24,6 +24,7 @@ import {
   type Decision,
 } from "../rules/decision.ts";
 import { remoteCall } from "../rules/remote-call.ts";
+import { tokenRemoval } from "./delegation-tokens.ts";
 
 type Upsertion = AlterUserScramCredentialsRequest["upsertions"][number];
 type Deletion = AlterUserScramCredentialsRequest["deletions"][number];
@@ -34,7 +35,10 @@ export const alterUserScramCredentials: ControllerApi<
 > = {
   call: remoteCall(alterUserScramCredentialsRequest, alterUserScramCredentialsResponse),
   answer: (controller, request) =>
-    controller.submit((state) => decideAlterUserScramCredentials(state, request)),
+    // In parts, so that no number of tokens can prevent the deletion of their owner.
+    controller.submit((state) => decideAlterUserScramCredentials(state, request), {
+      inParts: true,
+    }),
   refuse: (request, error) =>
     response(new Map(usersOf(request).map((user) => [user, error] as const))),
 };
@@ -63,7 +67,34 @@ export function decideAlterUserScramCredentials(
   }
   for (const upsertion of request.upsertions) change(upsertion, () => upsertionOf(upsertion));
   const accepted = [...records].filter(([user]) => results.get(user) === undefined);
-  return { records: accepted.flatMap(([, ofUser]) => ofUser), reply: response(results) };
+  const deleted = new Set(
+    accepted
+      .filter(([user, ofUser]) => isDeleted(state, user, ofUser))
+      .map(([user]) => `User:${user}`),
+  );
+  // Kafka keeps these tokens, with which a deleted user can go on logging in for days.
+  const tokens = [...state.image.delegationTokens.values()].filter(({ owner }) =>
+    deleted.has(owner),
+  );
+  return {
+    records: [...tokens.map(tokenRemoval), ...accepted.flatMap(([, ofUser]) => ofUser)],
+    reply: response(results),
+  };
+}
+
+/** Whether these records of a user remove all of the user's credentials. */
+function isDeleted(
+  { image }: ControllerState,
+  user: string,
+  records: readonly ClusterRecord[],
+): boolean {
+  const stored = Object.values(scramMechanisms).filter(({ type }) =>
+    image.scram.has(scramKey(type, user)),
+  );
+  return (
+    records.length === stored.length &&
+    records.every(({ kind }) => kind === "RemoveUserScramCredentialRecord")
+  );
 }
 
 function twice(user: string): ApiError {

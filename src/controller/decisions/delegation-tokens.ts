@@ -154,7 +154,7 @@ export function* decideExpireDelegationToken(
   if (typeof found === "number") return refusal(found);
   if (!mayRenew(found, requester)) return refusal(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
   if (expiryTimePeriodMs < 0) {
-    return { records: [removalOf(found)], reply: changed(ErrorCode.NONE, nowMs) };
+    return { records: [tokenRemoval(found)], reply: changed(ErrorCode.NONE, nowMs) };
   }
   if (hasExpired(found, nowMs)) return refusal(ErrorCode.DELEGATION_TOKEN_EXPIRED);
   return expireAt(found, sum(nowMs, expiryTimePeriodMs));
@@ -164,7 +164,7 @@ export function* decideExpireDelegationToken(
 export function decideRemoveExpiredTokens({ image, nowMs }: ControllerState): Decision<boolean> {
   const records: ClusterRecord[] = [];
   for (const token of image.delegationTokens.values()) {
-    if (hasExpired(token, nowMs)) records.push(removalOf(token));
+    if (hasExpired(token, nowMs)) records.push(tokenRemoval(token));
     if (records.length === RECORDS_PER_REQUEST_MAX) return { records, reply: true };
   }
   return { records, reply: false };
@@ -252,7 +252,7 @@ function recordOf(token: DelegationTokenImage): ClusterRecord {
   return { kind: "DelegationTokenRecord", version: 0, value };
 }
 
-function removalOf({ tokenId }: DelegationTokenImage): ClusterRecord {
+export function tokenRemoval({ tokenId }: DelegationTokenImage): ClusterRecord {
   return { kind: "RemoveDelegationTokenRecord", version: 0, value: { tokenId } };
 }
 

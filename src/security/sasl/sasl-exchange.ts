@@ -37,6 +37,6 @@ export interface SaslChallenge {
   readonly user?: string;
   /** When the credentials expire, by the wall clock. */
   readonly expiresMs?: number;
-  /** The credentials are a delegation token. */
-  readonly isByToken?: boolean;
+  /** The id of the delegation token, if the credentials are one. */
+  readonly tokenId?: string;
 }

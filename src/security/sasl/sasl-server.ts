@@ -3,7 +3,7 @@ import type { Random } from "../../platform/random.ts";
 import type { SaslServer } from "./sasl-exchange.ts";
 import { OAuthBearerServer } from "./oauth-bearer-server.ts";
 import { PlainServer } from "./plain-server.ts";
-import { isScramMechanism, type ScramMechanism } from "./scram-mechanisms.ts";
+import { isScramMechanism, scramMechanisms, type ScramMechanism } from "./scram-mechanisms.ts";
 import {
   ScramServer,
   type CredentialSource,
@@ -21,6 +21,13 @@ export interface SaslUsers {
   /** The credential of a delegation token that has not expired. */
   tokenCredential(mechanism: ScramMechanism, tokenId: string): TokenCredential | undefined;
   scramCredential(mechanism: ScramMechanism, user: string): StoredScramCredential | undefined;
+}
+
+/** Whether a user has a password for any SCRAM mechanism, so that a change of password or mechanism is no deletion. */
+export function hasScramUser(users: SaslUsers, user: string): boolean {
+  return Object.keys(scramMechanisms)
+    .filter(isScramMechanism)
+    .some((one) => users.scramCredential(one, user) !== undefined);
 }
 
 export function saslServer(

@@ -97,7 +97,7 @@ export class ScramServer implements SaslServer {
     const verifier = createHmac(this.#hash, credential.serverKey).update(message).digest("base64");
     const challenge = Buffer.from(`v=${verifier}`);
     if (token === undefined) return { challenge, user };
-    return { challenge, user: token.owner, expiresMs: token.expiresMs, isByToken: true };
+    return { challenge, user: token.owner, expiresMs: token.expiresMs, tokenId: user };
   }
 }
 

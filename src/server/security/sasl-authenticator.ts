@@ -25,9 +25,11 @@ import { ProtocolError } from "../../protocol/protocol-error.ts";
 import { Reader } from "../../protocol/reader.ts";
 import { SaslRefusal } from "../../security/sasl/sasl-refusal.ts";
 import type { SaslChallenge, SaslServer } from "../../security/sasl/sasl-exchange.ts";
-import { saslServer, type SaslUsers } from "../../security/sasl/sasl-server.ts";
+import { hasScramUser, saslServer, type SaslUsers } from "../../security/sasl/sasl-server.ts";
+import { isScramMechanism } from "../../security/sasl/scram-mechanisms.ts";
 import type { ClientConnection, Exchange, FrameHandler } from "../connections/connection.ts";
 import type { RepeatedLines } from "../repeated-lines.ts";
+import { DeletedUsers } from "./deleted-users.ts";
 
 export interface SaslAuthenticatorOptions {
   /** `sasl.enabled.mechanisms`. */
@@ -79,9 +81,11 @@ type Encode = (answer: Answer) => readonly Uint8Array[];
 export class SaslAuthenticator {
   readonly #options: SaslAuthenticatorOptions;
   readonly #logins = new WeakMap<ClientConnection, Login>();
+  readonly #deletedUsers: DeletedUsers;
 
   constructor(options: SaslAuthenticatorOptions) {
     this.#options = options;
+    this.#deletedUsers = new DeletedUsers(options.clock, options.lines);
   }
 
   readonly onFrame: FrameHandler = (frame, exchange) => {
@@ -98,13 +102,18 @@ export class SaslAuthenticator {
 
   /** Passes the request of a client that is logged in on, unless it logs in again. */
   #isRenewal(login: Login, frame: Buffer, exchange: Exchange): boolean {
+    const apiKey = frame.length >= 2 ? frame.readInt16BE(0) : undefined;
+    // A token from the last seconds of such a connection would outlive it.
+    if (apiKey === ApiKey.CREATE_DELEGATION_TOKEN && this.#deletedUsers.has(exchange.connection)) {
+      this.#close(exchange, "a deleted user asks for a delegation token");
+      return false;
+    }
     if (login.expiresMs === Infinity) {
       this.#options.onFrame(frame, exchange);
       return false;
     }
     const nowMs = this.#options.clock.monotonicMs();
-    const isHandshake = frame.length >= 2 && frame.readInt16BE(0) === ApiKey.SASL_HANDSHAKE;
-    if (isHandshake && nowMs - login.beganMs >= RENEWAL_MS_MIN) {
+    if (apiKey === ApiKey.SASL_HANDSHAKE && nowMs - login.beganMs >= RENEWAL_MS_MIN) {
       this.#logins.set(exchange.connection, newLogin("handshake", login, nowMs));
       return true;
     }
@@ -214,8 +223,9 @@ export class SaslAuthenticator {
       login.expiresMs = this.#options.clock.monotonicMs() + lifetimeMs;
       const principal = { type: "User", name: user };
       exchange.connection.loggedInAs(
-        step.isByToken === true ? { ...principal, tokenAuthenticated: true } : principal,
+        step.tokenId === undefined ? principal : { ...principal, tokenAuthenticated: true },
       );
+      this.#watch(exchange, login, step);
     }
     const answer = {
       errorCode: ErrorCode.NONE,
@@ -224,6 +234,17 @@ export class SaslAuthenticator {
       sessionLifetimeMs,
     };
     exchange.respond({ chunks: encode(answer), onSent: undefined });
+  }
+
+  /** The users of PLAIN change with a restart, and only an identity provider knows those of OAUTHBEARER. */
+  #watch({ connection }: Exchange, { mechanism }: Login, { tokenId }: SaslChallenge): void {
+    if (mechanism === undefined || !isScramMechanism(mechanism)) return;
+    const { users } = this.#options;
+    this.#deletedUsers.watch(connection, () =>
+      tokenId === undefined
+        ? hasScramUser(users, connection.principal.name)
+        : users.tokenCredential(mechanism, tokenId) !== undefined,
+    );
   }
 
   /** Until the credentials expire, and no longer than `connections.max.reauth.ms`. */
