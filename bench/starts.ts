@@ -10,7 +10,7 @@ import { root } from "../test/interop/cache.ts";
 import { reservePort } from "../test/real-time/ports.fixture.ts";
 import { cpuSeconds, residentMegabytes } from "./processes.ts";
 import { printConditions, printTable, saveTable, summary } from "./report.ts";
-import { produceOnce, until } from "./start-figures.ts";
+import { produceOnce, until } from "./broker/start-loads.ts";
 
 const RUNS = 9;
 const bin = join(root, "dist", "cli", "bin.js");

@@ -177,9 +177,9 @@ export function javaClient(): Promise<string> {
   return compiled("java-client", "JavaClient.java");
 }
 
-/** The class path of the program that commits transactions for the benchmark, compiled. */
-export function javaTransactions(): Promise<string> {
-  return compiled("java-transactions", "TransactionLoad.java");
+/** The class path of the program that makes the loads of the benchmark, compiled. */
+export function javaLoadGenerator(): Promise<string> {
+  return compiled("java-load-generator", "LoadGenerator.java");
 }
 
 /** The class path of the program that logs in, compiled. */

@@ -38,11 +38,6 @@ export async function javaTool(
   return run("java", [...(await javaToolArgs()), mainClass, ...args], options);
 }
 
-/** The arguments of `java` up to a main class, with the compilers and the heap that loads need. */
-export async function javaLoadArgs(heapMegabytes = 512): Promise<readonly string[]> {
-  return [`-Xmx${heapMegabytes}M`, "-XX:+UseG1GC", logging, "-cp", await javaToolsClassPath()];
-}
-
 /** Kafka's own client. */
 export const javaProgram: ClientProgram = {
   name: "java",

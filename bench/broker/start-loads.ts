@@ -1,11 +1,14 @@
 import { spawn, type ChildProcess } from "node:child_process";
-import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
+import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Product } from "../test/interop/broker.ts";
-import { prepareKafka } from "../test/interop/kafka.ts";
-import { prepareMoldau } from "../test/interop/moldau.ts";
-import { reservePort } from "../test/real-time/ports.fixture.ts";
-import type { StartingFigure } from "./figures.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Product } from "../../test/interop/broker.ts";
+import { prepareKafka } from "../../test/interop/kafka.ts";
+import { prepareMoldau } from "../../test/interop/moldau.ts";
+import { reservePort } from "../../test/real-time/ports.fixture.ts";
+import type { Load } from "./load.ts";
+import type { Nodes } from "./nodes.ts";
+import { costOf, residentMegabytes } from "../processes.ts";
 import {
   createTopicError,
   createTopicRequest,
@@ -15,7 +18,7 @@ import {
   produceRequest,
   recordBatch,
   WireConnection,
-} from "./wire.ts";
+} from "../wire.ts";
 
 const startTimeoutMs = 120_000;
 
@@ -109,40 +112,57 @@ async function kill(child: ChildProcess): Promise<void> {
   await ended(child);
 }
 
-/** Process start to first acknowledged record, in an empty directory. */
-export const startFigure: StartingFigure = {
-  kind: "starting",
-  name: "start",
+/** Starts a node on an empty directory, and gives `use` the time until it acknowledged its first record. */
+async function withNewNode(
+  { product, folder }: Nodes,
+  use: (startMs: number, pid: number) => Promise<number[]>,
+): Promise<number[]> {
+  const own = mkdtempSync(join(folder, "start-"));
+  const command = await prepare(product, own, [await reservePort(), await reservePort()]);
+  const before = performance.now();
+  const child = launch(command, own);
+  try {
+    await until(command.port, (connection) => produceOnce(connection, "first", 1));
+    return await use(performance.now() - before, child.pid!);
+  } finally {
+    await kill(child);
+    rmSync(own, { recursive: true, force: true });
+  }
+}
+
+export const start: Load = {
+  names: ["start"],
   metrics: [
-    { name: "start to first ack", unit: "ms", goal: { atMost: 150, ratioAtMost: 0.025 } },
-    { name: "start to first ack, with formatting", unit: "ms", goal: {} },
+    {
+      name: "start until the first record is acknowledged",
+      unit: "ms",
+      goal: { atMost: 150, ratioAtMost: 0.025 },
+    },
+    { name: "memory after the start", unit: "MB" },
   ],
-  async measure(product, folder, scale) {
-    const values: number[] = [];
-    const withFormatting: number[] = [];
-    const times = product === "kafka" || scale.quick ? 2 : 5;
-    for (let run = 0; run < times; run += 1) {
-      const own = join(folder, `start-${run}`);
-      mkdirSync(own, { recursive: true });
-      const ports = [await reservePort(), await reservePort()] as const;
-      const empty = performance.now();
-      const command = await prepare(product, own, ports);
-      const before = performance.now();
-      const child = launch(command, own);
-      try {
-        await until(command.port, (connection) => produceOnce(connection, "first", 1));
-        values.push(performance.now() - before);
-        withFormatting.push(performance.now() - empty);
-      } finally {
-        await kill(child);
-        rmSync(own, { recursive: true, force: true });
-      }
-    }
-    return {
-      "start to first ack": values,
-      "start to first ack, with formatting": withFormatting,
-    };
-  },
+  warmUpRounds: 0,
+  prepare: (nodes) => ({
+    round: () =>
+      withNewNode(nodes, (startMs, pid) => Promise.resolve([startMs, residentMegabytes(pid)])),
+  }),
+};
+
+export const idle: Load = {
+  names: ["idle"],
+  metrics: [
+    { name: "idle: memory", unit: "MB", goal: { atMost: 80 } },
+    { name: "idle: CPU", unit: "% of a core", goal: { ratioAtMost: 0.1 } },
+  ],
+  warmUpRounds: 0,
+  isOptional: true,
+  prepare: (nodes, { factor }) => ({
+    round: () =>
+      withNewNode(nodes, async (_startMs, pid) => {
+        await sleep(15_000 * factor);
+        const { cpu, seconds } = await costOf(pid, () => sleep(30_000 * factor));
+        return [residentMegabytes(pid), (cpu / seconds) * 100];
+      }),
+  }),
 };
 
 const restartPartitions = 50;
@@ -171,32 +191,37 @@ async function fill(port: number, topic: string, bytes: number): Promise<void> {
 }
 
 /** Start after `kill -9` with 2 GB in 50 partitions, until every partition takes a record again. */
-export const restartFigure: StartingFigure = {
-  kind: "starting",
-  name: "restart",
+export const restart: Load = {
+  names: ["restart"],
   metrics: [
     { name: "restart after kill -9, 2 GB", unit: "ms", goal: { ratioAtMost: 0.33 } },
-    { name: "restart after kill -9: first ack", unit: "ms", goal: {} },
+    { name: "restart after kill -9: first ack", unit: "ms" },
   ],
-  async measure(product, folder, scale) {
-    const own = join(folder, "restart");
-    mkdirSync(own, { recursive: true });
-    const command = await prepare(product, own, [await reservePort(), await reservePort()]);
-    let child = launch(command, own);
-    try {
-      await until(command.port, (connection) => produceOnce(connection, "first", 1));
-      await fill(command.port, "full", restartBytes * scale.factor);
-      await kill(child);
-      const before = performance.now();
-      child = launch(command, own);
-      await until(command.port, (connection) => produceOnce(connection, "first", 1));
-      const first = performance.now() - before;
-      await until(command.port, (connection) => produceOnce(connection, "full", restartPartitions));
-      const all = performance.now() - before;
-      return { "restart after kill -9, 2 GB": [all], "restart after kill -9: first ack": [first] };
-    } finally {
-      await kill(child);
-      rmSync(join(own, "data"), { recursive: true, force: true });
-    }
-  },
+  warmUpRounds: 0,
+  isOptional: true,
+  prepare: ({ product, folder }, { factor }) => ({
+    async round() {
+      const own = join(folder, "restart");
+      mkdirSync(own, { recursive: true });
+      const command = await prepare(product, own, [await reservePort(), await reservePort()]);
+      let child = launch(command, own);
+      try {
+        await until(command.port, (connection) => produceOnce(connection, "first", 1));
+        await fill(command.port, "full", restartBytes * factor);
+        await kill(child);
+        const before = performance.now();
+        child = launch(command, own);
+        await until(command.port, (connection) => produceOnce(connection, "first", 1));
+        const first = performance.now() - before;
+        await until(command.port, (connection) =>
+          produceOnce(connection, "full", restartPartitions),
+        );
+        const all = performance.now() - before;
+        return [all, first];
+      } finally {
+        await kill(child);
+        rmSync(join(own, "data"), { recursive: true, force: true });
+      }
+    },
+  }),
 };

@@ -1,4 +1,5 @@
-import type { Broker, Product } from "../test/interop/broker.ts";
+import type { LoadGenerator } from "./load-generator.ts";
+import type { Nodes } from "./nodes.ts";
 
 /** The goal of a figure: a ratio of Moldau to Apache Kafka, or a value of Moldau. */
 export interface Goal {
@@ -7,39 +8,42 @@ export interface Goal {
   readonly atMost?: number;
 }
 
-/** One row of the table. */
+/** One row of a table. */
 export interface Metric {
   readonly name: string;
   readonly unit: string;
-  readonly goal: Goal;
+  readonly goal?: Goal;
+  /** The row is printed, but left out of `docs/performance.md`. */
+  readonly isDetail?: boolean;
 }
 
-/** Sizes of a run. */
-export interface Scale {
-  readonly quick: boolean;
+export interface LoadContext {
+  readonly generator: LoadGenerator;
   /** Scales counts of records and seconds: 1, or less for a quick look. */
   readonly factor: number;
+  /** The median of an earlier load: that of Apache Kafka, unless Moldau runs alone. */
+  readonly referenceOf: (metric: Metric) => number;
 }
 
-export type Measured = Readonly<Record<string, readonly number[]>>;
+/** A load that is ready to run on one product. */
+export interface PreparedLoad {
+  /** Resolves with a value for each metric. The first one tells whether the product is warm. */
+  round(): Promise<readonly number[]>;
+  finish?(): Promise<void>;
+}
 
-/** Measured on a running broker, one figure after the other. */
-export interface RunningFigure {
-  readonly kind: "running";
-  readonly name: string;
+export interface Load {
+  /** The arguments of the command that choose this load. */
+  readonly names: readonly string[];
   readonly metrics: readonly Metric[];
-  measure(broker: Broker, scale: Scale): Promise<Measured>;
+  /** The number of rounds before those that count. Default: as many as it takes until the product is warm. */
+  readonly warmUpRounds?: number;
+  /** The load runs only if the command names it. */
+  readonly isOptional?: boolean;
+  /** The load leaves the nodes busy, so it is the last one, and each product is stopped before the other takes it. */
+  readonly isLast?: boolean;
+  prepare(nodes: Nodes, context: LoadContext): PreparedLoad | Promise<PreparedLoad>;
 }
-
-/** Starts the broker itself. */
-export interface StartingFigure {
-  readonly kind: "starting";
-  readonly name: string;
-  readonly metrics: readonly Metric[];
-  measure(product: Product, folder: string, scale: Scale): Promise<Measured>;
-}
-
-export type Figure = RunningFigure | StartingFigure;
 
 /** Whether the goal is reached; `undefined` without a goal or a value. */
 export function reached(goal: Goal, kafka: number, moldau: number): boolean | undefined {

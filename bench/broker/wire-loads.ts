@@ -1,0 +1,115 @@
+/** Loads over raw sockets, whose requests are built once, so that the broker is the limit and not the client. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import type { Broker } from "../../test/interop/broker.ts";
+import { run } from "../../test/interop/processes.ts";
+import { costOf } from "../processes.ts";
+import { median } from "../report.ts";
+import {
+  createTopicRequest,
+  produceErrors,
+  produceRequest,
+  recordBatch,
+  WireConnection,
+} from "../wire.ts";
+import type { Load } from "./load.ts";
+import { PARTITIONS } from "./nodes.ts";
+
+const program = fileURLToPath(new URL("../wire-load.ts", import.meta.url));
+const CREATIONS = 10;
+
+type Arguments = Readonly<Record<string, string | number>>;
+
+async function load(
+  broker: Broker,
+  mode: string,
+  args: Arguments,
+): Promise<Record<string, number>> {
+  const flags = Object.entries({ port: broker.port, ...args });
+  const all = [program, mode, ...flags.map(([name, value]) => `--${name}=${value}`)];
+  const outcome = await run(process.execPath, all, { timeoutMs: 600_000 });
+  if (outcome.code !== 0) throw new Error(`${mode}: ${outcome.stderr}`);
+  const parsed: unknown = JSON.parse(outcome.stdout);
+  if (typeof parsed !== "object" || parsed === null) throw new Error(outcome.stdout);
+  return Object.fromEntries(Object.entries(parsed).map(([name, value]) => [name, Number(value)]));
+}
+
+export const wire: Load = {
+  names: ["wire"],
+  metrics: [
+    { name: "wire produce, 64 KB batches", unit: "MB/s", goal: { ratioAtLeast: 1 } },
+    { name: "wire produce, 64 KB: CPU", unit: "CPU-s/GB", goal: { ratioAtMost: 0.5 } },
+    { name: "wire produce, 200 B requests", unit: "requests/s", goal: { ratioAtLeast: 1.2 } },
+    { name: "wire produce, 200 B: CPU", unit: "µs", goal: { ratioAtMost: 0.5 } },
+    { name: "wire consume", unit: "MB/s", goal: { ratioAtLeast: 1 } },
+    { name: "wire consume: CPU", unit: "CPU-s/GB", goal: { ratioAtMost: 0.6 } },
+  ],
+  isOptional: true,
+  prepare: (nodes, { factor }) => ({
+    round: () =>
+      nodes.withTopic(async (topic) => {
+        const broker = nodes.brokers[0]!;
+        const cost = (mode: string, count: number, args: Arguments = {}) =>
+          costOf(broker.process.pid, () =>
+            load(broker, mode, { topic, partitions: PARTITIONS, count, ...args }),
+          );
+        const large = await cost("produce", 30_000 * factor, { records: 64, "record-bytes": 1000 });
+        const read = await cost("consume", 1.8e9 * factor);
+        const requests = 100_000 * factor;
+        const small = await cost("produce", requests, {
+          records: 1,
+          "record-bytes": 200,
+          "in-flight": 2,
+        });
+        return [
+          large.result.megabytesPerSecond!,
+          large.cpu / (large.result.bytes! / 1e9),
+          small.result.requestsPerSecond!,
+          (small.cpu / requests) * 1e6,
+          read.result.megabytesPerSecond!,
+          read.cpu / (read.result.bytes! / 1e9),
+        ];
+      }),
+  }),
+};
+
+export const wireLatency: Load = {
+  names: ["wire-latency"],
+  metrics: [
+    { name: "wire latency at 1,000 records/s: p50", unit: "ms", goal: { ratioAtMost: 0.6 } },
+    { name: "wire latency at 1,000 records/s: p99", unit: "ms", goal: { ratioAtMost: 0.6 } },
+  ],
+  isOptional: true,
+  prepare: (nodes, { factor }) => ({
+    round: () =>
+      nodes.withTopic(async (topic) => {
+        const args = { topic, count: 12_000 * factor, "record-bytes": 200 };
+        const { p50, p99 } = await load(nodes.brokers[0]!, "latency", args);
+        return [p50!, p99!];
+      }),
+  }),
+};
+
+export const create: Load = {
+  names: ["create"],
+  metrics: [
+    { name: "create a topic and write its first record", unit: "ms", goal: { ratioAtMost: 0.3 } },
+  ],
+  prepare: (nodes) => ({
+    async round() {
+      const timesMs: number[] = [];
+      const connection = await WireConnection.open(nodes.brokers[0]!.port);
+      const batch = recordBatch([Buffer.alloc(200, "x")]);
+      while (timesMs.length < CREATIONS) {
+        const topic = nodes.newTopicName();
+        const frame = produceRequest(topic, 1, [[0, batch]]);
+        const before = performance.now();
+        await connection.send(createTopicRequest(topic, 1));
+        while (produceErrors(await connection.send(frame)).errors[0] !== 0) await sleep(0);
+        timesMs.push(performance.now() - before);
+      }
+      connection.close();
+      return [median(timesMs)];
+    },
+  }),
+};
