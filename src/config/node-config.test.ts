@@ -289,3 +289,15 @@ test("an internal topic's default replication factor is lowered to the number of
   const asked = load({ KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "3" }).config;
   assert.deepEqual(effectiveReplicationFactor(asked, setting, 1), enough);
 });
+
+test("the controller takes any port beside the listeners of moldau secure --port", () => {
+  const controllerPort = (port: number): number | undefined => {
+    const set = [
+      `listeners=A://:${port},B://:0`,
+      "listener.security.protocol.map=A:PLAINTEXT,B:PLAINTEXT",
+    ];
+    const { config } = loadNodeConfig({ dataDirectory: "/data", flags: { set } });
+    return nodeListeners(config).controllers[0]?.port;
+  };
+  assert.deepEqual([9092, 19_092].map(controllerPort), [9093, 0]);
+});

@@ -213,9 +213,13 @@ function firstOf(list: string): string {
   return (list.split(",")[0] ?? "").trim();
 }
 
-/** Kafka's usual port for controllers, or the next one that is not in `listeners`. */
+/**
+ * Kafka's usual port for controllers, or the next one that is not in `listeners`. A node that avoids the usual port for
+ * clients and lets the system choose another, as after `moldau secure --port`, may share its machine: it gets any port.
+ */
 function freeControllerPort(listeners: string): number {
   const taken = new Set([...listeners.matchAll(/:(\d+)\s*(?:,|$)/g)].map((match) => match[1]));
+  if (taken.has("0") && !taken.has(String(DEFAULT_PORT))) return 0;
   let port = DEFAULT_CONTROLLER_PORT;
   while (taken.has(String(port))) port++;
   return port;
