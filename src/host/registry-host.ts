@@ -4,6 +4,7 @@ import type { Disk } from "../platform/disk.ts";
 import { registryServer } from "../registry/registry-server.ts";
 import { SchemaThreads } from "../registry/work/schema-threads.ts";
 import type { Logger } from "../logging/logger.ts";
+import { handshakeLog, renewRegularly } from "./certificate-renewal.ts";
 import type { ConsoleAccess } from "./console/console-access.ts";
 import { addressText } from "./console/node-addresses.ts";
 import type { OwnRegistry } from "./console/own-registry.ts";
@@ -32,7 +33,7 @@ export async function hostRegistry(options: RegistryHostOptions): Promise<Regist
   const { platform, host, port, logger, connect, logIn, tls, data } = options;
   const { threads, clock } = platform;
   const needsLogin = logIn !== undefined;
-  const certificate = await tls?.();
+  let certificate = await tls?.();
   const registry = registryServer(
     logger,
     {
@@ -54,12 +55,16 @@ export async function hostRegistry(options: RegistryHostOptions): Promise<Regist
     port,
     open: () => Promise.resolve({ handle: registry.fetch, certificate }),
     onFailed: (error) => logger.error("the schema registry cannot be opened", { error }),
+    onHandshakeFailed: handshakeLog("the schema registry", logger, clock),
   });
+  // The variable is renewed too, because the first connection may come after a renewal.
+  const renewal = tls && renewRegularly(clock, listener, async () => (certificate = await tls()));
   return {
     url: `${certificate === undefined ? "http" : "https"}://${addressText(host, listener.port)}`,
     needsLogin,
     servedWith: registry.servedWith,
     async close() {
+      renewal?.cancel();
       await listener.close();
       await registry.close();
     },

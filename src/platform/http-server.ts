@@ -37,6 +37,8 @@ export interface HttpListenOptions {
   readonly open: () => Promise<HttpService>;
   /** `open` has failed, so a connection was closed. The next connection calls `open` again. */
   readonly onFailed: (error: unknown) => void;
+  /** A client of HTTPS has not completed the handshake. `client` is `address:port`. */
+  readonly onHandshakeFailed?: (error: Error, client: string) => void;
 }
 
 /** A port that serves HTTP. */

@@ -69,13 +69,15 @@ export interface TlsServerOptions extends Omit<
 > {
   /** Whether clients have to prove who they are with a certificate that `ca` has signed. */
   readonly clientAuth: "none" | "requested" | "required";
+  /** Keys of other types than `key`, for clients that cannot use that one. */
+  readonly otherKeys?: readonly { readonly cert: string; readonly key: string }[];
 }
 
 /** How a listener uses TLS. */
 export interface TlsListening {
   readonly options: TlsServerOptions;
-  /** A client has not completed the handshake. */
-  readonly onFailed: (error: Error, remoteAddress: string) => void;
+  /** A client has not completed the handshake. `client` is `address:port`. */
+  readonly onFailed: (error: Error, client: string) => void;
 }
 
 /** Receives the bytes of a connection in its own buffers, which saves a copy. */

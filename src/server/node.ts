@@ -561,7 +561,7 @@ class Node implements RunningNode {
       listeners: {
         servedApis: (listenerName) => this.#routesFor(this.#kindOf(listenerName)),
         kindOf: (listenerName) => this.#kindOf(listenerName),
-        refusedCertificates: (proposed) => refusedCertificates(platform.disk, proposed),
+        refusedCertificates: (proposed) => refusedCertificates(platform, proposed),
       },
       makeGroupCoordinator: (broker) =>
         new GroupCoordinator({

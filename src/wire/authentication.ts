@@ -57,6 +57,8 @@ type AuthenticationPlatform = Pick<Platform, "clock" | "random">;
 export class ConnectionSecurity {
   /** A node replaces it when its certificates are renewed. */
   tls: TlsOptions | undefined;
+  /** Set by a node, which logs failed handshakes. `peer` is `host:port`. */
+  onTlsFailed: ((error: Error, peer: string) => void) | undefined;
   readonly #login: SaslLogin | undefined;
   readonly #platform: AuthenticationPlatform;
 

@@ -1,7 +1,7 @@
 import { MoldauError } from "../core/errors.ts";
 import { moldauVersion } from "../core/version.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
-import type { Connection, Network } from "../platform/network.ts";
+import { TlsError, type Connection, type Network } from "../platform/network.ts";
 import { ApiKey, requestHeaderVersion, responseHeaderVersion, type Api } from "../protocol/apis.ts";
 import { codecOf } from "../protocol/codec.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
@@ -666,6 +666,7 @@ async function connect(address: BrokerAddress, options: ConnectOptions): Promise
   try {
     return await network.connect(target);
   } catch (thrown) {
+    if (thrown instanceof TlsError) security?.onTlsFailed?.(thrown, broker);
     const explained = await explainNoConnection(broker, target, options, thrown);
     if (explained instanceof WireError || !(explained instanceof MoldauError)) throw explained;
     const { message, retriable, remedy } = explained;

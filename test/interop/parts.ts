@@ -22,6 +22,7 @@ import { controllerToolsPart } from "./parts/controller-tools.ts";
 import { flinkPart } from "./parts/flink.ts";
 import { javaToolsPart } from "./parts/java-tools.ts";
 import { kcatPart } from "./parts/kcat.ts";
+import { keyStoresPart } from "./parts/key-stores.ts";
 import { mixedClusterPart } from "./parts/mixed-cluster.ts";
 import { mixedCrashPart } from "./parts/mixed-crash.ts";
 import { mixedVotersPart } from "./parts/mixed-voters.ts";
@@ -107,6 +108,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   ownClientPart,
   clientSecurityPart,
   refusedLoginsPart,
+  keyStoresPart,
   authorizationPart,
   differentialPart,
   loginsPart,

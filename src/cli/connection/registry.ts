@@ -3,7 +3,8 @@ import type { ConnectionOptions } from "../specs/common.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { completeLogin } from "./secure.ts";
-import { loginOf, protocolOf, tlsOf } from "./security.ts";
+import { loginOf, protocolOf } from "./security.ts";
+import { tlsOf, type TlsPlatform } from "./tls-properties.ts";
 import { connectionSettings } from "./settings.ts";
 import { parseAddress } from "../../client/cluster/cluster.ts";
 import { LOCAL_HOSTS } from "../../config/listeners.ts";
@@ -31,9 +32,7 @@ export async function registryAccessOf(
   properties: ReadonlyMap<string, string>,
 ): Promise<Pick<ClusterAccess, "registry" | "registryAs">> {
   const { http } = terminal.platform;
-  const registry = await registryOptionsOf(properties, options.timeout, () =>
-    terminal.platform.rootCertificates(),
-  );
+  const registry = await registryOptionsOf(properties, options.timeout, terminal.platform);
   if (registry === undefined) return {};
   const login = takesClusterLogin(properties, registry) ? loginOf(properties) : undefined;
   if (login === undefined || !("username" in login))
@@ -111,7 +110,7 @@ export async function neededRegistry(
 async function registryOptionsOf(
   properties: ReadonlyMap<string, string>,
   timeoutMs: number | undefined,
-  rootCertificates: () => Promise<readonly string[]>,
+  platform: TlsPlatform,
 ): Promise<RegistryOptions | undefined> {
   const url = properties.get("schema.registry.url") ?? "";
   if (url === "") return undefined;
@@ -127,15 +126,17 @@ async function registryOptionsOf(
   // The registry of `moldau start` has the certificate of its broker.
   const isOfCluster =
     tls.size === 1 && protocolOf(properties).tls && isBesideBrokers(properties, urlsOf(url));
-  const ca = isOfCluster ? (await tlsOf(properties))?.ca : undefined;
+  const ca = isOfCluster ? (await tlsOf(properties, platform))?.ca : undefined;
   return {
     url,
     timeoutMs,
-    ...(ca === undefined ? {} : { tls: { ca: [...(await rootCertificates()), ...[ca].flat()] } }),
+    ...(ca === undefined
+      ? {}
+      : { tls: { ca: [...(await platform.rootCertificates()), ...[ca].flat()] } }),
     token: properties.get("schema.registry.bearer.auth.token"),
     ...(login === undefined
       ? {}
       : { user: login.slice(0, colon), password: login.slice(colon + 1) }),
-    ...(tls.size === 1 ? {} : { tls: await tlsOf(tls) }),
+    ...(tls.size === 1 ? {} : { tls: await tlsOf(tls, platform) }),
   };
 }

@@ -6,7 +6,8 @@ import { readInput, readText } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { mskOptionsOf } from "./msk-properties.ts";
-import { loginOf, tlsOf, type Login, type TokenSource } from "./security.ts";
+import { loginOf, type Login, type TokenSource } from "./security.ts";
+import { platformWithRenewal, tlsOf } from "./tls-properties.ts";
 
 type Sasl = NonNullable<ClusterOptions["sasl"]>;
 type OAuthTokenSource = Extract<Sasl, { readonly mechanism: "OAUTHBEARER" }>["token"];
@@ -16,10 +17,11 @@ export async function securityOptions(
   terminal: Terminal,
   options: ConnectionOptions,
   properties: ReadonlyMap<string, string>,
-): Promise<Pick<ClusterOptions, "tls" | "sasl">> {
+): Promise<Pick<ClusterOptions, "platform" | "tls" | "sasl">> {
   const login = await completeLogin(terminal, options, loginOf(properties), properties);
   return {
-    tls: await tlsOf(properties),
+    tls: await tlsOf(properties, terminal.platform),
+    platform: platformWithRenewal(properties, terminal.platform),
     sasl: login === undefined ? undefined : await saslOf(login, terminal),
   };
 }

@@ -1,18 +1,12 @@
 import { fileURLToPath } from "node:url";
 import type { oauthBearerOidc } from "../../client/oauth-bearer-oidc.ts";
-import type { TlsOptions } from "../../platform/network.ts";
-import { messageOf } from "../../core/errors.ts";
-import { openKeyStore, type KeyStoreContent } from "../../security/java-key-store.ts";
-import { readBytes, readText } from "../files/read-file.ts";
-import { Problem, usageProblem } from "../terminal/problem.ts";
+import { readText } from "../files/read-file.ts";
+import { usageProblem } from "../terminal/problem.ts";
 import { parseJaas } from "../../config/security/jaas.ts";
 import { mskIdentityOf, type MskIdentity } from "./msk-properties.ts";
 import { SECURITY_PROTOCOLS } from "./properties.ts";
 
 type Properties = ReadonlyMap<string, string>;
-
-/** The password of Java's own authorities. Java reads them without it, so files such as those in AWS's guide omit it. */
-const CACERTS_PASSWORD = "changeit";
 
 /** The login of a connection. */
 export type Login =
@@ -48,91 +42,6 @@ export function protocolOf(properties: Properties): {
     );
   }
   return { tls: protocol.endsWith("SSL"), sasl: protocol.startsWith("SASL") };
-}
-
-/** The TLS options; `undefined` without encryption. */
-export async function tlsOf(properties: Properties): Promise<TlsOptions | undefined> {
-  if (!protocolOf(properties).tls) return undefined;
-  const isInsecure = properties.get("enable.ssl.certificate.verification") === "false";
-  const algorithm = properties.get("ssl.endpoint.identification.algorithm");
-  const anyName = algorithm === "" || algorithm === "none";
-  return {
-    ca: await trustOf(properties),
-    ...(await identityOf(properties)),
-    ...(isInsecure ? { rejectUnauthorized: false } : {}),
-    ...(anyName || isInsecure ? { verifyHost: false } : {}),
-  };
-}
-
-async function trustOf(properties: Properties): Promise<string | undefined> {
-  const inPlace = properties.get("ssl.truststore.certificates");
-  if (inPlace !== undefined) return inPlace;
-  const file = properties.get("ssl.truststore.location");
-  if (file === undefined) return undefined;
-  if (storeKind(file, properties.get("ssl.truststore.type")) === "PEM") return readText(file);
-  return (await openStore(file, properties.get("ssl.truststore.password"))).certificates;
-}
-
-/** Opens a PKCS12 or JKS file. */
-async function openStore(file: string, password: string | undefined): Promise<KeyStoreContent> {
-  const bytes = readBytes(file);
-  try {
-    return await openKeyStore(Buffer.from(bytes), password ?? "").catch((thrown: unknown) => {
-      if (password !== undefined) throw thrown;
-      return openKeyStore(Buffer.from(bytes), CACERTS_PASSWORD);
-    });
-  } catch (thrown) {
-    throw new Problem("MLD3007", `${file} cannot be opened: ${messageOf(thrown)}`, {
-      remedy: "check its password: ssl.truststore.password, ssl.keystore.password",
-    });
-  }
-}
-
-async function identityOf(properties: Properties): Promise<TlsOptions> {
-  const passphrase = properties.get("ssl.key.password");
-  const protect = passphrase === undefined ? {} : { passphrase };
-  const chain = properties.get("ssl.keystore.certificate.chain");
-  const keyInPlace = properties.get("ssl.keystore.key");
-  if (chain !== undefined && keyInPlace !== undefined) {
-    return { cert: chain, key: keyInPlace, ...protect };
-  }
-  const certFile = properties.get("ssl.certificate.location");
-  if (certFile !== undefined) {
-    const cert = readText(certFile);
-    const keyFile = properties.get("ssl.key.location");
-    const key = keyFile === undefined ? cert : readText(keyFile);
-    // One file can contain both.
-    if (!key.includes("PRIVATE KEY")) {
-      throw new Problem("MLD3007", `${keyFile ?? certFile} has no private key in PEM`, {
-        remedy: "add the private key of the certificate: --cert-key me.key",
-      });
-    }
-    return { cert, key, ...protect };
-  }
-  const store = properties.get("ssl.keystore.location");
-  if (store === undefined) return {};
-  const kind = storeKind(store, properties.get("ssl.keystore.type"));
-  if (kind === "PEM") {
-    const both = readText(store);
-    return { cert: both, key: both, ...protect };
-  }
-  if (kind === "JKS") {
-    const { certificates, key } = await openStore(store, properties.get("ssl.keystore.password"));
-    return { cert: certificates, key };
-  }
-  const password = properties.get("ssl.keystore.password") ?? passphrase;
-  return {
-    pfx: readBytes(store),
-    ...(password === undefined ? {} : { passphrase: password }),
-  };
-}
-
-/** The type of a store, by default from its file name. Java's default is always JKS, which is rarely meant. */
-function storeKind(file: string, type: string | undefined): "PEM" | "PKCS12" | "JKS" {
-  const given = type?.toUpperCase();
-  if (given === "PEM" || given === "PKCS12" || given === "JKS") return given;
-  if (/\.(?:p12|pfx|pkcs12)$/i.test(file)) return "PKCS12";
-  return /\.jks$/i.test(file) ? "JKS" : "PEM";
 }
 
 /** The login of the properties, possibly without its password; `undefined` without SASL. */

@@ -7,8 +7,10 @@ import type { IdentityProviderOptions } from "../../console/sessions/identity-pr
 import type { Credentials, LoggedIn } from "../../console/sessions/sessions.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { ServerCertificate } from "../../platform/http-server.ts";
+import type { SaslOptions } from "../../security/sasl/sasl-options.ts";
 import type { TlsOptions } from "../../platform/network.ts";
-import { certificatesOf } from "../../server/security/key-stores.ts";
+import { clientTlsOf, serverTlsOf } from "../../server/security/key-stores.ts";
+import { withRenewedTls } from "../certificate-renewal.ts";
 import { isWrongLogin } from "../../console/sessions/wrong-login.ts";
 import type { ConsoleHostOptions } from "./console-options.ts";
 
@@ -93,18 +95,22 @@ function mechanismsOf(config: BrokerConfig, { name }: Listener): (typeof MECHANI
 }
 
 function openAccess(source: AccessSource, listener: Listener): ConsoleAccess {
-  return {
-    connect: async () => {
-      // Loaded with the first connection: the client would slow down the start of the broker.
-      const { connect } = await import("../../client/connect.ts");
-      const tls = await tlsTo(source, listener);
-      return connect(source.addressesOf(listener.name), {
-        platform: source.platform,
-        clientId: CLIENT_ID,
-        tls,
-      });
-    },
-  };
+  return { connect: () => connectTo(source, listener) };
+}
+
+async function connectTo(
+  source: AccessSource,
+  listener: Listener,
+  sasl?: SaslOptions,
+): Promise<Kafka> {
+  // Loaded with the first connection: the client would slow down the start of the broker.
+  const { connect } = await import("../../client/connect.ts");
+  const tls = await tlsTo(source, listener);
+  const platform =
+    tls === undefined
+      ? source.platform
+      : withRenewedTls(source.platform, () => tlsTo(source, listener));
+  return connect(source.addressesOf(listener.name), { platform, clientId: CLIENT_ID, tls, sasl });
 }
 
 function tokenAccess(
@@ -112,17 +118,13 @@ function tokenAccess(
   listener: Listener,
   options: IdentityProviderOptions,
 ): ConsoleAccess {
+  const claimSetting = "sasl.oauthbearer.sub.claim.name";
+  const subjectClaim = source.config.getForMechanism(listener.name, "OAUTHBEARER", claimSetting);
   return {
     provider: {
-      options,
+      options: { ...options, subjectClaim },
       logIn: async ({ user, token }) => {
-        const { connect } = await import("../../client/connect.ts");
-        const kafka = await connect(source.addressesOf(listener.name), {
-          platform: source.platform,
-          clientId: CLIENT_ID,
-          tls: await tlsTo(source, listener),
-          sasl: { mechanism: "OAUTHBEARER", token },
-        });
+        const kafka = await connectTo(source, listener, { mechanism: "OAUTHBEARER", token });
         const isEncrypted = usesTls(listener);
         return { kafka, login: { user, mechanism: "OAUTHBEARER", isEncrypted } };
       },
@@ -138,13 +140,8 @@ function tlsOfConsole(
 ): ConsoleAccess["tls"] {
   if (isLocal || !usesTls(listener)) return undefined;
   return async (): Promise<ServerCertificate> => {
-    const { disk } = platform;
-    const own = await certificatesOf({ config, disk, listener: listener.name });
-    return {
-      cert: String(own.cert),
-      key: String(own.key),
-      ...(own.passphrase === undefined ? {} : { passphrase: own.passphrase }),
-    };
+    const { cert, key } = await serverTlsOf({ ...platform, config, listener: listener.name });
+    return { cert, key };
   };
 }
 
@@ -152,19 +149,10 @@ function loginAccess(source: AccessSource, listener: Listener, isLocal: boolean)
   const { config } = source;
   return {
     tls: tlsOfConsole(source, listener, isLocal),
-    logIn: async (credentials) => {
-      const tls = await tlsTo(source, listener);
-      const address = source.addressesOf(listener.name);
-      return connectAs(
-        credentials,
-        mechanismsOf(config, listener),
-        usesTls(listener),
-        async (sasl) => {
-          const { connect } = await import("../../client/connect.ts");
-          return connect(address, { platform: source.platform, clientId: CLIENT_ID, tls, sasl });
-        },
-      );
-    },
+    logIn: (credentials) =>
+      connectAs(credentials, mechanismsOf(config, listener), usesTls(listener), (sasl) =>
+        connectTo(source, listener, sasl),
+      ),
   };
 }
 
@@ -201,15 +189,12 @@ async function tlsTo(
 ): Promise<TlsOptions | undefined> {
   if (!usesTls(listener)) return undefined;
   const { name } = listener;
-  const own = await certificatesOf({ config, disk: platform.disk, listener: name });
+  const { cert, key, ...own } = await clientTlsOf({ ...platform, config, listener: name });
   const needsIdentity = config.getFor(name, "ssl.client.auth") !== "none";
   return {
+    ...own,
     // Without an authority of its own, the certificate is self-signed or of a public one.
-    ca: own.ca ?? [
-      ...(await platform.rootCertificates()),
-      ...(own.cert === undefined ? [] : [own.cert].flat()),
-    ],
-    verifyHost: config.getFor(name, "ssl.endpoint.identification.algorithm") !== "",
-    ...(needsIdentity ? { cert: own.cert, key: own.key, passphrase: own.passphrase } : {}),
+    ca: own.ca ?? [...(await platform.rootCertificates()), ...(cert === undefined ? [] : [cert])],
+    ...(needsIdentity ? { cert, key } : {}),
   };
 }

@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { simHostPlatform } from "../../simulator/sim-host-platform.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
 import { silentLogger } from "../../logging/logger.ts";
-import { hostConsole, RENEW_EVERY_MS } from "./console-host.ts";
+import { RENEW_EVERY_MS } from "../certificate-renewal.ts";
+import { hostConsole } from "./console-host.ts";
 import type { ConsoleHostOptions } from "./console-options.ts";
 
 /** A machine whose consoles need a login, so that they connect to no cluster. */

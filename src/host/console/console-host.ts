@@ -1,19 +1,13 @@
-import type { Clock, Timer } from "../../platform/clock.ts";
-import type {
-  HttpListener,
-  HttpListenOptions,
-  HttpService,
-  ServerCertificate,
-} from "../../platform/http-server.ts";
+import type { Timer } from "../../platform/clock.ts";
+import type { HttpListener, HttpListenOptions, HttpService } from "../../platform/http-server.ts";
 import { NetworkError } from "../../platform/network.ts";
+import { handshakeLog, renewRegularly } from "../certificate-renewal.ts";
 import type { ClustersHostOptions, ConsoleHostOptions, ListenOptions } from "./console-options.ts";
 import type { OpenConsole } from "./open-console.ts";
 
 /** Where the console listens by default. */
 export const CONSOLE_HOST = "127.0.0.1";
 export const CONSOLE_PORT = 8080;
-/** How often the console reads its certificate again. */
-export const RENEW_EVERY_MS = 10_000;
 
 /** A console that listens for browsers. */
 export interface ConsoleHost {
@@ -43,7 +37,8 @@ export async function hostConsole(
   };
   const onFailed = (error: unknown): void =>
     logger.error("the console cannot be opened", { error });
-  const listener = await listen(options, { open, onFailed });
+  const onHandshakeFailed = handshakeLog("the console", logger, platform.clock);
+  const listener = await listen(options, { open, onFailed, onHandshakeFailed });
   return {
     host: options.host,
     port: listener.port,
@@ -58,7 +53,7 @@ export async function hostConsole(
 
 async function listen(
   { platform: { httpServer }, host, port, mayMove }: ListenOptions,
-  service: Pick<HttpListenOptions, "open" | "onFailed">,
+  service: Omit<HttpListenOptions, "host" | "port">,
 ): Promise<HttpListener> {
   try {
     return await httpServer.listen({ ...service, host, port });
@@ -74,21 +69,4 @@ function urlOf({ host, names, tls }: ListenOptions, port: number): string {
   const known = (isAnyHost ? names?.find((one) => one !== "") : undefined) ?? host;
   const name = known.includes(":") ? `[${known}]` : known;
   return `${tls === undefined ? "http" : "https"}://${name}:${port}`;
-}
-
-/** Uses new certificates in the same files. */
-function renewRegularly(
-  clock: Clock,
-  listener: HttpListener,
-  read: () => Promise<ServerCertificate>,
-): Timer {
-  const renew = (): void => {
-    read()
-      .then((certificate) => listener.setCertificate(certificate))
-      // Files that are being replaced; the old certificate is used until they are complete.
-      .catch(() => undefined);
-    timer = clock.setTimer(RENEW_EVERY_MS, renew);
-  };
-  let timer = clock.setTimer(RENEW_EVERY_MS, renew);
-  return { cancel: () => timer.cancel() };
 }

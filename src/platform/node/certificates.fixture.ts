@@ -12,6 +12,8 @@ export interface Credential {
 
 export interface CertificateOptions {
   readonly commonName: string;
+  /** The whole subject in DER, instead of the common name. */
+  readonly subject?: Buffer;
   /** Names and IPv4 addresses in the certificate. */
   readonly names?: readonly string[];
   readonly notBefore?: Date;
@@ -35,7 +37,7 @@ const oid = {
   keyUsage: "551d0f",
 } as const;
 
-function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
+export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
   const { length } = content;
   const size =
@@ -96,7 +98,7 @@ function certificate(
       time(options.notBefore ?? new Date(now - HOUR_MS)),
       time(options.notAfter ?? new Date(now + 24 * HOUR_MS)),
     ),
-    nameOf(options.commonName),
+    options.subject ?? nameOf(options.commonName),
     publicKey.export({ type: "spki", format: "der" }),
     der(0xa3, sequence(...extensions)),
   );

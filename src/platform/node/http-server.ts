@@ -11,12 +11,14 @@ import type {
   HttpServer,
   HttpService,
 } from "../http-server.ts";
-import { networkError } from "./network-error.ts";
+import { handshakeFailure, notePeer, peerOf } from "./handshake-failure.ts";
+import { networkError, nodeCodeOf } from "./network-error.ts";
 
 /** Listens with `node:net`. The modules for HTTP are loaded with the first connection, so that a broker starts fast. */
 export const nodeHttpServer: HttpServer = { listen };
 
-async function listen({ host, port, open, onFailed }: HttpListenOptions): Promise<HttpListener> {
+async function listen(options: HttpListenOptions): Promise<HttpListener> {
+  const { host, port, open, onFailed, onHandshakeFailed } = options;
   const sockets = new Set<net.Socket>();
   let opening: Promise<Server> | undefined;
   let secure: HttpsServer | undefined;
@@ -24,12 +26,18 @@ async function listen({ host, port, open, onFailed }: HttpListenOptions): Promis
     const service = await open();
     const server = await serverOf(service);
     if (service.certificate !== undefined) secure = server as HttpsServer;
+    secure?.prependListener("tlsClientError", (error, socket) => {
+      // Probes and browsers open connections that they never use.
+      if (nodeCodeOf(error) === "ECONNRESET") return;
+      onHandshakeFailed?.(handshakeFailure(socket, error), peerOf(socket));
+    });
     // From this event on, Node ends connections whose requests do not arrive in time.
     server.emit("listening");
     return server;
   };
   const listener = net.createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
     sockets.add(socket);
+    notePeer(socket);
     socket.on("close", () => sockets.delete(socket));
     // A client that disconnects must not end the process.
     socket.on("error", () => socket.destroy());

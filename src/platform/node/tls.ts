@@ -37,6 +37,8 @@ export function contextOptions(options: TlsOptions): tls.SecureContextOptions {
   const { ca, cert, key, pfx, passphrase, ciphers, minVersion, maxVersion } = options;
   return {
     ...(ca === undefined ? {} : { ca: (isList(ca) ? ca : [ca]).flatMap(certificatesIn) }),
+    // As in Java, each given certificate is trusted, also if its own issuer is not.
+    allowPartialTrustChain: ca !== undefined,
     ...(cert === undefined ? {} : { cert: pemOf(cert) }),
     ...(key === undefined ? {} : { key: pemOf(key) }),
     ...(pfx === undefined ? {} : { pfx: Buffer.from(pfx) }),

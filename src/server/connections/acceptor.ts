@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "../../platform/clock.ts";
-import type { Connection, Listener, Network } from "../../platform/network.ts";
+import type { Connection, Listener, Network, TlsListening } from "../../platform/network.ts";
 import type { ConnectionLimits } from "./connection-limits.ts";
 import type { ConnectionGate } from "./connection-gate.ts";
 import { ClientConnection, type ConnectionHost, type FrameHandler } from "./connection.ts";
@@ -89,15 +89,11 @@ export class Acceptor {
 
   /** Opens the port; rejects with a `NetworkError`. Requests are read from {@link serve} on. */
   async listen(host: string, port: number, tls?: ListenerTls): Promise<Listener> {
-    const { network, lines } = this.#options;
-    const accept = (connection: Connection): void => this.#accept(connection);
-    const onFailed = (error: Error, client: string): void =>
-      lines.warn("tls", `a TLS handshake failed: ${error.message}`, { client });
-    const listening = tls === undefined ? undefined : { options: await tls.read(), onFailed };
-    const listener = await network.listen({ host, port }, accept, listening);
+    const listen = (listening?: TlsListening): Promise<Listener> =>
+      this.#options.network.listen({ host, port }, (one) => this.#accept(one), listening);
+    const listener = await (tls === undefined ? listen() : tls.open(listen));
     this.#listener = listener;
     this.#tls = tls;
-    tls?.watch(listener);
     return listener;
   }
 

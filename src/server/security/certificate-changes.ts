@@ -3,21 +3,20 @@ import type { BrokerConfig } from "../../config/broker-config.ts";
 import { nodeListeners } from "../../config/listeners.ts";
 import { usesTls } from "../../config/security/listener-security.ts";
 import { MoldauError } from "../../core/errors.ts";
-import type { Disk } from "../../platform/disk.ts";
-import type { TlsServerOptions } from "../../platform/network.ts";
-import { certificatesOf, checkKeyPair } from "./key-stores.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { serverTlsOf } from "./key-stores.ts";
 import { ListenerTls, type ListenerTlsOptions } from "./listener-tls.ts";
 import type { NodeSecurity } from "./node-security.ts";
 
 /** Why a listener could not use the certificates of a configuration; `undefined` if all can. */
 export async function refusedCertificates(
-  disk: Disk,
+  { disk, clock }: Pick<Platform, "disk" | "clock">,
   config: BrokerConfig,
 ): Promise<string | undefined> {
   const { brokers, controllers } = nodeListeners(config);
   for (const { name: listener } of [...brokers, ...controllers].filter(usesTls)) {
     try {
-      checkKeyPair(listener, await certificatesOf({ config, disk, listener }));
+      await serverTlsOf({ config, disk, clock, listener });
     } catch (error) {
       if (!(error instanceof MoldauError)) throw error;
       return error.message;
@@ -39,17 +38,8 @@ export function renewOwnConnections(
   ];
   return targets.flatMap(({ security, listener }) => {
     if (security?.tls === undefined) return [];
-    const { verifyHost = true } = security.tls;
-    const setTls = ({ ca, cert, key, passphrase }: TlsServerOptions): void => {
-      security.tls = {
-        verifyHost,
-        ...(ca === undefined ? {} : { ca }),
-        ...(cert === undefined || key === undefined ? {} : { cert, key }),
-        ...(passphrase === undefined ? {} : { passphrase }),
-      };
-    };
-    const tls = new ListenerTls({ ...options, listener, use: "client" });
-    tls.watch({ setTls });
+    const tls = new ListenerTls({ ...options, listener });
+    tls.renewClient(security);
     return [tls];
   });
 }

@@ -1,6 +1,7 @@
 /** When the certificates that a node uses expire, for its metrics and its log. */
-import { X509Certificate } from "node:crypto";
-import type { Certificates } from "./key-stores.ts";
+import type { X509Certificate } from "node:crypto";
+import type { TlsServerOptions } from "../../platform/network.ts";
+import { pemCertificates } from "../../security/key-stores/pem.ts";
 
 const DAY_MS = 86_400_000;
 const WARNING_MS_MAX = 30 * DAY_MS;
@@ -31,22 +32,25 @@ export function certificateEnds(
 
 /** The certificates of a keystore, with their chains, and those of a truststore. */
 export function endsOf(
-  { cert, ca }: Certificates,
+  { cert, otherKeys = [], ca }: Partial<TlsServerOptions>,
   { listener, use }: Pick<CertificateEnd, "listener" | "use">,
 ): CertificateEnd[] {
-  const endsIn = (pem: string, usedAs: CertificateEnd["use"]): CertificateEnd[] =>
-    (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((block) => {
-      const certificate = new X509Certificate(block);
-      return {
-        listener,
-        use: usedAs,
-        subject: (certificate.subject ?? "").split("\n").reverse().join(),
-        serialNumber: certificate.serialNumber,
-        startMs: certificate.validFromDate.getTime(),
-        endMs: certificate.validToDate.getTime(),
-      };
-    });
-  return [...endsIn(String(cert), use), ...endsIn(String(ca), "authority")];
+  const endsIn = (pem: unknown, usedAs: CertificateEnd["use"]): CertificateEnd[] =>
+    (typeof pem === "string" ? pemCertificates(pem) : []).map(({ certificate }) => ({
+      listener,
+      use: usedAs,
+      subject: subjectText(certificate),
+      serialNumber: certificate.serialNumber,
+      startMs: Date.parse(certificate.validFrom),
+      endMs: Date.parse(certificate.validTo),
+    }));
+  const chains = [cert, ...otherKeys.map((other) => other.cert)];
+  return [...chains.flatMap((chain) => endsIn(chain, use)), ...endsIn(ca, "authority")];
+}
+
+/** For people, so with OpenSSL's keywords. Against its type, Node's `subject` is missing if the subject is empty. */
+function subjectText({ subject = "" }: Partial<X509Certificate>): string {
+  return subject.split("\n").reverse().join();
 }
 
 /**

@@ -1,133 +1,106 @@
-/** Reads certificates and keys from the files that Kafka's settings name: PEM, PKCS12 and JKS. */
-import { createPrivateKey, X509Certificate } from "node:crypto";
+/** The TLS options of a listener, and of this node as a client of that listener on other nodes. */
+import { hash } from "node:crypto";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
+import type { Clock } from "../../platform/clock.ts";
 import type { Disk } from "../../platform/disk.ts";
-import type { TlsOptions } from "../../platform/network.ts";
-import { openKeyStore, type KeyStoreContent } from "../../security/java-key-store.ts";
+import type { TlsOptions, TlsServerOptions } from "../../platform/network.ts";
+import { cipherOptions } from "../../security/cipher-suites.ts";
+import type { KeyPair } from "../../security/key-stores/key-choice.ts";
+import {
+  openStores,
+  storeInputs,
+  TlsSettingError,
+  type Stores,
+} from "../../security/key-stores/stores.ts";
+
+const REMEMBERED_STORES_MAX = 8;
 
 /** Where the settings of one listener come from. */
 export interface StoreSource {
   readonly config: BrokerConfig;
   readonly disk: Disk;
+  readonly clock: Clock;
   readonly listener: string;
 }
 
-/** What both sides of a connection need: this node's certificate, and the authorities that it trusts. */
-export type Certificates = Pick<TlsOptions, "ca" | "cert" | "key" | "passphrase">;
+/** A node's stores by a hash of their content, because listeners, clients and console share them, and opening is slow. */
+const remembered = new WeakMap<BrokerConfig, Map<string, Promise<Stores>>>();
 
-const PEM_START = /-----BEGIN /;
-
-/** The settings of the two stores. */
-const keyStore = {
-  location: "ssl.keystore.location",
-  type: "ssl.keystore.type",
-  password: "ssl.keystore.password",
-} as const;
-const trustStore = {
-  location: "ssl.truststore.location",
-  type: "ssl.truststore.type",
-  password: "ssl.truststore.password",
-} as const;
-
-/**
- * The certificates of a listener.
- * @throws MoldauError LISTENER_CERTIFICATES
- */
-export async function certificatesOf(source: StoreSource): Promise<Certificates> {
-  const own = await keyStoreOf(source);
-  const trusted = await trustStoreOf(source);
-  const passphrase = source.config.getFor(source.listener, "ssl.key.password");
-  return {
-    ...(own === undefined ? {} : { cert: own.certificates, key: own.key ?? own.certificates }),
-    ...(trusted === undefined ? {} : { ca: trusted }),
-    // Keys in a store come out decrypted.
-    ...(passphrase === null || !(own?.key ?? "").includes("ENCRYPTED") ? {} : { passphrase }),
-  };
+/** @throws MoldauError LISTENER_CERTIFICATES */
+export async function serverTlsOf(source: StoreSource): Promise<TlsServerOptions & KeyPair> {
+  const { config, listener } = source;
+  const { stores, ciphers } = await read(source);
+  const [first, ...otherKeys] = stores.serverKeys;
+  if (first === undefined) {
+    const reason = stores.clientKey
+      ? "its key is a DSA key, which TLS has retired"
+      : "it is not set";
+    throw listenerError(listener, {
+      message: `cannot use its keystore: ${reason}`,
+      remedy: "Set ssl.keystore.location to a store with an RSA or EC key (keytool -keyalg RSA).",
+    });
+  }
+  const clientAuth = config.getFor(listener, "ssl.client.auth");
+  return { ...ciphers, ca: stores.ca, ...first, otherKeys, clientAuth };
 }
 
-/**
- * Checks certificates that are to replace those in use.
- * @throws MoldauError LISTENER_CERTIFICATES if the private key is not that of the first certificate
- */
-export function checkKeyPair(listener: string, { cert, key, passphrase }: Certificates): void {
-  if (cert === undefined || key === undefined) return;
-  let reason = "the private key does not belong to the certificate";
-  try {
-    const privateKey = createPrivateKey({ key: Buffer.from(key), passphrase });
-    if (new X509Certificate(cert).checkPrivateKey(privateKey)) return;
-  } catch (thrown) {
-    reason = messageOf(thrown);
-  }
-  throw refused({ listener }, "its key store", reason, keyStore.location);
+/** @throws MoldauError LISTENER_CERTIFICATES */
+export async function clientTlsOf(source: StoreSource): Promise<TlsOptions> {
+  const { config, listener } = source;
+  const { stores, ciphers } = await read(source);
+  const verifyHost = config.getFor(listener, "ssl.endpoint.identification.algorithm") !== "";
+  return { ...ciphers, ca: stores.ca, ...stores.clientKey, verifyHost };
 }
 
 /** The files whose change means new certificates. */
 export function storeFiles({ config, listener }: StoreSource): string[] {
-  return [keyStore, trustStore].flatMap(({ location }) => config.getFor(listener, location) ?? []);
+  const settings = ["ssl.keystore.location", "ssl.truststore.location"] as const;
+  return settings.flatMap((setting) => config.getFor(listener, setting) ?? []);
 }
 
-async function keyStoreOf(source: StoreSource): Promise<KeyStoreContent | undefined> {
-  const { config, listener } = source;
-  const chain = config.getFor(listener, "ssl.keystore.certificate.chain");
-  const key = config.getFor(listener, "ssl.keystore.key");
-  if (chain !== null && key !== null) return { certificates: chain, key };
-  const path = config.getFor(listener, keyStore.location);
-  if (path === null) return undefined;
-  const store = await readStore(source, path, keyStore);
-  if (store.key !== undefined) return store;
-  throw refused(source, path, "it has no private key", keyStore.location);
-}
-
-async function trustStoreOf(source: StoreSource): Promise<string | undefined> {
-  const { config, listener } = source;
-  const text = config.getFor(listener, "ssl.truststore.certificates");
-  if (text !== null) return text;
-  const path = config.getFor(listener, trustStore.location);
-  if (path === null) return undefined;
-  return (await readStore(source, path, trustStore)).certificates;
-}
-
-/** The kind of a file shows in its first bytes; `ssl.keystore.type` is often left at its default. */
-async function readStore(
-  source: StoreSource,
-  path: string,
-  settings: typeof keyStore | typeof trustStore,
-): Promise<KeyStoreContent> {
-  const { config, disk, listener } = source;
-  let bytes: Buffer;
-  try {
-    bytes = disk.readFile(path);
-  } catch (thrown) {
-    throw refused(source, path, messageOf(thrown), settings.location);
-  }
-  const text = bytes.toString("latin1");
-  if (PEM_START.test(text)) {
-    const key = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]+-----END [A-Z ]*PRIVATE KEY-----/.exec(
-      text,
-    );
-    return { certificates: text, key: key?.[0] };
-  }
-  if (config.getFor(listener, settings.type).toUpperCase() === "PEM") {
-    throw refused(source, path, "it is not a PEM file", settings.type);
-  }
-  const password = config.getFor(listener, settings.password) ?? "";
-  try {
-    return await openKeyStore(bytes, password);
-  } catch (thrown) {
-    const reason = `it is not PEM, and cannot be read as PKCS12 or JKS: ${messageOf(thrown)}`;
-    throw refused(source, path, reason, settings.password);
-  }
-}
-
-function refused(
-  { listener }: Pick<StoreSource, "listener">,
-  path: string,
-  reason: string,
-  setting: string,
+export function listenerError(
+  listener: string,
+  { message, remedy }: Pick<TlsSettingError, "message" | "remedy">,
 ): MoldauError {
-  return new MoldauError(`the listener ${listener} cannot use ${path}: ${reason}`, {
+  return new MoldauError(`the listener ${listener} ${message}`, {
     code: "LISTENER_CERTIFICATES",
-    remedy: `Check ${setting}.`,
+    remedy,
   });
+}
+
+async function read(source: StoreSource): Promise<{ stores: Stores; ciphers: TlsOptions }> {
+  const { config, listener } = source;
+  try {
+    const ciphers = cipherOptions({
+      suites: config.getFor(listener, "ssl.cipher.suites"),
+      protocols: config.getFor(listener, "ssl.enabled.protocols"),
+    });
+    return { stores: await storesOf(source), ciphers };
+  } catch (thrown) {
+    throw thrown instanceof TlsSettingError ? listenerError(listener, thrown) : thrown;
+  }
+}
+
+function storesOf({ config, disk, clock, listener }: StoreSource): Promise<Stores> {
+  const inputs = storeInputs(
+    (setting) => config.getFor(listener, setting) ?? undefined,
+    (file) => {
+      try {
+        return disk.readFile(file.path);
+      } catch (thrown) {
+        throw new TlsSettingError(file, messageOf(thrown));
+      }
+    },
+  );
+  const { keyStore, key, trustStore, ...passwords } = inputs;
+  const contents = [keyStore, key, trustStore].map(
+    (input) => input && [input.path, hash("sha256", input.bytes)],
+  );
+  const id = hash("sha256", JSON.stringify([contents, passwords]));
+  const known = remembered.get(config) ?? new Map<string, Promise<Stores>>();
+  const stores = known.get(id) ?? openStores(inputs, clock);
+  if (known.size > REMEMBERED_STORES_MAX) known.clear();
+  remembered.set(config, known.set(id, stores));
+  return stores;
 }

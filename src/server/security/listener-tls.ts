@@ -3,10 +3,17 @@ import { TLS_SETTINGS } from "../../config/security/tls-settings.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Disk } from "../../platform/disk.ts";
-import type { Listener, TlsServerOptions } from "../../platform/network.ts";
-import type { Logger } from "../../logging/logger.ts";
+import {
+  TlsError,
+  type Listener,
+  type TlsListening,
+  type TlsOptions,
+} from "../../platform/network.ts";
+import type { LogFields, Logger } from "../../logging/logger.ts";
+import type { ConnectionSecurity } from "../../wire/authentication.ts";
+import { RepeatedLines } from "../repeated-lines.ts";
 import { endsOf, expiryWarnings, type CertificateEnd } from "./certificate-ends.ts";
-import { certificatesOf, checkKeyPair, storeFiles } from "./key-stores.ts";
+import { clientTlsOf, listenerError, serverTlsOf, storeFiles } from "./key-stores.ts";
 
 /** How often the files with certificates are looked at. */
 const CHECK_MS = 10_000;
@@ -17,15 +24,22 @@ export interface ListenerTlsOptions {
   readonly clock: Clock;
   readonly listener: string;
   readonly logger: Logger;
-  /** `client` for the node's own connections to this listener of other nodes. Default: `listener`. */
-  readonly use?: "listener" | "client";
 }
 
-/** The certificates of one listener. New files and new settings count for new connections, without a restart. */
+/** The listener itself, or this node's connections to that listener of other nodes. */
+interface User<Options> {
+  readonly use: "listener" | "client";
+  readonly read: (source: ListenerTlsOptions) => Promise<Options>;
+  readonly apply: (options: Options) => void;
+}
+
+/**
+ * The certificates of one listener, for one user: call either `open` or `renewClient`. New files and new settings count
+ * for new connections, without a restart.
+ */
 export class ListenerTls {
   readonly #options: ListenerTlsOptions;
-  /** The user of the certificates, for the log. */
-  readonly #who: string;
+  readonly #lines: RepeatedLines;
   #inUse: { readonly versions: string; readonly ends: readonly CertificateEnd[] } | undefined;
   #warnings: readonly string[] = [];
   #timer: Timer | undefined;
@@ -33,7 +47,7 @@ export class ListenerTls {
 
   constructor(options: ListenerTlsOptions) {
     this.#options = options;
-    this.#who = `${options.use === "client" ? "this node's client for" : "the listener"} ${options.listener}`;
+    this.#lines = new RepeatedLines(options.logger, options.clock);
   }
 
   /** The certificates in use, which differ from those in the files while these are invalid. */
@@ -41,77 +55,80 @@ export class ListenerTls {
     return this.#inUse?.ends ?? [];
   }
 
-  /** @throws MoldauError LISTENER_CERTIFICATES */
-  async read(): Promise<TlsServerOptions> {
+  /**
+   * Opens the listener with its certificates, and keeps them up to date.
+   * @throws MoldauError LISTENER_CERTIFICATES, or the error of `listen`
+   */
+  async open(listen: (tls: TlsListening) => Promise<Listener>): Promise<Listener> {
+    const { listener } = this.#options;
     const versions = this.#presentVersions();
-    const options = await this.#read();
-    this.#noteInUse(versions, options);
-    return options;
-  }
-
-  #noteInUse(versions: string, options: TlsServerOptions): void {
-    const { listener, use = "listener" } = this.#options;
-    this.#inUse = { versions, ends: endsOf(options, { listener, use }) };
-  }
-
-  async #read(): Promise<TlsServerOptions> {
-    const { config, listener } = this.#options;
-    const protocols = config.getFor(listener, "ssl.enabled.protocols");
-    const ciphers = config.getFor(listener, "ssl.cipher.suites");
-    return {
-      ...(await certificatesOf(this.#options)),
-      clientAuth: config.getFor(listener, "ssl.client.auth"),
-      minVersion: protocols.includes("TLSv1.2") ? "TLSv1.2" : "TLSv1.3",
-      maxVersion: protocols.includes("TLSv1.3") ? "TLSv1.3" : "TLSv1.2",
-      ...(ciphers.length === 0 ? {} : { ciphers: ciphers.join(":") }),
-    };
-  }
-
-  /** Keeps an open listener up to date, or another user of its certificates. */
-  watch(user: Pick<Listener, "setTls">): void {
-    const { clock, config } = this.#options;
-    let renewing = Promise.resolve();
-    const renew = (): void =>
-      void (renewing = renewing.then(() => this.#renew(user)).then(() => this.#warnOfExpiry()));
-    const checkLater = (): void => {
-      this.#timer = clock.setTimer(CHECK_MS, () => {
-        renew();
-        checkLater();
+    const options = await serverTlsOf(this.#options);
+    const onFailed = (error: Error, client: string): void => this.#logFailure(error, { client });
+    const opened = await listen({ options, onFailed }).catch((thrown: unknown) => {
+      if (!(thrown instanceof TlsError)) throw thrown;
+      throw listenerError(listener, {
+        message: `cannot use its TLS settings: ${messageOf(thrown.cause)}`,
+        remedy:
+          "Check ssl.cipher.suites, and that keys and signatures are strong enough: RSA of 2048 bits, SHA-256.",
       });
-    };
-    this.#stopListening = config.onChange(renew);
-    checkLater();
-    renew();
+    });
+    this.#inUse = { versions, ends: endsOf(options, { listener, use: "listener" }) };
+    this.#watch({ use: "listener", read: serverTlsOf, apply: (next) => opened.setTls?.(next) });
+    return opened;
+  }
+
+  /** Keeps the certificates of this node's own connections up to date, and logs their failed handshakes. */
+  renewClient(security: ConnectionSecurity): void {
+    security.onTlsFailed = (error, peer) => this.#logFailure(error, { peer });
+    this.#watch({ use: "client", read: clientTlsOf, apply: (next) => void (security.tls = next) });
   }
 
   close(): void {
     this.#stopListening?.();
     this.#timer?.cancel();
     this.#timer = undefined;
+    this.#lines.close();
   }
 
-  async #renew(user: Pick<Listener, "setTls">): Promise<void> {
-    const { logger } = this.#options;
+  #logFailure({ message }: Error, fields: LogFields): void {
+    if (this.#timer === undefined) return;
+    const { listener } = this.#options;
+    // Probes and clients without TLS must not hide the lines about certificates.
+    const kind = message.includes("certificate") ? "certificate" : "other";
+    this.#lines.warn(kind, `a TLS handshake failed: ${message}`, { ...fields, listener });
+  }
+
+  #watch<Options extends TlsOptions>(user: User<Options>): void {
+    const { clock, config } = this.#options;
+    let renewing = Promise.resolve();
+    const renew = (): void => void (renewing = renewing.then(() => this.#renew(user)));
+    const check = (): void => {
+      this.#timer = clock.setTimer(CHECK_MS, check);
+      renew();
+    };
+    this.#stopListening = config.onChange(renew);
+    check();
+  }
+
+  async #renew<Options extends TlsOptions>({ use, read, apply }: User<Options>): Promise<void> {
+    const { clock, listener, logger } = this.#options;
+    const who = `${use === "client" ? "this node's client for" : "the listener"} ${listener}`;
     try {
       const versions = this.#presentVersions();
-      if (versions === this.#inUse?.versions) return;
-      const options = await this.#read();
-      if (this.#timer === undefined) return;
-      checkKeyPair(this.#options.listener, options);
-      user.setTls?.(options);
-      if (this.#inUse !== undefined) logger.info(`${this.#who} uses the new certificates`);
-      // Only now: files that were half written are read again.
-      this.#noteInUse(versions, options);
+      if (versions !== this.#inUse?.versions) {
+        const options = await read(this.#options);
+        if (this.#timer === undefined) return;
+        apply(options);
+        if (this.#inUse !== undefined) logger.info(`${who} uses the new certificates`);
+        // Only now: files that were half written are read again.
+        this.#inUse = { versions, ends: endsOf(options, { listener, use }) };
+      }
     } catch (error) {
-      logger.warn(`${this.#who} keeps its old certificates: ${messageOf(error)}`);
+      logger.warn(`${who} keeps its old certificates: ${messageOf(error)}`);
     }
-  }
-
-  #warnOfExpiry(): void {
-    const { clock, logger } = this.#options;
     const warnings = expiryWarnings(this.ends, clock.nowMs());
     for (const warning of warnings) {
-      if (!this.#warnings.includes(warning)) logger.warn(`${this.#who} ${warning}`);
+      if (!this.#warnings.includes(warning)) logger.warn(`${who} ${warning}`);
     }
     this.#warnings = warnings;
   }

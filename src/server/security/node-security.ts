@@ -15,7 +15,7 @@ import type { OAuthTokenSource } from "../../security/sasl/oauth-token.ts";
 import { oidcTokenSource } from "../../security/sasl/oidc.ts";
 import type { SaslOptions } from "../../security/sasl/sasl-options.ts";
 import { ConnectionSecurity } from "../../wire/authentication.ts";
-import { certificatesOf } from "./key-stores.ts";
+import { clientTlsOf } from "./key-stores.ts";
 import { readSmallFile } from "./listener-tokens.ts";
 
 /** How this node connects to others: to brokers, and to controllers. Undefined for plaintext. */
@@ -56,10 +56,7 @@ async function securityOf(
   const protocol = protocolOfListener(config, listener);
   if (protocol === "PLAINTEXT") return undefined;
   const tls = usesTls({ protocol })
-    ? {
-        ...(await certificatesOf({ config, disk: platform.disk, listener })),
-        verifyHost: config.getFor(listener, "ssl.endpoint.identification.algorithm") !== "",
-      }
+    ? await clientTlsOf({ ...platform, config, listener })
     : undefined;
   const sasl = usesSasl({ protocol }) ? loginOf(platform, config, listener, mechanism) : undefined;
   return new ConnectionSecurity({ tls, sasl }, platform);

@@ -5,7 +5,8 @@ import { test, type TestContext } from "node:test";
 import type { Connection, TlsOptions, TlsServerOptions } from "../../../src/platform/network.ts";
 import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
 import { nodeNetwork } from "../../../src/platform/node/network.ts";
-import { distinguishedName } from "../../../src/platform/node/tls-server.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 
 const HOST = "127.0.0.1";
 const authority = makeAuthority("An authority");
@@ -18,6 +19,11 @@ const certificateFor = (commonName: string) => authority.issue({ commonName, nam
 async function listen(t: TestContext, clientAuth: TlsServerOptions["clientAuth"]) {
   const accepted: Connection[] = [];
   const failures: string[] = [];
+  const clients: string[] = [];
+  const onFailed = (error: Error, client: string): void => {
+    failures.push(error.message);
+    clients.push(client);
+  };
   const options = { ca, clientAuth, ...certificateFor("first") };
   const listener = await nodeNetwork.listen(
     { host: HOST, port: 0 },
@@ -30,10 +36,10 @@ async function listen(t: TestContext, clientAuth: TlsServerOptions["clientAuth"]
         closed: () => undefined,
       });
     },
-    { options, onFailed: (error) => void failures.push(error.message) },
+    { options, onFailed },
   );
   t.after(() => listener.close());
-  return { accepted, failures, listener };
+  return { accepted, clients, failures, listener };
 }
 
 /** Connects, and returns what comes back for a word; "" if the listener closes the connection. */
@@ -92,6 +98,43 @@ test("a client without TLS gets an alert, which is no frame of Kafka", async (t)
   assert.deepEqual([accepted.length, failures], [0, ["the client does not speak TLS"]]);
 });
 
-test("names are written as Java writes them", () => {
-  assert.equal(distinguishedName("C=DE\nO=Ada, Inc.\nCN=ada"), "CN=ada,O=Ada\\, Inc.,C=DE");
+test("a certificate without a subject has an empty name", async (t) => {
+  const { accepted, listener } = await listen(t, "required");
+  const nameless = authority.issue({ commonName: "ada", subject: Buffer.from("3000", "hex") });
+  assert.equal(await echo(listener.port, { ca, ...nameless }), "hello");
+  assert.equal(accepted[0]?.peerName, "");
+});
+
+test("a failed handshake is reported with the client and the reason, and the listener goes on", async (t) => {
+  const { accepted, clients, failures, listener } = await listen(t, "required");
+  const expired = authority.issue({
+    commonName: "ada",
+    notBefore: new Date(0),
+    notAfter: new Date(1000),
+  });
+  // The common name is a sequence with broken content, into which OpenSSL does not look.
+  const subject = Buffer.from("300d310b300906035504033002047f", "hex");
+  const cases: readonly (readonly [TlsOptions, RegExp])[] = [
+    [{}, /the client has no certificate/],
+    [stranger, /no authority in the truststore/],
+    [{ ...stranger, maxVersion: "TLSv1.2" }, /no authority in the truststore/],
+    [expired, /has expired/],
+    [{ maxVersion: "TLSv1.2", ciphers: "AES128-SHA" }, /no cipher suite/],
+    [authority.issue({ commonName: "ada", subject }), /certificate cannot be read/],
+  ];
+  for (const [index, [tls, reason]] of cases.entries()) {
+    assert.equal(await echo(listener.port, { ca, ...tls }).catch(() => ""), "");
+    await eventually(nodeClock, "the failure is reported", () => failures.length > index);
+    assert.match(failures[index]!, reason);
+    assert.match(clients[index]!, /^127\.0\.0\.1:\d+$/);
+  }
+  assert.equal(await echo(listener.port, { ca, ...ada }), "hello");
+  assert.equal(accepted.length, 1);
+});
+
+test("a renewed truststore may hold a client's own certificate", async (t) => {
+  const { listener } = await listen(t, "required");
+  listener.setTls!({ clientAuth: "required", ca: stranger.cert, ...certificateFor("second") });
+  assert.equal(await echo(listener.port, { ca, ...stranger }), "hello");
+  assert.equal(await echo(listener.port, { ca, ...ada }).catch(() => ""), "");
 });
