@@ -1,10 +1,11 @@
 import { Hono } from "hono";
+import { KafkaError } from "../client/errors.ts";
 import { moldauVersion } from "../core/version.ts";
 import type { Logger } from "../logging/logger.ts";
 import { configRoutes, modeRoutes } from "./config-routes.ts";
 import { RegistryError } from "./registry-error.ts";
 import { routePath } from "./registry-requests.ts";
-import { CONTENT_TYPE } from "./registry-responses.ts";
+import { CONTENT_TYPE, refusal } from "./registry-responses.ts";
 import type { SchemaRegistry } from "./schema-registry.ts";
 import { contextRoutes, schemaRoutes } from "./schema-routes.ts";
 import { compatibilityRoutes, subjectRoutes, versionRoutes } from "./subject-routes.ts";
@@ -45,6 +46,9 @@ export function registryApp(registry: SchemaRegistry, logger: Logger, clusterId:
     if (error instanceof RegistryError) {
       return context.json({ error_code: error.errorCode, message: error.message }, error.status);
     }
+    // The user was deleted or has a new password, and a broker has refused a new connection.
+    if (error instanceof KafkaError && error.code === "SASL_AUTHENTICATION_FAILED")
+      return refusal(401, "Unauthorized");
     logger.error("the schema registry failed", { error, path: context.req.path });
     return context.json(
       { error_code: 50001, message: `Error in the backend data store: ${error.message}` },

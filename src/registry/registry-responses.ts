@@ -58,3 +58,9 @@ export async function textResponse(
     "content-type": CONTENT_TYPE,
   });
 }
+
+/** An error response. Status 401 asks for a login. */
+export function refusal(status: number, message: string, code = status): Response {
+  const headers = status === 401 ? { "www-authenticate": 'Basic realm="schema registry"' } : {};
+  return Response.json({ error_code: code, message }, { status, headers });
+}

@@ -10,18 +10,15 @@ const wrongLogin = new Error("the password is wrong");
 /** A registry that notes whom it connects and closes. `GET /` needs no more of a cluster than its id. */
 function watched(needsLogin: boolean) {
   const events: string[] = [];
-  const failures = { connect: [] as Error[], describe: [] as Error[] };
+  const failures: Error[] = [];
   const connect = (login: RegistryLogin | undefined): Promise<Kafka> => {
     const who = login === undefined ? "anybody" : `${login.user} with ${login.password}`;
     events.push(`connect ${who}`);
-    const failure = login?.password === "wrong" ? wrongLogin : failures.connect.shift();
+    const failure = login?.password === "wrong" ? wrongLogin : failures.shift();
     if (failure !== undefined) return Promise.reject(failure);
-    const describeCluster = () => {
-      const error = failures.describe.shift();
-      return error === undefined ? Promise.resolve({ clusterId: null }) : Promise.reject(error);
-    };
+    const cluster = { clusterId: null, platform: { clock: { monotonicMs: () => 0 } } };
     const close = () => Promise.resolve(void events.push(`close ${who}`));
-    return Promise.resolve({ admin: { describeCluster }, close } as unknown as Kafka);
+    return Promise.resolve({ cluster, close } as unknown as Kafka);
   };
   const registry = new TestRegistry({
     connect,
@@ -103,25 +100,18 @@ test("the connections of 100 users are kept, and then the oldest one is closed",
   ]);
 });
 
-for (const [step, closed] of [
-  ["connect", []],
-  ["describe", ["close anybody"]],
-] as const) {
-  test(`when the step ${step} fails, the request gets 50001, nothing stays open, and the next one connects again`, async () => {
-    const { registry, events, failures } = watched(false);
-    failures[step].push(new Error("no broker"));
-    const response = await registry.send("GET /");
-    assert.deepEqual(
-      [response.status, response.headers.has("www-authenticate"), await response.json()],
-      [500, false, refusal(50001, "The cluster does not respond: no broker")],
-    );
-    assert.deepEqual(registry.errors, [
-      "the schema registry cannot connect to the cluster (error)",
-    ]);
-    assert.deepEqual(await registry.ask("GET /"), {});
-    assert.deepEqual(events, ["connect anybody", ...closed, "connect anybody"]);
-  });
-}
+test("when the connection fails, the request gets 50001, and the next one connects again", async () => {
+  const { registry, events, failures } = watched(false);
+  failures.push(new Error("no broker"));
+  const response = await registry.send("GET /");
+  assert.deepEqual(
+    [response.status, response.headers.has("www-authenticate"), await response.json()],
+    [500, false, refusal(50001, "The cluster does not respond: no broker")],
+  );
+  assert.deepEqual(registry.errors, ["the schema registry cannot connect to the cluster (error)"]);
+  assert.deepEqual(await registry.ask("GET /"), {});
+  assert.deepEqual(events, ["connect anybody", "connect anybody"]);
+});
 
 for (const [site, isServed] of [
   ["cross-site", false],

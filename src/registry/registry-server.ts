@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import type { Hono } from "hono";
 import { messageOf } from "../core/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
@@ -6,24 +5,13 @@ import type { Logger } from "../logging/logger.ts";
 import { IdGuard, type IdFile } from "./id-guard.ts";
 import { registryApp } from "./registry-app.ts";
 import { RegistryLog } from "./registry-log.ts";
+import { refusal } from "./registry-responses.ts";
 import { SchemaRegistry } from "./schema-registry.ts";
+import { UserConnections, type RegistryAccess, type RegistryLogin } from "./user-connections.ts";
 import { sameThread, type JobRunner } from "./work/schema-jobs.ts";
 import { SchemaWork } from "./work/schema-work.ts";
 
-/** A user and password from a request. */
-export interface RegistryLogin {
-  readonly user: string;
-  readonly password: string;
-}
-
-/** How the registry reaches its cluster. */
-export interface RegistryAccess {
-  /** Connects for all requests, or with logins as the user of a request. */
-  readonly connect: (login: RegistryLogin | undefined) => Promise<Kafka>;
-  readonly needsLogin: boolean;
-  /** Whether the cluster has refused user and password. */
-  readonly isWrongLogin: (thrown: unknown) => boolean;
-}
+export type { RegistryAccess, RegistryLogin };
 
 /** What the node gives its registry besides the cluster. */
 export interface RegistryMeans {
@@ -40,14 +28,6 @@ export interface RegistryServer {
   close(): Promise<void>;
 }
 
-/** Users whose connections are kept; the one that came first goes first. */
-const USERS_MAX = 100;
-
-interface Served {
-  readonly app: Hono;
-  readonly kafka: Kafka;
-}
-
 /**
  * Serves the registry of a cluster. The first request connects, so that an unused registry costs nothing. With logins,
  * each user reads and writes the topic with a connection, and so with the rights, of their own.
@@ -59,41 +39,14 @@ export function registryServer(
 ): RegistryServer {
   const work = new SchemaWork(means.runner ?? sameThread);
   const ids = new IdGuard(logger, means.idFile);
-  const users = new Map<string, Promise<Served>>();
-  const open = async (login: RegistryLogin | undefined): Promise<Served> => {
-    const kafka = await access.connect(login);
-    const { clusterId } = await kafka.admin.describeCluster().catch(async (thrown: unknown) => {
-      await kafka.close();
-      throw thrown;
-    });
+  const appOf = (kafka: Kafka): Hono => {
     const registry = new SchemaRegistry(new RegistryLog(kafka, ids, logger), work);
-    return { kafka, app: registryApp(registry, logger, clusterId ?? "") };
+    return registryApp(registry, logger, kafka.cluster.clusterId ?? "");
   };
-  const closeOne = (served: Promise<Served>): Promise<void> =>
-    served.then(({ kafka }) => kafka.close()).catch(() => undefined);
-  const servedTo = (login: RegistryLogin | undefined): Promise<Served> => {
-    // Passwords are not kept.
-    const text = JSON.stringify([login?.user, login?.password]);
-    const key = createHash("sha256").update(text).digest("hex");
-    const known = users.get(key);
-    if (known !== undefined) return known;
-    const served = open(login);
-    users.set(key, served);
-    served.catch(() => users.delete(key));
-    const [[oldest, first] = []] = users;
-    if (users.size > USERS_MAX && oldest !== undefined && first !== undefined) {
-      users.delete(oldest);
-      void closeOne(first);
-    }
-    return served;
-  };
+  const users = new UserConnections(access, appOf);
   return {
     servedWith(kafka) {
-      const app = registryApp(
-        new SchemaRegistry(new RegistryLog(kafka, ids, logger), work),
-        logger,
-        "",
-      );
+      const app = appOf(kafka);
       return async (request) => app.fetch(request);
     },
     async fetch(request) {
@@ -105,7 +58,7 @@ export function registryServer(
       const login = access.needsLogin ? loginOf(request) : undefined;
       if (access.needsLogin && login === undefined) return refusal(401, "Unauthorized");
       try {
-        const { app } = await servedTo(login);
+        const app = await users.appFor(login);
         return await app.fetch(request);
       } catch (error) {
         if (access.isWrongLogin(error)) return refusal(401, "Unauthorized");
@@ -114,15 +67,10 @@ export function registryServer(
       }
     },
     async close() {
-      await Promise.all([...users.values()].map(closeOne));
+      await users.close();
       await Promise.all([work.close(), ids.saved()]);
     },
   };
-}
-
-function refusal(status: number, message: string, code = status): Response {
-  const headers = status === 401 ? { "www-authenticate": 'Basic realm="schema registry"' } : {};
-  return Response.json({ error_code: code, message }, { status, headers });
 }
 
 /** The login of HTTP's basic authentication. */

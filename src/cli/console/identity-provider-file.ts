@@ -2,7 +2,14 @@ import type { IdentityProviderOptions } from "../../console/sessions/identity-pr
 import { readText } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 
-const NAMES: readonly string[] = ["issuer", "client_id", "client_secret", "scope", "parameters"];
+const NAMES: readonly string[] = [
+  "issuer",
+  "client_id",
+  "client_secret",
+  "scope",
+  "parameters",
+  "sub_claim_name",
+];
 const EXAMPLE = 'write {"issuer": "https://idp.example.com", "client_id": "moldau-console"}';
 
 /**
@@ -47,6 +54,7 @@ export function readIdentityProvider(file: string): IdentityProviderOptions {
     issuer,
     clientId,
     clientSecret: text("client_secret"),
+    subjectClaim: text("sub_claim_name"),
     scope: text("scope") ?? "openid",
     parameters: Object.fromEntries(pairs.map(([name, one]) => [name, String(one)])),
   };

@@ -10,7 +10,7 @@ import { metadataRequest, metadataResponse } from "../../protocol/messages/metad
 import type { ElementOf } from "../../protocol/schema.ts";
 import type { BrokerConnection, RequestOptions } from "../../wire/connection.ts";
 import type { TopicMetadata } from "../cluster/metadata-cache.ts";
-import { throwOnError } from "../errors.ts";
+import { AuthorizationError, throwOnError } from "../errors.ts";
 import { requestTopics } from "../cluster/metadata-refresher.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -103,6 +103,19 @@ export async function listTopicsAt(
   const { errorCode, topics } = await requestTopics(connection, null, bounds);
   throwOnError(errorCode, { broker: connection.where, api: "Metadata" });
   return listOf(topics, { includeInternal: true });
+}
+
+/** Those of the topics that this client may not read. A missing topic counts only if the client may not describe it. */
+export async function unreadableTopics(
+  cluster: Cluster,
+  topics: readonly string[],
+): Promise<readonly string[]> {
+  const outcomes = await describeTopics(cluster, topics, { includeAuthorizedOperations: true });
+  return outcomes.flatMap(({ name, value, error }) => {
+    if (error instanceof AuthorizationError) return [name];
+    if (error !== undefined && error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
+    return value?.authorizedOperations?.includes("read") === false ? [name] : [];
+  });
 }
 
 function listOf(topics: readonly TopicMetadata[], options: ListTopicsOptions): TopicDescription[] {

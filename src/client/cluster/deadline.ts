@@ -37,7 +37,7 @@ export class Deadline {
       throw clientError("CANCELLED", "cancelled", { cause: this.signal.reason });
     }
     if (this.remainingMs() > 0) return;
-    const message = `not done within ${this.#timeoutMs / 1000} s`;
+    const message = `not done within ${Math.round(this.#timeoutMs) / 1000} s`;
     // An inner wait with the same deadline has the same message.
     const isSame = cause instanceof Error && cause.message === message;
     const because = cause instanceof Error && !isSame ? `: ${cause.message}` : "";
@@ -70,7 +70,9 @@ export class Deadline {
         done();
         try {
           this.check();
-          reject(clientError("TIMED_OUT", `not done within ${this.#timeoutMs / 1000} s`));
+          reject(
+            clientError("TIMED_OUT", `not done within ${Math.round(this.#timeoutMs) / 1000} s`),
+          );
         } catch (thrown) {
           reject(thrown instanceof Error ? thrown : new Error(String(thrown)));
         }

@@ -53,6 +53,14 @@ export class TextStream {
     });
   }
 
+  /** Ends the response now, whatever its writer does. */
+  end(): void {
+    if (this.signal.aborted) return;
+    this.#abort.abort();
+    this.#controller?.close();
+    this.#resumeWriters();
+  }
+
   #resumeWriters(): void {
     for (const resume of this.#waiting.splice(0)) resume();
   }
@@ -64,27 +72,32 @@ export const STREAMS_MAX = 500;
 /** Counts open streams and refuses more than the limit. */
 export class OpenStreams {
   readonly #max: number;
-  #count = 0;
+  readonly #open = new Set<EventStream>();
 
   constructor(max = STREAMS_MAX) {
     this.#max = max;
   }
 
   get count(): number {
-    return this.#count;
+    return this.#open.size;
   }
 
   /** Opens a stream. It counts until its response ends. */
   open(): EventStream {
-    if (this.#count >= this.#max) {
+    if (this.count >= this.#max) {
       throw new MoldauError(`${this.#max} event streams are open, which is the limit.`, {
         code: "TOO_MANY_STREAMS",
         remedy: "Close console pages that you do not need.",
         retriable: true,
       });
     }
-    this.#count++;
-    return new EventStream(() => this.#count--);
+    const stream: EventStream = new EventStream(() => this.#open.delete(stream));
+    this.#open.add(stream);
+    return stream;
+  }
+
+  endAll(): void {
+    for (const stream of this.#open) stream.end();
   }
 }
 

@@ -14,7 +14,8 @@ const WATCHED_EVERY_MS = 500;
 const UNWATCHED_EVERY_MS = 5000;
 /** The minimum pause between two samples, as a multiple of the time that one takes. It limits the load on large clusters. */
 const PAUSE_FACTOR = 2;
-const CONFIGS_EVERY_MS = 60_000;
+/** Short enough that a deleted ACL takes effect within a minute. */
+const CONFIGS_EVERY_MS = 40_000;
 /** Topics per request for settings. */
 const CONFIGS_CHUNK = 100;
 const CALL_MAX_MS = 5000;
@@ -126,7 +127,7 @@ export class Sampler {
     if (!this.#isClosed) onSample({ atMs: clock.nowMs(), topics, groups });
   }
 
-  /** Fetches the settings of new topics, and once a minute those of all topics. */
+  /** Fetches the settings of new topics, and regularly those of all topics. */
   async #learnRetention(): Promise<void> {
     const { kafka, clock, onRetention } = this.#options;
     const nowMs = clock.monotonicMs();

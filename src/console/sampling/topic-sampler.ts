@@ -12,6 +12,8 @@ const ROUND_MS = 10_000;
 const START_OFFSETS_EVERY_MS = 10_000;
 /** The wait before topics are listed again, as a multiple of the time that the last list took. */
 const LIST_REST_FACTOR = 20;
+/** Topics are listed at least this often, because a changed ACL does not change their version. */
+const LIST_EVERY_MS = 30_000;
 const CALL_MAX_MS = 5000;
 
 interface Known {
@@ -63,7 +65,8 @@ export class TopicSampler {
     const beganMs = this.#nowMs();
     const isKnown = version !== undefined && version === this.#version;
     const rests = beganMs - this.#listedMs < this.#listTookMs * LIST_REST_FACTOR;
-    if (isKnown || (version === undefined && rests)) return;
+    const isRecent = beganMs - this.#listedMs < LIST_EVERY_MS;
+    if (isRecent && (isKnown || (version === undefined && rests))) return;
     const listed = await this.#kafka.admin.listTopics({
       includeInternal: true,
       timeoutMs: CALL_MAX_MS,

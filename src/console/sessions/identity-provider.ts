@@ -1,3 +1,4 @@
+import { decodeJwt, type JWTPayload } from "jose";
 import type { Configuration, TokenEndpointResponse } from "openid-client";
 import { MoldauError, messageOf } from "../../core/errors.ts";
 import type { oauthBearerOidc } from "../../client/oauth-bearer-oidc.ts";
@@ -22,12 +23,13 @@ export interface IdentityProviderOptions {
 }
 
 export interface IdentityProviderContext {
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, "nowMs" | "monotonicMs">;
   readonly http: HttpCaller;
 }
 
 /** A user who comes back from the provider. */
 export interface ProvidedUser {
+  /** The name that the brokers know. A display name is no identity, because users can often change it. */
   readonly user: string;
   /** The user's own tokens. They are renewed as long as the provider allows it. */
   readonly token: OAuthTokenSource;
@@ -46,6 +48,10 @@ const ANSWER_BYTES_MAX = 1024 * 1024;
 /** Users type a password, and perhaps a second factor. */
 const LOGIN_MAX_MS = 10 * 60_000;
 const PENDING_MAX = 1000;
+/** A token is renewed after this share of its lifetime, a little before clients ask for the next one. */
+const RENEW_AFTER_SHARE = 0.75;
+/** A token whose lifetime is unknown is renewed after this time. */
+const RENEW_UNKNOWN_MS = 60_000;
 const LOCAL = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 
 /** Logins with OpenID Connect: authorization code with PKCE (RFC 7636). */
@@ -109,55 +115,86 @@ export class IdentityProvider {
     const configuration = await this.#configured();
     const url = new URL(pending.address);
     url.search = query;
-    try {
-      const tokens = await client.authorizationCodeGrant(
-        configuration,
-        url,
-        {
-          pkceCodeVerifier: pending.verifier,
-          expectedState: state,
-          expectedNonce: pending.nonce,
-          idTokenExpected: true,
-        },
-        this.#resource,
-      );
-      const claims = tokens.claims();
-      const name = claims?.["preferred_username"] ?? claims?.["email"] ?? claims?.sub;
-      return { user: String(name), token: this.#tokens(configuration, tokens) };
-    } catch (thrown) {
-      throw new MoldauError(`${this.name} refused the login: ${messageOf(thrown)}`, {
+    const checks = {
+      pkceCodeVerifier: pending.verifier,
+      expectedState: state,
+      expectedNonce: pending.nonce,
+      idTokenExpected: true,
+    };
+    const tokens = await client
+      .authorizationCodeGrant(configuration, url, checks, this.#resource)
+      .catch((cause: unknown) => {
+        throw new MoldauError(`${this.name} refused the login: ${messageOf(cause)}`, {
+          code: "LOGIN_FAILED",
+          cause,
+        });
+      });
+    // Brokers that take opaque tokens ask the provider for the claims, which the ID token has too.
+    const user = this.#userIn(claimsOf(tokens) ?? tokens.claims());
+    if (user === undefined) {
+      throw new MoldauError(`The token of ${this.name} has no claim "${this.#subjectClaim}".`, {
         code: "LOGIN_FAILED",
-        cause: thrown,
+        remedy: "Compare the claims of its access tokens with sasl.oauthbearer.sub.claim.name.",
       });
     }
+    return { user, token: this.#tokens(configuration, tokens, user) };
   }
 
-  /** The client asks for a token again after four fifths of its lifetime. */
-  #tokens(configuration: Configuration, first: TokenEndpointResponse): OAuthTokenSource {
+  get #subjectClaim(): string {
+    return this.#options.subjectClaim ?? "sub";
+  }
+
+  #userIn(claims: Readonly<Record<string, unknown>> | undefined): string | undefined {
+    const name = claims?.[this.#subjectClaim];
+    return typeof name === "string" && name.trim() !== "" ? name.trim() : undefined;
+  }
+
+  /** All clients of a session share the tokens, because a provider may accept each refresh token only once. */
+  #tokens(
+    configuration: Configuration,
+    first: TokenEndpointResponse,
+    user: string,
+  ): OAuthTokenSource {
     const { clock } = this.#context;
-    let current = first;
+    let value = "";
     let refreshToken: string | undefined;
     let endMs = Infinity;
+    let renewAtMs = Infinity;
+    let renewing: Promise<void> | undefined;
     const take = (tokens: TokenEndpointResponse): void => {
-      current = tokens;
+      const lifetimeMs =
+        tokens.expires_in === undefined
+          ? (claimsOf(tokens)?.exp ?? Infinity) * 1000 - clock.nowMs()
+          : tokens.expires_in * 1000;
+      value = tokens.access_token;
       refreshToken = tokens.refresh_token ?? refreshToken;
-      endMs = clock.monotonicMs() + (tokens.expires_in ?? Infinity) * 1000;
+      endMs = clock.monotonicMs() + lifetimeMs;
+      renewAtMs =
+        clock.monotonicMs() +
+        (lifetimeMs === Infinity ? RENEW_UNKNOWN_MS : lifetimeMs * RENEW_AFTER_SHARE);
+    };
+    const renew = async (grant: string): Promise<void> => {
+      const client = await import("openid-client");
+      try {
+        const tokens = await client.refreshTokenGrant(configuration, grant, this.#resource);
+        const claims = claimsOf(tokens);
+        // The masks and the audit log of the session go by the first name.
+        if (claims === undefined || this.#userIn(claims) === user) take(tokens);
+        else refreshToken = undefined;
+      } catch (thrown) {
+        // If the provider has ended the login, the brokers accept the last token until its end. Then the user logs in again.
+        if (thrown instanceof client.ResponseBodyError) refreshToken = undefined;
+        else if (clock.monotonicMs() >= endMs) throw thrown;
+      }
     };
     take(first);
-    let isFirst = true;
     return async () => {
-      if (!isFirst && refreshToken !== undefined) {
-        const client = await import("openid-client");
-        try {
-          take(await client.refreshTokenGrant(configuration, refreshToken, this.#resource));
-        } catch (thrown) {
-          if (!(thrown instanceof client.ResponseBodyError)) throw thrown;
-          // The provider has ended the login. The brokers accept the last token until its end, then the user logs in again.
-          refreshToken = undefined;
-        }
+      if (refreshToken !== undefined && clock.monotonicMs() >= renewAtMs) {
+        renewing ??= renew(refreshToken).finally(() => {
+          renewing = undefined;
+        });
+        await renewing;
       }
-      isFirst = false;
-      const value = current.access_token;
       return endMs === Infinity
         ? { value }
         : { value, lifetimeMs: Math.max(1, endMs - clock.monotonicMs()) };
@@ -217,5 +254,14 @@ export class IdentityProvider {
       status,
       headers: { "content-type": "application/json" },
     });
+  }
+}
+
+/** The claims of the access token, unless it is opaque. The brokers verify it before a session begins. */
+function claimsOf({ access_token: token }: TokenEndpointResponse): JWTPayload | undefined {
+  try {
+    return decodeJwt(token);
+  } catch {
+    return undefined;
   }
 }

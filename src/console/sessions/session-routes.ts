@@ -5,7 +5,8 @@ import { problem } from "../http/guard.ts";
 import { problemOf } from "../http/problem.ts";
 import { BadRequest, readBody, text } from "../http/request.ts";
 import type { ProviderAddress, SessionInfo } from "../shared/api.ts";
-import type { Session, Sessions } from "./sessions.ts";
+import type { Session } from "./session.ts";
+import type { Sessions } from "./sessions.ts";
 
 const COOKIE_MAX_S = 12 * 60 * 60;
 /** Time for the login at an identity provider. */
@@ -66,13 +67,10 @@ export function sessionRoutes(
     return context.json({});
   });
 
-  app.all("/api/*", async (context) => {
+  app.all("/api/*", (context) => {
     const session = sessionOf(context);
     if (session === undefined) return loginRequired(context);
-    const response = await session.routes.fetch(context.req.raw, context.env);
-    // The password was changed, or the user deleted.
-    if (response.status === 401) sessions.end(session);
-    return response;
+    return session.fetch(context.req.raw, context.env);
   });
 
   scrapeRoute(app, sessions, sessionOf);
@@ -137,7 +135,7 @@ function scrapeRoute(
   const scrapers = new Map<string, Session>();
   app.get("/metrics", async (context) => {
     const own = sessionOf(context);
-    if (own !== undefined) return own.routes.fetch(context.req.raw, context.env);
+    if (own !== undefined) return own.fetch(context.req.raw, context.env);
     const header = context.req.header("authorization") ?? "";
     const [, scheme = "", found] = /^(basic|bearer) ([\w.~+/=-]+)$/i.exec(header) ?? [];
     if (found === undefined) {
@@ -162,7 +160,7 @@ function scrapeRoute(
       }
       scrapers.set(found, session);
     }
-    return session.routes.fetch(context.req.raw, context.env);
+    return session.fetch(context.req.raw, context.env);
   });
 }
 

@@ -1,18 +1,14 @@
-import type { Hono } from "hono";
 import { MoldauError } from "../../core/errors.ts";
-import type { Kafka } from "../../client/kafka.ts";
-import type { ClientLogin } from "../shared/api.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
-import type { ConsoleState } from "../state/console-state.ts";
 import type { IdentityProvider, ProvidedUser } from "./identity-provider.ts";
 import { FailedLogins } from "./failed-logins.ts";
+import { Session, type UserAccess } from "./session.ts";
 import { isWrongLogin } from "./wrong-login.ts";
 
-/** A session ends so long after its last request, and so long after the login. */
-const IDLE_MAX_MS = 60 * 60_000;
-const SESSION_MAX_MS = 12 * 60 * 60_000;
-const CHECK_EVERY_MS = 60_000;
+export type { LoggedIn, UserConsole } from "./session.ts";
+
+const CHECK_EVERY_MS = 5000;
 /** Each session has connections of its own to the brokers. */
 const SESSIONS_MAX = 100;
 const TOKEN_BYTES = 32;
@@ -22,31 +18,11 @@ export interface Credentials {
   readonly password: string;
 }
 
-/** A client that is logged in, and how. */
-export interface LoggedIn {
-  readonly kafka: Kafka;
-  readonly login: ClientLogin;
-}
-
-/** What a user of the console sees, with the rights of that user. */
-export interface UserConsole {
-  readonly state: ConsoleState;
-  /** The routes of the API. */
-  readonly routes: Hono;
-}
-
-export interface Session extends UserConsole {
-  readonly token: string;
-  readonly user: string;
-  readonly beganMs: number;
-  lastMs: number;
-}
-
 export interface SessionsOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** Logs in at the cluster; rejects with an authentication error for a wrong password. Without it there are no passwords. */
-  readonly open?: ((credentials: Credentials) => Promise<UserConsole>) | undefined;
+  /** How a user with a password reaches the cluster. Without it there are no passwords. */
+  readonly accessOf?: ((credentials: Credentials) => UserAccess) | undefined;
   /** Where users can log in instead. */
   readonly provider?: ProviderLogin | undefined;
 }
@@ -54,7 +30,7 @@ export interface SessionsOptions {
 /** Logins at an identity provider, whose tokens the brokers accept. */
 export interface ProviderLogin {
   readonly identity: IdentityProvider;
-  readonly open: (user: ProvidedUser) => Promise<UserConsole>;
+  readonly accessOf: (user: ProvidedUser) => UserAccess;
 }
 
 /** The logins of the console. Each has its own client, so that the brokers check the rights of every request. */
@@ -72,9 +48,9 @@ export class Sessions {
 
   /** @throws MoldauError `LOGIN_FAILED`, `LOGIN_LOCKED`, `TOO_MANY_SESSIONS`, and errors of the cluster */
   async logIn(credentials: Credentials, address: string): Promise<Session> {
-    const { open } = this.#options;
+    const { accessOf } = this.#options;
     const { user } = credentials;
-    if (open === undefined) {
+    if (accessOf === undefined) {
       throw new MoldauError("Users of this cluster have no passwords.", { code: "LOGIN_FAILED" });
     }
     const lockedMs = this.#failed.lockedMs(address, user);
@@ -85,7 +61,7 @@ export class Sessions {
       });
     }
     try {
-      const session = await this.#begin(user, () => open(credentials));
+      const session = await this.#begin(user, accessOf(credentials));
       this.#failed.succeeded(address, user);
       return session;
     } catch (thrown) {
@@ -96,7 +72,7 @@ export class Sessions {
   }
 
   get hasPasswords(): boolean {
-    return this.#options.open !== undefined;
+    return this.#options.accessOf !== undefined;
   }
 
   /** `undefined` without an identity provider. */
@@ -112,7 +88,7 @@ export class Sessions {
     }
     const provided = await provider.identity.finish(state, query);
     try {
-      return await this.#begin(provided.user, () => provider.open(provided));
+      return await this.#begin(provided.user, provider.accessOf(provided));
     } catch (thrown) {
       if (!isWrongLogin(thrown)) throw thrown;
       throw new MoldauError(`The brokers refuse the token of ${provider.identity.name}.`, {
@@ -128,14 +104,14 @@ export class Sessions {
     const { provider } = this.#options;
     const user = { user: "token", token: () => Promise.resolve({ value }) };
     try {
-      if (provider !== undefined) return await this.#begin(user.user, () => provider.open(user));
+      if (provider !== undefined) return await this.#begin(user.user, provider.accessOf(user));
     } catch (thrown) {
       if (!isWrongLogin(thrown)) throw thrown;
     }
     throw new MoldauError("The brokers do not take this token.", { code: "LOGIN_FAILED" });
   }
 
-  async #begin(user: string, open: () => Promise<UserConsole>): Promise<Session> {
+  async #begin(user: string, access: UserAccess): Promise<Session> {
     const { random, clock } = this.#options;
     if (this.#sessions.size + this.#opening >= SESSIONS_MAX) {
       throw new MoldauError(`${SESSIONS_MAX} users are logged in, which is the limit.`, {
@@ -146,12 +122,11 @@ export class Sessions {
     }
     this.#opening++;
     try {
-      const opened = await open();
       const token = random.bytes(TOKEN_BYTES).toString("base64url");
-      const nowMs = clock.monotonicMs();
-      const session = { ...opened, token, user, beganMs: nowMs, lastMs: nowMs };
+      const session = new Session({ clock, token, user, access });
+      await session.confirm();
       this.#sessions.set(token, session);
-      this.#timer ??= clock.setTimer(CHECK_EVERY_MS, () => this.#endOld());
+      this.#timer ??= clock.setTimer(CHECK_EVERY_MS, () => this.#check());
       return session;
     } finally {
       this.#opening--;
@@ -162,37 +137,32 @@ export class Sessions {
   find(token: string | undefined): Session | undefined {
     const session = this.#sessions.get(token ?? "");
     if (session === undefined) return undefined;
-    if (this.#isOld(session)) {
+    if (session.isOver) {
       this.end(session);
       return undefined;
     }
-    session.lastMs = this.#options.clock.monotonicMs();
     return session;
   }
 
   end(session: Session): void {
-    if (this.#sessions.delete(session.token)) void session.state.close().catch(() => undefined);
+    if (this.#sessions.delete(session.token)) void session.close();
   }
 
   async close(): Promise<void> {
     this.#timer?.cancel();
     const open = [...this.#sessions.values()];
     this.#sessions.clear();
-    await Promise.all(open.map(({ state }) => state.close()));
+    await Promise.all(open.map((session) => session.close()));
   }
 
-  #isOld({ beganMs, lastMs, state }: Session): boolean {
-    const nowMs = this.#options.clock.monotonicMs();
-    // An open page has an event stream, and sends no other requests.
-    const isIdle = nowMs - lastMs > IDLE_MAX_MS && state.streams.count === 0;
-    return isIdle || nowMs - beganMs > SESSION_MAX_MS;
-  }
-
-  #endOld(): void {
-    for (const session of this.#sessions.values()) if (this.#isOld(session)) this.end(session);
+  #check(): void {
+    for (const session of this.#sessions.values()) {
+      if (session.isOver) this.end(session);
+      else session.check();
+    }
     this.#timer =
       this.#sessions.size === 0
         ? undefined
-        : this.#options.clock.setTimer(CHECK_EVERY_MS, () => this.#endOld());
+        : this.#options.clock.setTimer(CHECK_EVERY_MS, () => this.#check());
   }
 }

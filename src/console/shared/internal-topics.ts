@@ -1,6 +1,6 @@
 import { NOTES_TOPIC } from "./topic-note.ts";
 
-const SCHEMAS_TOPIC = "_schemas";
+export const SCHEMAS_TOPIC = "_schemas";
 
 /** What is lost with the records of each internal topic. */
 const LOSSES: ReadonlyMap<string, string> = new Map([

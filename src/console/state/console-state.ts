@@ -237,6 +237,7 @@ export class ConsoleState {
 
   close(): Promise<void> {
     this.#closing.abort();
+    this.streams.endAll();
     this.#sampler.close();
     this.nodes.close();
     return this.kafka.close();

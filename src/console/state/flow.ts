@@ -66,7 +66,7 @@ export class Flow {
     const { sample } = view;
     const seen = new Set<string>();
     const clients = new Map<string, FlowClient>();
-    const writes = this.#writes(sample.atMs, observed, insight, clients, seen);
+    const writes = this.#writes(view, observed, insight, clients, seen);
     const reads = this.#reads(view, sample, seen);
     this.#rates.keepOnly(seen);
     const edges = [...writes, ...reads];
@@ -106,16 +106,18 @@ export class Flow {
 
   /** Edges from producers to topics. Adds the producers to `clients`. */
   #writes(
-    atMs: number,
+    view: ClusterView,
     observed: Observations | undefined,
     insight: BrokerInsight | undefined,
     clients: Map<string, FlowClient>,
     seen: Set<string>,
   ): FlowSample["edges"][number][] {
     const edges: FlowSample["edges"][number][] = [];
+    const { atMs } = view.sample;
     for (const traffic of observed?.produced.values() ?? []) {
       const { clientId, host, topic, records, bytes, lastMs } = traffic;
-      if (atMs - lastMs > QUIET_MS || topic === "") continue;
+      // The brokers count all topics, also those that this user may not describe.
+      if (atMs - lastMs > QUIET_MS || view.topicRow(topic) === undefined) continue;
       const id = `producer:${clientId}@${host}`;
       const software = insight?.softwareOf(clientId, host);
       clients.set(id, { id, clientId, host, ...(software === undefined ? {} : { software }) });

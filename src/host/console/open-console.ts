@@ -1,4 +1,3 @@
-import { describeBrokers } from "../../client/admin/brokers.ts";
 import { AuditLog } from "../../console/audit/audit-log.ts";
 import { clustersApp } from "../../console/clusters/clusters-app.ts";
 import { OnDemandConsole } from "../../console/clusters/on-demand-console.ts";
@@ -10,6 +9,7 @@ import {
   type LoggedIn,
   type UserConsole,
 } from "../../console/sessions/sessions.ts";
+import type { UserRights } from "../../console/sessions/user-rights.ts";
 import type { ClusterNames } from "../../console/shared/api.ts";
 import { ConsoleState, type ConsoleStateOptions } from "../../console/state/console-state.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
@@ -110,23 +110,19 @@ async function usersOf(
     };
     return { onDemand: new OnDemandConsole({ clock, open: openOne }) };
   }
-  const open = async (
+  const consoleOfUser = (
     { kafka, login }: LoggedIn,
+    { mayDescribe, mayAlter }: UserRights,
     credentials?: Credentials,
-  ): Promise<UserConsole> => {
-    const { authorizedOperations } = await describeBrokers(kafka.cluster, {
-      includeAuthorizedOperations: true,
-    });
+  ): UserConsole => {
     // The broker's own counters are about all topics and clients.
-    const mayKnowAll = authorizedOperations?.includes("describe") === true;
-    const known = mayKnowAll ? insight : undefined;
+    const known = mayDescribe ? insight : undefined;
     const masks = hidden?.exceptUsers.has(login.user) === true ? undefined : hidden?.masks;
-    // Connect does not know the users of the cluster.
-    const mayAlter = authorizedOperations?.includes("alter") === true;
     const shown = {
       insight: known,
       login,
       ...registryOf(access, { kafka, mayAlter, credentials }),
+      // Connect does not know the users of the cluster.
       connectCluster: connectCluster && (mayAlter ? connectCluster : "forbidden"),
       audit: log && { log, profile: name, user: login.user, mayRead: mayAlter },
       masks,
@@ -138,10 +134,15 @@ async function usersOf(
   const sessions = new Sessions({
     clock,
     random,
-    open: logIn && (async (credentials) => open(await logIn(credentials), credentials)),
+    accessOf:
+      logIn &&
+      ((credentials) => ({
+        logIn: () => logIn(credentials),
+        consoleOf: (loggedIn, rights) => consoleOfUser(loggedIn, rights, credentials),
+      })),
     provider: provider && {
       identity: await identityProviderOf(platform, provider),
-      open: async (user) => open(await provider.logIn(user)),
+      accessOf: (user) => ({ logIn: () => provider.logIn(user), consoleOf: consoleOfUser }),
     },
   });
   return { sessions };

@@ -1,4 +1,4 @@
-import { clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
+import { ANSWER_MS_MAX, clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
 import { healthOf } from "../../../client/admin/health/cluster-health.ts";
 import type { HealthProblem } from "../../../client/admin/health/health-check.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
@@ -49,7 +49,13 @@ export function run(
     await printItems(terminal, options, listing, (wide) => inWords(terminal, items, wide));
     return isBroken(items) ? ExitCode.failed : ExitCode.ok;
   };
-  return withCluster(terminal, options, report, call);
+  // A connection to a node that hangs would otherwise keep the process alive after the report.
+  return withCluster(
+    terminal,
+    { ...options, timeout: options.timeout ?? ANSWER_MS_MAX },
+    report,
+    call,
+  );
 }
 
 function isBroken(items: readonly HealthItem[]): boolean {

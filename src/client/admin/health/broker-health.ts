@@ -74,7 +74,7 @@ function silentBroker(node: NodeFacts): HealthProblem {
   };
 }
 
-export function directoriesHealth({ nodes }: ClusterFacts): HealthCheck {
+export function directoriesHealth({ nodes }: Pick<ClusterFacts, "nodes">): HealthCheck {
   const problems: HealthProblem[] = [];
   const items: string[] = [];
   let count = 0;

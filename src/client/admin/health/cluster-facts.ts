@@ -10,7 +10,9 @@ import { describeLogDirsAt, type LogDir } from "../log-dirs.ts";
 import { describeQuorumAt, latestObserver, type QuorumDescription } from "../quorum.ts";
 
 /** The time that a node has for its answer. An election of a controller takes less. */
-const ANSWER_MS_MAX = 5000;
+export const ANSWER_MS_MAX = 5000;
+/** A broker may have forwarded the request to a controller that hangs. The next attempt reaches its successor. */
+const QUORUM_ATTEMPT_MS_MAX = 2000;
 /** Several brokers are asked for the quorum, because one of them may be cut off from the controllers. */
 const QUORUM_BROKERS_MAX = 3;
 const NODE_CHANNEL = "health";
@@ -158,7 +160,8 @@ async function quorumAt(
       const connection = await (id === undefined
         ? cluster.anyConnection(deadline)
         : cluster.connectionTo(id, deadline, QUORUM_CHANNEL));
-      return describeQuorumAt(connection, cluster.bounds(deadline));
+      const timeoutMs = Math.min(QUORUM_ATTEMPT_MS_MAX, cluster.bounds(deadline).timeoutMs);
+      return describeQuorumAt(connection, { timeoutMs, signal });
     }),
   );
   if (answer instanceof AuthorizationError || answer instanceof UnsupportedError)

@@ -1,0 +1,148 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Hono } from "hono";
+import type { Kafka } from "../../client/kafka.ts";
+import { messageOf, MoldauError } from "../../core/errors.ts";
+import type { Clock } from "../../platform/clock.ts";
+import type { ClientLogin } from "../shared/api.ts";
+import type { ConsoleState } from "../state/console-state.ts";
+import { rightsOf, type UserRights } from "./user-rights.ts";
+import { isWrongLogin } from "./wrong-login.ts";
+
+/** A session ends so long after its last request, and so long after the login. */
+const IDLE_MAX_MS = 60 * 60_000;
+const SESSION_MAX_MS = 12 * 60 * 60_000;
+/** A session logs in again this often, because an open connection proves nothing about today's password. */
+const CONFIRM_EVERY_MS = 20_000;
+/** A session serves nothing on an older login. With the time between two checks, this stays below a minute. */
+const CONFIRMED_MAX_MS = 50_000;
+
+/** A client that is logged in, and how. */
+export interface LoggedIn {
+  readonly kafka: Kafka;
+  readonly login: ClientLogin;
+}
+
+/** What a user of the console sees, with the rights of that user. */
+export interface UserConsole {
+  readonly state: ConsoleState;
+  /** The routes of the API. */
+  readonly routes: Hono;
+}
+
+/** How one user reaches the cluster. */
+export interface UserAccess {
+  /** Connects a new client; rejects with an authentication error if the brokers refuse the user. */
+  readonly logIn: () => Promise<LoggedIn>;
+  /** The console closes the client. */
+  readonly consoleOf: (loggedIn: LoggedIn, rights: UserRights) => UserConsole;
+}
+
+export interface SessionOptions {
+  readonly clock: Clock;
+  readonly token: string;
+  readonly user: string;
+  readonly access: UserAccess;
+}
+
+/** The login of one user. Within a minute it follows a changed password, a deleted user and changed rights. */
+export class Session {
+  readonly token: string;
+  readonly user: string;
+  readonly #clock: Clock;
+  readonly #access: UserAccess;
+  readonly #beganMs: number;
+  #usedMs: number;
+  #confirmedMs = -Infinity;
+  #confirming: Promise<void> | undefined;
+  #console: UserConsole | undefined;
+  #rights: UserRights | undefined;
+  #isClosed = false;
+
+  /** The first {@link confirm} logs in. */
+  constructor({ clock, token, user, access }: SessionOptions) {
+    this.token = token;
+    this.user = user;
+    this.#clock = clock;
+    this.#access = access;
+    this.#beganMs = clock.monotonicMs();
+    this.#usedMs = this.#beganMs;
+  }
+
+  get isOver(): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    // An open page has an event stream, and sends no other requests.
+    const isIdle = nowMs - this.#usedMs > IDLE_MAX_MS && this.#console?.state.streams.count === 0;
+    return this.#isClosed || isIdle || nowMs - this.#beganMs > SESSION_MAX_MS;
+  }
+
+  /** Answers a request of the user. @throws MoldauError `LOGIN_FAILED`, `LOGIN_UNCONFIRMED` */
+  async fetch(request: Request, environment: unknown): Promise<Response> {
+    this.#usedMs = this.#clock.monotonicMs();
+    try {
+      if (this.#usedMs - this.#confirmedMs > CONFIRMED_MAX_MS) await this.confirm();
+    } catch (cause) {
+      if (!this.#isClosed) {
+        const message = `The brokers cannot confirm your login: ${messageOf(cause)}`;
+        throw new MoldauError(message, { code: "LOGIN_UNCONFIRMED", retriable: true, cause });
+      }
+    }
+    if (this.#console === undefined) {
+      throw new MoldauError("This login has ended.", {
+        code: "LOGIN_FAILED",
+        remedy: "Log in again.",
+      });
+    }
+    const response = await this.#console.routes.fetch(request, environment);
+    // A broker has refused a new connection of the user.
+    if (response.status === 401) void this.close();
+    return response;
+  }
+
+  /** Call this every few seconds. An outage of the cluster ends the streams, but not the session. */
+  check(): void {
+    const ageMs = this.#clock.monotonicMs() - this.#confirmedMs;
+    if (ageMs > CONFIRMED_MAX_MS) this.#console?.state.streams.endAll();
+    if (ageMs >= CONFIRM_EVERY_MS) this.confirm().catch(() => undefined);
+  }
+
+  /** Logs in with a new client. If the brokers refuse it, the session is over. */
+  confirm(): Promise<void> {
+    this.#confirming ??= this.#logIn().finally(() => {
+      this.#confirming = undefined;
+    });
+    return this.#confirming;
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#replaceConsole(undefined);
+  }
+
+  async #logIn(): Promise<void> {
+    const beganMs = this.#clock.monotonicMs();
+    let loggedIn: LoggedIn | undefined;
+    try {
+      loggedIn = await this.#access.logIn();
+      const rights = await rightsOf(loggedIn.kafka);
+      if (!this.#isClosed && !isDeepStrictEqual(rights, this.#rights)) {
+        // A new console has none of the decisions and data of the old rights. Open pages connect again.
+        void this.#replaceConsole(this.#access.consoleOf(loggedIn, rights));
+        this.#rights = rights;
+        loggedIn = undefined;
+      }
+      this.#confirmedMs = beganMs;
+    } catch (thrown) {
+      if (isWrongLogin(thrown)) void this.close();
+      throw thrown;
+    } finally {
+      await loggedIn?.kafka.close();
+    }
+  }
+
+  async #replaceConsole(next: UserConsole | undefined): Promise<void> {
+    const before = this.#console;
+    this.#console = next;
+    // The client of a user who has lost access may fail to send its last records.
+    await before?.state.close().catch(() => undefined);
+  }
+}
