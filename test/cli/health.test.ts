@@ -110,6 +110,17 @@ test("without a quorum there is a diagnosis, which names the node that hangs and
     ({ health }) => health !== undefined,
   );
   assert.equal(troubles.at(-1)?.health?.controller, "no controller");
+  assert.match(
+    (await machines.run("cluster health -b two:9092")).stderr,
+    /two:9092 did not answer/,
+  );
+  // The addresses are tried in random order.
+  for (let round = 0; round < 4; round++) {
+    assert.match(
+      (await machines.run("cluster health -b one:9092,two:9092")).stdout,
+      /no active controller/,
+    );
+  }
   const nodes = await machines.run("cluster -o table");
   assert.deepEqual([nodes.code, nodes.stdout.match(/no answer/g)?.length], [1, 2]);
 });

@@ -663,5 +663,7 @@ function failureText(address: BrokerAddress, thrown: unknown): string {
   const code = cause instanceof Error && "code" in cause ? String(cause.code) : "";
   if (code === "ECONNREFUSED") return `nothing listens at ${where}`;
   if (code === "ENOTFOUND" || code === "EAI_AGAIN") return `the name ${address.host} is not known`;
-  return thrown instanceof Error ? thrown.message : where;
+  if (!(thrown instanceof Error)) return where;
+  const lacksAddress = code === "TIMED_OUT" && !thrown.message.includes(where);
+  return lacksAddress ? `${where} did not answer in time` : thrown.message;
 }

@@ -104,7 +104,10 @@ test("logins × three brokers: what a user may not see is called unknown", async
   assert.match(described, /Its settings are unknown/);
   assert.deepEqual(await field("topic list", "sizeBytes"), [null]);
   assert.deepEqual(await field("broker list", "sizeBytes"), [null, null, null]);
-  assert.match(await ok("cluster health -o table"), /\? directories +not reported by 3 brokers/);
+  assert.match(
+    await ok("cluster health -o table"),
+    /\? directories +not reported by brokers 1, 2, 3/,
+  );
   for (const line of [
     "log-dirs",
     "config describe topic orders",

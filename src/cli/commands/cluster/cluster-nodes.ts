@@ -51,7 +51,8 @@ function listing(
   items: readonly ClusterNodeRow[],
   silent: ReadonlySet<number>,
 ): Listing<ClusterNodeRow> {
-  const lag = ({ outOfSync, behindBytes }: ClusterNodeRow): string => {
+  const lag = ({ id, outOfSync, behindBytes }: ClusterNodeRow): string => {
+    if (outOfSync === 0 && silent.has(id)) return "unknown";
     const by = behindBytes === null ? "" : ` by ${bytesText(behindBytes)}`;
     return outOfSync === 0 ? "in sync" : `${outOfSync} behind${by}`;
   };
@@ -94,7 +95,7 @@ function listing(
         field: "outOfSync",
         of: ({ outOfSync }) => outOfSync,
         text: lag,
-        color: ({ outOfSync }) => (outOfSync === 0 ? "green" : "yellow"),
+        color: ({ id, outOfSync }) => (outOfSync === 0 && !silent.has(id) ? "green" : "yellow"),
       },
       { title: "behindBytes", of: ({ behindBytes }) => behindBytes, programsOnly: true },
       { title: "metadataLag", of: ({ metadataLag }) => metadataLag, programsOnly: true },
