@@ -192,7 +192,7 @@ test("properties have a precedence, and wrong combinations are refused before co
         "ssl.truststore.type=JKS",
         "--tls",
       ],
-      /cannot be opened.*\n.*check its password/,
+      /it is not PEM, PKCS12, JKS or JCEKS.*\n.*check --ca/,
     ],
     [["-X", "sasl.jaas.config=nonsense", "--user", "ada"], /sasl\.jaas\.config is not valid/],
   ];

@@ -22,6 +22,8 @@ type StoreSetting = (typeof STORE_SETTINGS)[number];
 export interface StoreInput {
   readonly setting: string;
   readonly path?: string;
+  /** The type that the settings claim. It explains a file of a format that is not supported. */
+  readonly type?: string | undefined;
   readonly bytes: Buffer;
 }
 
@@ -60,20 +62,24 @@ export class TlsSettingError extends MoldauError {
 /** The stores that Kafka's settings name. Text in a setting takes precedence over a file. */
 export function storeInputs(
   get: (setting: StoreSetting) => string | undefined,
-  readFile: (file: Required<Omit<StoreInput, "bytes">>) => Buffer,
+  readFile: (file: Required<Pick<StoreInput, "setting" | "path">>) => Buffer,
 ): StoreInputs {
   const text = (setting: StoreSetting): StoreInput | undefined => {
     const value = get(setting);
     return value === undefined ? undefined : { setting, bytes: Buffer.from(value) };
   };
-  const file = (setting: StoreSetting): StoreInput | undefined => {
+  const file = (setting: StoreSetting, type: StoreSetting): StoreInput | undefined => {
     const path = get(setting);
-    return path === undefined ? undefined : { setting, path, bytes: readFile({ setting, path }) };
+    if (path === undefined) return undefined;
+    return { setting, path, type: get(type), bytes: readFile({ setting, path }) };
   };
   const [chain, key] = [text("ssl.keystore.certificate.chain"), text("ssl.keystore.key")];
   return {
-    ...(chain && key ? { keyStore: chain, key } : { keyStore: file("ssl.keystore.location") }),
-    trustStore: text("ssl.truststore.certificates") ?? file("ssl.truststore.location"),
+    ...(chain && key
+      ? { keyStore: chain, key }
+      : { keyStore: file("ssl.keystore.location", "ssl.keystore.type") }),
+    trustStore:
+      text("ssl.truststore.certificates") ?? file("ssl.truststore.location", "ssl.truststore.type"),
     keyStorePassword: get("ssl.keystore.password"),
     keyPassword: get("ssl.key.password"),
     trustStorePassword: get("ssl.truststore.password"),
@@ -174,6 +180,13 @@ async function explaining<T>(input: StoreInput, read: () => Promise<T>): Promise
     return await read();
   } catch (thrown) {
     if (thrown instanceof TlsSettingError) throw thrown;
+    const isPassword = thrown instanceof StoreFault && thrown.culprit !== "content";
+    if (!isPassword && !/^(?:PEM|PKCS12|JKS|JCEKS)$/i.test(input.type ?? "JKS")) {
+      throw new TlsSettingError(
+        input,
+        `the type ${input.type} is not supported; convert it to PKCS12`,
+      );
+    }
     if (!(thrown instanceof StoreFault)) {
       throw new TlsSettingError(input, `it is damaged or incomplete (${messageOf(thrown)})`);
     }

@@ -95,7 +95,7 @@ function storesOf({ config, disk, clock, listener }: StoreSource): Promise<Store
   );
   const { keyStore, key, trustStore, ...passwords } = inputs;
   const contents = [keyStore, key, trustStore].map(
-    (input) => input && [input.path, hash("sha256", input.bytes)],
+    (input) => input && [input.path, input.type, hash("sha256", input.bytes)],
   );
   const id = hash("sha256", JSON.stringify([contents, passwords]));
   const known = remembered.get(config) ?? new Map<string, Promise<Stores>>();

@@ -120,6 +120,7 @@ test("a store that cannot be used is refused with the cause and the setting, on 
     [own("trust.jks"), /it has no private key.* ssl.keystore.location/],
     [own("ec.crt"), /it has no private key/],
     [own("ec.key"), /it has no certificate/],
+    [{ ...own("make.sh"), "ssl.keystore.type": "BCFKS" }, /the type BCFKS is not supported/],
     [own("make.sh"), /it is not PEM, PKCS12, JKS or JCEKS/],
     [own("openssl-seed.p12"), /algorithm 1.2.410.200004.1.4, which is not supported/],
     [

@@ -90,3 +90,23 @@ test("a running listener uses key and trust stores at new paths, and refuses tho
   await eventually(nodeClock, "the new authority is trusted", () => isServed(port, next, next));
   assert.equal(await isServed(port, next, former), false);
 });
+
+test("a certificate that no mapping rule matches is refused, and the log has its name", async (t) => {
+  const authority = makeAuthority("Authority");
+  const { cert, key } = authority.issue({ commonName: "broker", names: ["127.0.0.1"] });
+  const { node, warnings, close } = await startTestNode([
+    "listeners=PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0",
+    "ssl.client.auth=required",
+    "ssl.principal.mapping.rules=RULE:^CN=(bob)$/$1/",
+    `ssl.keystore.certificate.chain=${cert}`,
+    `ssl.keystore.key=${key}`,
+    `ssl.truststore.certificates=${authority.cert}`,
+  ]);
+  t.after(close);
+  const { port } = node.listeners.find(({ name }) => name === "SSL")!;
+  assert.equal(await isServed(port, authority, authority), false);
+  assert.match(
+    warnings.join(),
+    /no rule of ssl.principal.mapping.rules matches its certificate "CN=ada"/,
+  );
+});
