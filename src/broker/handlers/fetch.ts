@@ -11,6 +11,7 @@ import { PendingFetch } from "../fetch/wait.ts";
 import { PendingResponse, settled, type Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
+import { allowedWaitMs } from "../fetch/wait-limit.ts";
 import { route, type Uses } from "./route.ts";
 
 type Parts = Uses<
@@ -25,9 +26,6 @@ type Parts = Uses<
   | "readyFetches"
   | "replicas"
 >;
-
-/** No fetch waits longer, so that what it keeps in memory is freed. The client gets an empty response. */
-const WAIT_MS_MAX = 5 * 60_000;
 
 /**
  * Fetch, versions 4 to 18.
@@ -55,7 +53,7 @@ function* fetchInSteps(
   context: RequestContext,
   broker: Parts,
 ): Steps<FetchResponseInput | PendingResponse<FetchResponseInput>> {
-  const untilMs = broker.clock.monotonicMs() + Math.min(request.maxWaitMs, WAIT_MS_MAX);
+  const untilMs = broker.clock.monotonicMs() + allowedWaitMs(request.maxWaitMs, context);
   const planned = yield* planFetch(request, context, broker);
   if (typeof planned === "number") return { errorCode: planned };
   const plan = withinQuota(planned, context, broker);

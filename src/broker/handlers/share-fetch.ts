@@ -23,6 +23,7 @@ import {
   type SessionPartition,
   type ShareSession,
 } from "../share/share-sessions.ts";
+import { allowedWaitMs } from "../fetch/wait-limit.ts";
 import { route, type Uses } from "./route.ts";
 
 type Parts = Uses<"clock" | "config" | "metadata" | "readyFetches" | "shareGroups">;
@@ -33,7 +34,6 @@ type PartitionAnswer = ElementOf<TopicAnswer["partitions"]>;
 const RECORD_LIMIT = 1;
 /** The most that is read of one partition at a time. */
 const PARTITION_BYTES_MAX = 1024 * 1024;
-const WAIT_MS_MAX = 5 * 60_000;
 
 /**
  * ShareFetch, versions 1 and 2 (KIP-932): acknowledges records, then locks more for the member.
@@ -71,7 +71,7 @@ async function handle(
     if (!answers.hasRecords) await new Promise<void>((resolve) => broker.clock.defer(resolve));
   } else await acknowledged;
   if (!wantsRecords || answers.hasRecords) return respond(broker, context, member, answers);
-  const untilMs = broker.clock.monotonicMs() + Math.min(maxWaitMs, WAIT_MS_MAX);
+  const untilMs = broker.clock.monotonicMs() + allowedWaitMs(maxWaitMs, context);
   const wait = { untilMs, bytes: Math.min(minBytes, maxBytes) };
   if (wait.bytes > 1 && !(await untilAvailable(session, member, wait, context, broker))) {
     return respond(broker, context, member, answers);

@@ -50,6 +50,7 @@ for (const [text, reason, line = ""] of [
   [SERVER.replace(" required", ""), /expected required/],
   [SERVER.replace('"hunter2"', "“hunter2”"), /straight ones/],
   [SERVER.replace("hunter2", "${hunter2}"), /system property/],
+  [`# users\n${SERVER}`, /a comment begins with/],
   [SERVER + SERVER, /second section/],
   [`${SERVER} B.${SERVER}`, /must be spelt b.KafkaServer/],
   [SERVER.replace("Server", "Client"), /no users for it .* \/jaas.conf/],

@@ -103,6 +103,7 @@ class JaasParser {
   }
 
   #expect(form: RegExp, expected: string): string {
+    if (this.#take(/#/y) !== undefined) throw this.#mistake("a comment begins with //, not with #");
     const text = this.#take(form);
     if (text === undefined) throw this.#mistake(`expected ${expected}`);
     return text;
