@@ -4,7 +4,7 @@ import { BrokerConfig, listenerSetting, type ExternalValues } from "./broker-con
 import { brokerSettings, brokerSettingsByName } from "./settings/broker-settings.ts";
 import { settingProblems } from "./config-checks.ts";
 import { refuse, type ConfigProblem } from "./config-error.ts";
-import { controllerSettingsNotice } from "./controller-settings.ts";
+import { settingsForControllers } from "./controller-settings.ts";
 import { securityProblems } from "./security/listener-security.ts";
 import { listenerProblems } from "./listeners.ts";
 import { nearestName } from "../core/nearest-name.ts";
@@ -225,6 +225,13 @@ function unknownListenerNotice(
   if (settings.length === 0) return [];
   const message = `these settings have no effect, because their prefix is not the name of a listener in lower case: ${settings.join(", ")}`;
   return [{ kind: "without-effect", settings, message }];
+}
+
+function controllerSettingsNotice(config: BrokerConfig): ConfigNotice[] {
+  const settings = settingsForControllers(config);
+  if (settings.length === 0) return [];
+  const message = `this node is only a broker, and the controllers use their own values of ${settings.join(", ")}: check that the controllers have these settings too`;
+  return [{ kind: "for-controllers", settings, message }];
 }
 
 function unknownNotice(name: string): ConfigNotice {

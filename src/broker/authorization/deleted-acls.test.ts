@@ -7,7 +7,6 @@ import { fetchRequest, fetchResponse } from "../../protocol/messages/fetch.ts";
 import { shareFetchRequest, shareFetchResponse } from "../../protocol/messages/share-fetch.ts";
 import { buildBatch } from "../../records/build.ts";
 import { aclOf, type Right } from "../../security/authorizer/rights.fixture.ts";
-import type { RawClient } from "../../server/raw-client.fixture.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
 import { initialize, ONE_STATE_PARTITION } from "../share/share-node.fixture.ts";
 
@@ -29,7 +28,10 @@ interface Answer {
 }
 
 /** Opens a session, and returns a function that sends its next request, which names no partition. */
-type Open = (client: RawClient, topicId: string) => Promise<(epoch: number) => Promise<Answer>>;
+type Open = (
+  client: Pick<SimulatedNode, "send">,
+  topicId: string,
+) => Promise<(epoch: number) => Promise<Answer>>;
 
 const openFetch: Open = async (client, topicId) => {
   const topics = [{ topicId, partitions: [{ partition: 0, partitionMaxBytes: 1000 }] }];
