@@ -3,8 +3,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import fc from "fast-check";
 import { principalMapping } from "../../../src/config/security/principal-mapping.ts";
-import { here } from "../../interop/cache.ts";
-import { javaLoadArgs } from "../../interop/java.ts";
+import { here, javaToolsClassPath } from "../../interop/cache.ts";
 import { run } from "../../interop/processes.ts";
 
 const RULES = 20_000;
@@ -83,7 +82,7 @@ test("generated rules are refused, or give the users that Kafka's SslPrincipalMa
     .join("");
   const { stdout } = await run(
     "java",
-    [...(await javaLoadArgs()), join(here, "java", "PrincipalNames.java")],
+    ["-cp", await javaToolsClassPath(), join(here, "java", "PrincipalNames.java")],
     { input },
   );
   const answers = stdout.split("\n").map((line) => line.split(" ").map(decodeURIComponent));
