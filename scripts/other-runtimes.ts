@@ -11,6 +11,8 @@ import { withPackagedBroker } from "./packaged-broker.ts";
 /** The packages of their makers. */
 export const runtimePackages = ["bun@1.5.0", "deno@2.9.6", "esbuild@0.28.2"];
 
+const BUN = "@oven/*/bin/bun";
+const DENO = "@deno/*/deno";
 const PROGRAM = join(root, "scripts", "fixtures", "other-runtimes", "program.mjs");
 /** Neither runtime reports to its maker or looks for an update. */
 const OFFLINE = { DO_NOT_TRACK: "1", DENO_NO_UPDATE_CHECK: "1", AWS_EC2_METADATA_DISABLED: "true" };
@@ -28,6 +30,20 @@ async function bundle(folder: string, away: string, env: NodeJS.ProcessEnv): Pro
   const commands = markedBlock("bundling").replaceAll("=dist/", `=${away}/`);
   const { code, output } = await run("sh", ["-ec", commands], { cwd: folder, env });
   return code === 0 && !/warning/i.test(output) ? "" : output;
+}
+
+/** A broker must refuse both runtimes with one line. */
+async function startBrokers(folder: string, away: string, env: NodeJS.ProcessEnv): Promise<string> {
+  const program = join(folder, "node_modules", "moldau", "dist", "cli", "bin.js");
+  const start = [program, "start", "--port", "0", "--data", join(away, "data")];
+  const outcomes = [
+    await run(programOf(folder, BUN), ["--no-install", ...start], { cwd: folder, env }),
+    await run(programOf(folder, DENO), ["run", "--allow-all", ...start], { cwd: folder, env }),
+  ];
+  return outcomes
+    .filter(({ code, output }) => code !== 1 || !/^.*so run it with Node.*\n$/.test(output))
+    .map(({ output }) => `a broker does not refuse the runtime:\n${output}\n`)
+    .join("");
 }
 
 /** `folder` has the package, zod and {@link runtimePackages}. Returns the complaints, or nothing. */
@@ -48,20 +64,13 @@ export async function runOtherRuntimes(folder: string, given: NodeJS.ProcessEnv)
   ];
   const flags = settings.flatMap((one) => ["--set", one]);
   const commands: Readonly<Record<string, readonly string[]>> = {
-    bun: [programOf(folder, "@oven/*/bin/bun"), "--no-install", "app.mjs"],
-    deno: [
-      programOf(folder, "@deno/*/deno"),
-      "run",
-      "--allow-net",
-      "--allow-env",
-      "--allow-read",
-      "app.mjs",
-    ],
+    bun: [programOf(folder, BUN), "--no-install", "app.mjs"],
+    deno: [programOf(folder, DENO), "run", "--allow-net", "--allow-env", "--allow-read", "app.mjs"],
     commonjs: [process.execPath, join(away, "app.cjs")],
     module: [process.execPath, join(away, "app.mjs")],
   };
   const tryAll = async (_bootstrap: string, registry: string): Promise<string> => {
-    let complaints = await bundle(folder, away, env);
+    let complaints = (await bundle(folder, away, env)) + (await startBrokers(folder, away, env));
     for (const [name, [file = "", ...args]] of Object.entries(commands)) {
       const facts = {
         bootstrap,

@@ -78,6 +78,19 @@ const parts: ReadonlyMap<string, Part> = new Map(
       commands: () => [["interop", "--rest"]],
       debian: CLIENT_PROGRAMS,
     },
+    systems: {
+      about:
+        "a broker under Wine, on arm64 under qemu and without the pinned Node; the systemd unit; the workflow",
+      tests: ["test/real-time/systems"],
+      debian: {
+        wine: "wine",
+        "/usr/lib/wine/wine64": "wine64",
+        "qemu-aarch64-static": "qemu-user-static",
+        "/usr/aarch64-linux-gnu/lib/libstdc++.so.6": "libstdc++6-arm64-cross",
+        "systemd-analyze": "systemd",
+      },
+      condaForge: { actionlint: "actionlint" },
+    },
     scenarios: {
       about: "the simulator must find each known bug",
       commands: () => [["scenarios"]],

@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { root, run } from "../../../scripts/lib.ts";
+import { scratchFolder } from "../../cli/moldau.fixture.ts";
+import { tryBroker } from "./broker-trial.fixture.ts";
+import { fetchPackage, outputOf } from "./installation.fixture.ts";
+
+const NODE = `node-linux-${process.arch}`;
+
+const fetchNode = async (version: string): Promise<string> =>
+  join(await fetchPackage(`${NODE}@${version}`), NODE, "bin/node");
+
+/** Pins a Node whose loader is missing, as the loader of glibc is on Alpine and NixOS. */
+async function pinBrokenNode(runtime: string): Promise<void> {
+  fs.mkdirSync(join(runtime, "broken/bin"), { recursive: true });
+  fs.writeFileSync(join(runtime, "broken/bin/node"), "#!/no/such/loader\n", { mode: 0o755 });
+  fs.writeFileSync(
+    join(runtime, "broken/package.json"),
+    JSON.stringify({ name: NODE, version: "24.0.0" }),
+  );
+  fs.writeFileSync(join(runtime, "package.json"), "{}");
+  await outputOf("npm", ["install", "--package-lock-only", "--no-audit", "./broken"], {
+    cwd: runtime,
+  });
+}
+
+test("where the pinned Node does not run, a new clone works with Node 22.18 and refuses an older one", async (t) => {
+  const scratch = scratchFolder();
+  t.after(() => scratch.remove());
+  const folder = scratch.path;
+  const filter = (path: string): boolean => path !== join(root, "scripts/runtime");
+  for (const path of ["src", "scripts", "package.json", "package-lock.json", "tsconfig.json"]) {
+    fs.cpSync(join(root, path), join(folder, path), { recursive: true, filter });
+  }
+  await pinBrokenNode(join(folder, "scripts/runtime"));
+  const script = join(folder, "scripts/run.mjs");
+
+  const tooOld = await run(await fetchNode("22.15.0"), [script, "moldau", "--version"]);
+  assert.match(tooOld.output, /runs Node 22\.15\.0, and there is no pinned Node that works/);
+  assert.ok(!fs.readdirSync(join(folder, "node_modules/.bin")).includes("node"));
+
+  const node = await fetchNode("22.18.0");
+  assert.match((await run(node, [script, "test"])).output, /the tests need Node 24/);
+  await outputOf(node, [script, "moldau", "--version"]);
+  await tryBroker({ command: [node, script, "moldau"], folder });
+});
