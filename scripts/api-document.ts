@@ -1,6 +1,6 @@
 /** Makes `docs/api/` from the exports of the package. */
 import * as fs from "node:fs";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { SourceReader, type ExportedName, type Member } from "./exported-names.ts";
 import { root } from "./lib.ts";
 import { optionsTable } from "./options-document.ts";
@@ -95,7 +95,7 @@ export function entryPoints(): ReadonlyMap<string, string> {
   for (const [path, target] of Object.entries(exports)) {
     if (typeof target === "string") continue;
     found.set(
-      join(name, path),
+      posix.join(name, path),
       target.import.default.replace("./dist/", "src/").replace(/js$/, "ts"),
     );
   }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { join } from "node:path/posix";
 import { test } from "node:test";
 import { SourceReader } from "./exported-names.ts";
 

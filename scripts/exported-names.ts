@@ -1,6 +1,6 @@
 /** Reads the exports of modules from their sources: each name with its declaration and doc comment. */
 import * as fs from "node:fs";
-import { dirname, join } from "node:path";
+import { join, posix } from "node:path";
 import { parseSync, type ESTree } from "vite";
 import { root } from "./lib.ts";
 
@@ -202,7 +202,7 @@ function nameOf(name: ESTree.ModuleExportName): string {
 
 /** The file of a relative import; undefined for packages. */
 function resolved(file: string, specifier: string): string | undefined {
-  return specifier.startsWith(".") ? join(dirname(file), specifier) : undefined;
+  return specifier.startsWith(".") ? posix.join(posix.dirname(file), specifier) : undefined;
 }
 
 /** Describes a name. It may be a constant and a type; the first doc comment is taken. */

@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { assertMode } from "../platform/file-mode.fixture.ts";
 import { decodeClusterRecord } from "../metadata/record-codec.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
 import { readControlRecords } from "../raft/log/control-records.ts";
@@ -70,7 +71,7 @@ test("formatting writes meta.properties everywhere and the bootstrap snapshot wh
     { name: "transaction.version", featureLevel: 2 },
   ]);
   const checkpoint = join(options.metadataLogDir, CHECKPOINT);
-  assert.equal(fs.statSync(checkpoint).mode & 0o777, 0o400);
+  assertMode(checkpoint, 0o400);
   // As large as the one Apache Kafka wrote for the same: three batches.
   assert.equal(fs.statSync(checkpoint).size, 411);
 });

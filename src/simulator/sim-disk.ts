@@ -705,10 +705,13 @@ export class SimDisk implements Disk {
   }
 }
 
+/** On Windows, `node:path` writes backslashes and drive letters. All drives are this one disk. */
+const SEPARATOR = process.platform === "win32" ? /^[a-z]:|[/\\]/i : "/";
+
 /** The names in a path. Relative paths start at the root. */
 function partsOf(path: string): string[] {
   const parts: string[] = [];
-  for (const part of path.split("/")) {
+  for (const part of path.split(SEPARATOR)) {
     if (part === "" || part === ".") continue;
     if (part === "..") parts.pop();
     else parts.push(part);

@@ -102,7 +102,8 @@ export function settings(logDir: string, changes: Partial<StorageSettings> = {})
 /** A folder that is deleted after the test. */
 export function temporaryFolder(context: TestContext): string {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "moldau-storage-"));
-  context.after(() => fs.rmSync(folder, { recursive: true, force: true }));
+  // The inner hook runs after all others, which close the files. Windows may not delete a folder with open files.
+  context.after(() => context.after(() => fs.rmSync(folder, { recursive: true, force: true })));
   return folder;
 }
 

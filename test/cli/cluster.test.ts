@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { devNull } from "node:os";
 import { Session } from "./session.fixture.ts";
 
 let moldau: Session;
@@ -116,8 +117,7 @@ test("transactions, users and quotas", async () => {
   const password = { input: "secret\n" };
   const set = ["user", "set", user, "--new-password-file"];
   await moldau.fails(["user", "set", user], 2);
-  const path = "/dev/null";
-  await moldau.fails([...set, path], 2);
+  await moldau.fails([...set, devNull], 2);
   const [plan] = await moldau.lines(["user", "set", user, "--dry-run"], password);
   assert.deepEqual([plan?.["action"], plan?.["result"]], ["create", "planned"]);
   await moldau.fails(["user", "list", user], 3);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { assertMode } from "../../src/platform/file-mode.fixture.ts";
 import { jsonLines, moldauHere, scratchFolder, type CommandOutcome } from "./moldau.fixture.ts";
 import { differencesIn, Session } from "./session.fixture.ts";
 import { offlinePlatform } from "../../src/cli/terminal/terminal.fixture.ts";
@@ -73,8 +74,8 @@ test("profiles are private files, and secrets are never printed", async () => {
     text,
     /^sasl\.jaas\.config=.*ScramLoginModule required username="ada" password="hush \\\\"hush\\\\"";$/m,
   );
-  assert.equal(fs.statSync(file).mode & 0o777, 0o600);
-  assert.equal(fs.statSync(join(folder, "profiles")).mode & 0o777, 0o700);
+  assertMode(file, 0o600);
+  assertMode(join(folder, "profiles"), 0o700);
   const outputs = [
     created,
     await run(["profile", "show", "prod"]),

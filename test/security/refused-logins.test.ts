@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
+import { pathToFileURL } from "node:url";
 import type { Timer } from "../../src/platform/clock.ts";
 import { createLogger } from "../../src/logging/logger.ts";
 import { CONTROLLER_PORT, withSimulatedMoldau } from "../recordings/simulated-moldau.ts";
@@ -14,7 +15,7 @@ import {
 import { outcomesOf, prepareUsers } from "./outcomes.ts";
 import { loginSettings, loginTarget, publishedKeys } from "./target.ts";
 
-const KEYS_URL = "file:///keys.json";
+const KEYS_URL = pathToFileURL("/keys.json").href;
 
 let printed = "";
 let setting: Setting;

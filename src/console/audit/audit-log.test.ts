@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { assertMode } from "../../platform/file-mode.fixture.ts";
 import { nodeDisk } from "../../platform/node/disk.ts";
 import { SimClock } from "../../simulator/sim-clock.ts";
 import type { AuditEntry } from "../shared/audit-api.ts";
@@ -43,7 +44,7 @@ test("the newest changes of a cluster come first, also beyond a block of the fil
   assert.equal(all.length, 1502);
   assert.deepEqual(all.slice(-2), ["ü0", "first"]);
   assert.deepEqual(targetsOf(await log.newest("a", { count: 9, search: "Ü77" })).length, 9);
-  assert.equal(statSync(log.path).mode & 0o777, 0o600);
+  assertMode(log.path, 0o600);
 });
 
 test("a full log begins again, and the one before stays readable", async (t) => {

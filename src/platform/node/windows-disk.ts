@@ -124,7 +124,12 @@ export function windowsDisk(disk: Disk, pause: (ms: number) => void = blockFor):
   };
   return {
     ...disk,
-    open: (path, mode) => new ReopeningFile(disk, path, mode, openFiles),
+    open(path, mode) {
+      // Windows opens a directory for writing, and fails only at the first write.
+      if (mode === "write" && disk.status(path)?.kind === "directory")
+        throw new DiskError("other", "open", path);
+      return new ReopeningFile(disk, path, mode, openFiles);
+    },
     rename(from, to) {
       const [source, target] = [resolve(from), resolve(to)];
       const moved = openAtOrBelow(source);

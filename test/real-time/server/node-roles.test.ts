@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { assertMode } from "../../../src/platform/file-mode.fixture.ts";
 import { unpackSamples } from "../../../src/simulator/sample-archive.fixture.ts";
 import type { BrokerConfig } from "../../../src/config/broker-config.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
@@ -313,7 +314,7 @@ test("a node starts from a snapshot without the log before it", async (t) => {
   const metadata = join(folder, "__cluster_metadata-0");
   const snapshots = fs.readdirSync(metadata).filter((name) => name.endsWith(".checkpoint"));
   assert.ok(snapshots.length > 1, "no snapshot was written");
-  assert.equal(fs.statSync(join(metadata, snapshots.at(-1)!)).mode & 0o777, 0o400);
+  assertMode(join(metadata, snapshots.at(-1)!), 0o400);
   assert.deepEqual(
     fs.readdirSync(metadata).filter((name) => name.endsWith(".part")),
     [],
