@@ -65,19 +65,23 @@ export async function loadDirectory(
     if (isNoPartition(environment, directory, name, options)) continue;
     const topicPartition = parsePartitionFolder(name);
     if (topicPartition === undefined) throw notAPartition(folder);
-    const found = identify(environment, directory, folder, topicPartition, options.lookup);
-    if (found === undefined) {
-      putAside(environment, { directory, folder }, topicPartition, "is not assigned to this node");
+    const topicId = readTopicId(environment, folder);
+    const config =
+      topicId === undefined ? undefined : options.lookup({ ...topicPartition, topicId, directory });
+    if (config === undefined) {
+      const why =
+        topicId === undefined ? "has no readable topic id" : "is not assigned to this node";
+      putAside(environment, { directory, folder }, topicPartition, why);
       continue;
     }
     const { topic, partition } = topicPartition;
     const key = `${topic}-${partition}`;
     const log = loadLog(environment, {
       topicPartition,
-      topicId: found.topicId,
+      topicId,
       directory,
       folder,
-      config: found.config,
+      config,
       wasClosed: options.wasClean,
       recoveryPoint: recoveryPoints === undefined ? undefined : (recoveryPoints.get(key) ?? 0),
       logStartOffset: logStartOffsets?.get(key) ?? 0,
@@ -115,20 +119,6 @@ function isNoPartition(
     return true;
   }
   return false;
-}
-
-/** The partition of a folder, or `undefined` if it has none. */
-function identify(
-  environment: LogEnvironment,
-  directory: LogDirectory,
-  folder: string,
-  topicPartition: TopicPartition,
-  lookup: ConfigLookup,
-): { readonly topicId: Uuid; readonly config: LogConfig } | undefined {
-  const topicId = readTopicId(environment, folder);
-  if (topicId === undefined) return undefined;
-  const config = lookup({ ...topicPartition, topicId, directory });
-  return config === undefined ? undefined : { topicId, config };
 }
 
 function readTopicId(environment: LogEnvironment, folder: string): Uuid | undefined {

@@ -107,6 +107,9 @@ test("records that cannot be kept are not cut, until there is space", async () =
     replica.lines.at(-1),
     `error: orders-0: ${cut}: this replica stays as it is, out of sync`,
   );
+  host.disk.faults.plan({ operation: "write", path: "-stray/", kind: "full" });
+  assert.equal(log.truncateKeepingCommitted(6), false);
+  assert.equal(replica.lines.filter((line) => line.includes(cut)).length, 1);
   assert.deepEqual([log.truncateKeepingCommitted(6), replica.kept], [true, [file(6), file(8)]]);
 });
 

@@ -27,6 +27,8 @@ export class CutRecords {
   readonly #environment: LogEnvironment;
   /** The end of the records from before the start. The checkpoint of the high watermark lags, so any may be committed. */
   #loadedEndOffset: number;
+  /** The offset of the copy that failed last. The follower tries again and again, and one line in the log is enough. */
+  #refusedFrom: number | undefined;
 
   constructor(environment: LogEnvironment, loadedEndOffset: number) {
     this.#environment = environment;
@@ -46,6 +48,8 @@ export class CutRecords {
       const folder = guard(() => keepRecords(this.#environment, log, from));
       const cut = `${log.name}: the leader lacks the offsets ${from} to ${log.logEndOffset - 1}`;
       if (folder === undefined) {
+        if (from === this.#refusedFrom) return false;
+        this.#refusedFrom = from;
         logger.error(`${cut}, and they cannot be copied: this replica stays as it is, out of sync`);
         return false;
       }
@@ -54,6 +58,7 @@ export class CutRecords {
         logger.warn(`${cut}, which may never have been acknowledged. ${kept}`);
       else logger.error(`${cut}, and those below ${highWatermark} were committed. ${kept}`);
     }
+    this.#refusedFrom = undefined;
     log.truncateTo(offset);
     this.#loadedEndOffset = Math.min(this.#loadedEndOffset, log.logEndOffset);
     return true;
