@@ -7,6 +7,7 @@ import { parseFlags } from "../../src/cli/specs/command-spec.ts";
 import { brokerSettingsByName } from "../../src/config/settings/broker-settings.ts";
 import { consoleApp, stateRoutes } from "../../src/console/console-app.ts";
 import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metrics.ts";
+import { nodeFamilies } from "../../src/host/monitor/metrics/node-metrics.ts";
 import { registryApp } from "../../src/registry/registry-app.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
 import { root } from "../lib.ts";
@@ -63,7 +64,11 @@ export async function currentNames(): Promise<NameList> {
   addRoutes(list, "routes of the console", withLogins);
   addRoutes(list, "routes of the console", stateRoutes(anyPart(), silentLogger));
   addRoutes(list, "routes of the schema registry", registryApp(anyPart(), silentLogger, ""));
-  const metrics = [...Object.values(clusterFamilies), ...Object.values(brokerFamilies)];
+  const metrics = [
+    ...Object.values(clusterFamilies),
+    ...Object.values(brokerFamilies),
+    ...nodeFamilies,
+  ];
   addNames(
     list,
     "metrics",

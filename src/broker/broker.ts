@@ -53,6 +53,8 @@ import { TaskLimit } from "./turns/task-limit.ts";
 const COORDINATOR_MS_MAX = 5000;
 /** Writing markers on all in-sync replicas may take as long as a produce request. */
 const MARKER_MS_MAX = 30_000;
+/** A scrape of the metrics waits no longer for other brokers. */
+export const METRICS_REQUEST_MS_MAX = 1000;
 /** Large batches that are checked at a time: they share the threads that also write files. */
 const LARGE_BATCHES_MAX = 2;
 
@@ -97,6 +99,8 @@ export class Broker implements BrokerParts {
   readonly shareCoordinator: ShareCoordinator;
   readonly shareState: ShareStateClient;
   readonly transactionPeers: TransactionPeers;
+  /** Asks leaders for their offsets, for the lag of groups. */
+  readonly metricsPeers: BrokerPeers;
   readonly #peers: readonly BrokerPeers[];
   readonly shareGroups: ShareGroups;
   readonly responses: TurnQueue;
@@ -167,8 +171,9 @@ export class Broker implements BrokerParts {
       settings: shareCoordinatorSettingsOf(config),
     });
     const { metadata, replicas, shareCoordinator: coordinator, topicCreator } = this;
-    const [peers, markerPeers] = peersOf({ ...options, metadata, listenerName });
-    this.#peers = [peers, markerPeers];
+    const [peers, markerPeers, metricsPeers] = peersOf({ ...options, metadata, listenerName });
+    this.#peers = [peers, markerPeers, metricsPeers];
+    this.metricsPeers = metricsPeers;
     const ofTransactions = (): TransactionCoordinator => this.transactions;
     const forTransactions = { metadata, peers, markerPeers, ofTransactions };
     this.transactionPeers = new TransactionPeers({ ...options, ...forTransactions });
@@ -285,10 +290,10 @@ export class Broker implements BrokerParts {
   }
 }
 
-/** Connections to coordinators on other brokers, and to leaders that write markers. */
+/** Connections to coordinators on other brokers, and to leaders that write markers or tell their offsets. */
 function peersOf(
   options: Omit<BrokerPeersOptions, "purpose" | "requestTimeoutMs">,
-): readonly [coordinators: BrokerPeers, markers: BrokerPeers] {
+): readonly [coordinators: BrokerPeers, markers: BrokerPeers, metrics: BrokerPeers] {
   return [
     new BrokerPeers({
       ...options,
@@ -296,5 +301,6 @@ function peersOf(
       requestTimeoutMs: COORDINATOR_MS_MAX,
     }),
     new BrokerPeers({ ...options, purpose: "txn-marker-sender", requestTimeoutMs: MARKER_MS_MAX }),
+    new BrokerPeers({ ...options, purpose: "metrics", requestTimeoutMs: METRICS_REQUEST_MS_MAX }),
   ];
 }

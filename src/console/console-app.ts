@@ -8,6 +8,7 @@ import { below } from "./clusters/cluster-address.ts";
 import type { OnDemandConsole } from "./clusters/on-demand-console.ts";
 import { exchangeOf } from "./http/exchange.ts";
 import { hostCheck, problem, refuseChanges, sameSite, withPolicy } from "./http/guard.ts";
+import { healthResponse, whyDown } from "./metrics/health-route.ts";
 import { metricLines } from "./metrics/metrics.ts";
 import { problemOf } from "./http/problem.ts";
 import { auditChanges } from "./audit/audit-changes.ts";
@@ -22,6 +23,7 @@ import { noteRoutes } from "./routes/note-routes.ts";
 import { schemaRoutes } from "./routes/schema-routes.ts";
 import { securityRoutes } from "./routes/security-routes.ts";
 import { topicRoutes } from "./routes/topic-routes.ts";
+import type { BrokerInsight } from "./sampling/broker-insight.ts";
 import { sessionRoutes } from "./sessions/session-routes.ts";
 import type { Sessions } from "./sessions/sessions.ts";
 import type { ClusterNames, SessionInfo } from "./shared/api.ts";
@@ -40,6 +42,8 @@ export interface ConsoleAppOptions {
   readonly sessions?: Sessions;
   /** With several clusters: the one that these routes are for, and all. */
   readonly clusters?: ClusterNames | undefined;
+  /** For `/health` of a console with logins. */
+  readonly insight?: BrokerInsight | undefined;
   /** Refuses all changes. */
   readonly isReadOnly: boolean;
   readonly disk: Disk;
@@ -68,6 +72,8 @@ export function consoleApp(options: ConsoleAppOptions): Hono {
   );
   if (sessions !== undefined) {
     sessionRoutes(app, { sessions, isReadOnly, cluster });
+    // Only a user can ask the cluster, so the state of the console's own brokers decides.
+    app.get("/health", async (context) => healthResponse(context, await whyDown(options.insight)));
   } else {
     app.get("/api/session", (context) =>
       context.json({ login: "off", isReadOnly } satisfies SessionInfo),
@@ -113,14 +119,9 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
       (why) => `# ${why}\n`,
     );
   });
-  app.get("/health", async (context) => {
-    try {
-      await state.kafka.admin.describeCluster({ timeoutMs: HEALTH_MAX_MS });
-      return context.json({ status: "ok" });
-    } catch (thrown) {
-      return context.json({ status: "down", reason: messageOf(thrown) }, 503);
-    }
-  });
+  app.get("/health", async (context) =>
+    healthResponse(context, (await whyDown(state.insight)) ?? (await whyNoAnswer(state))),
+  );
   app.all("/api/*", (context) =>
     problem(context, 404, { code: "NOT_FOUND", message: `There is no ${context.req.path}.` }),
   );
@@ -132,15 +133,29 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   return app;
 }
 
+async function whyNoAnswer({ kafka }: ConsoleState): Promise<string | undefined> {
+  try {
+    await kafka.admin.describeCluster({ timeoutMs: HEALTH_MAX_MS });
+    return undefined;
+  } catch (thrown) {
+    return `the cluster does not answer: ${messageOf(thrown)}`;
+  }
+}
+
 /** Sends the metrics in pieces and lets the broker's event loop run between them. */
 async function sendMetrics(state: ConsoleState, out: TextStream): Promise<void> {
   const { clock } = state.kafka.cluster.platform;
   const unwatch = state.watch();
   try {
     await state.fresh();
-    const [brokers] = await Promise.all([state.brokersSoon(), state.insight?.refresh("scrape")]);
+    const [brokers, standings] = await Promise.all([
+      state.brokersSoon(),
+      state.insight?.standings(),
+      state.insight?.refresh("scrape"),
+    ]);
+    const hasController = standings?.some((standing) => standing.hasController);
     let text = "";
-    for (const line of metricLines(state, brokers)) {
+    for (const line of metricLines(state, brokers, hasController)) {
       text += line;
       if (text.length < METRICS_PIECE_CHARS) continue;
       await out.write(text);

@@ -233,6 +233,7 @@ function answer(served: Served, value: unknown): void {
   if (served.arrivedMs !== undefined) {
     served.options.broker.observer?.answeredRequest(served.route.key, served.arrivedMs);
   }
+  served.options.metrics.errors?.count(served.route.key, value);
   let outcome: Outcome | Promise<Outcome>;
   try {
     outcome = served.received.startMs === undefined ? encode(served, value) : count(served, value);

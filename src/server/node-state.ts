@@ -2,6 +2,7 @@ import type { Broker } from "../broker/broker.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
 import type { LogManager } from "../storage/log-manager.ts";
 import type { NodeRoles } from "./node-roles.ts";
+import type { CertificateEnd } from "./security/certificate-ends.ts";
 
 /** The steps in the life of a node, in their order. */
 export type NodePhase = "joining" | "loading" | "unfencing" | "serving" | "stopping";
@@ -15,5 +16,6 @@ export interface NodeState {
   /** A node that is only a controller has one too, without replicas. */
   readonly broker: Broker;
   /** The number of open connections by the name of the listener. */
-  connectionCounts(): ReadonlyMap<string, number>;
+  readonly connectionCounts: () => ReadonlyMap<string, number>;
+  readonly certificateEnds: () => readonly CertificateEnd[];
 }

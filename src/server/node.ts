@@ -67,6 +67,7 @@ import { askBrokerOf } from "./broker-questions.ts";
 import { makeDispatcher } from "./dispatch.ts";
 import { tokenVerifierOf } from "./security/listener-tokens.ts";
 import { refusedCertificates, renewOwnConnections } from "./security/certificate-changes.ts";
+import { certificateEnds } from "./security/certificate-ends.ts";
 import { refuseTieredDirectories, refuseTieredLogs } from "./tiered-topics.ts";
 import { ListenerTls } from "./security/listener-tls.ts";
 import { SaslAuthenticator } from "./security/sasl-authenticator.ts";
@@ -251,6 +252,8 @@ class Node implements RunningNode {
       logManager: this.#logManager,
       roles: this.#roles,
       broker: this.broker,
+      certificateEnds: () =>
+        certificateEnds([...this.#acceptors.map(({ acceptor }) => acceptor.tls), ...this.#ownTls]),
       connectionCounts: () =>
         new Map(this.#acceptors.map((one) => [one.listener.name, one.acceptor.connectionCount])),
     };

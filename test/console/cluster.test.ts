@@ -43,6 +43,11 @@ after(async () => {
   assert.deepEqual(cluster.errors, []);
 });
 
+test("each node tells its own state for /health", async () => {
+  const working = { whyNotServing: undefined, hasController: true };
+  assert.deepEqual(await insight.standings(), [working, working, working]);
+});
+
 /** The figures of a node while it runs. After a restart they are those of a new process. */
 function sourceOf(nodeId: number): FiguresSource | undefined {
   const node = runningNodeOf(cluster.broker, nodeId);

@@ -9,9 +9,9 @@ import { ConsoleCluster, WITH_AUTHORIZER } from "./console.fixture.ts";
 
 const documented = new Map(
   Array.from(
-    readFileSync(new URL("../../docs/metrics.md", import.meta.url), "utf8").matchAll(
-      /^\| `(moldau_\w+)` \| (\w+) \|([^|]*)\|[^|]+\|$/gm,
-    ),
+    readFileSync(new URL("../../docs/metrics.md", import.meta.url), "utf8")
+      .replace(/^[^]*?^## At the console's address$/m, "")
+      .matchAll(/^\| `(moldau_\w+)` \| (\w+) \|([^|]*)\|[^|]+\|$/gm),
     ([, name = "", kind = "", labels = ""]) => [
       name,
       { kind, labels: labels.split(",").flatMap((label) => label.trim() || []) },

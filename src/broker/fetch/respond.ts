@@ -58,7 +58,11 @@ function observe(
   const isFollower = plan.follower !== undefined;
   for (const [key, { errorCode, records }] of answers) {
     const wanted = plan.partitions.get(key);
-    if (wanted === undefined || (errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) continue;
+    if (wanted === undefined) continue;
+    if ((errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) {
+      observer.topics?.refusedFetch(wanted.topic, errorCode);
+      continue;
+    }
     const { topic, partition, fetchOffset: offset } = wanted;
     let bytes = 0;
     if (Array.isArray(records)) for (const chunk of records) bytes += chunk.length;

@@ -164,8 +164,12 @@ class Appends {
   }
 
   #add(partitionResponses: PartitionAnswer[], answer: PartitionAnswer): void {
-    if (answer.errorCode !== ErrorCode.NONE) this.#failed = true;
     partitionResponses.push(answer);
+    if (answer.errorCode === ErrorCode.NONE) return;
+    this.#failed = true;
+    const { observer, metadata } = this.#broker;
+    const { name = "", topicId = "" } = this.#responses.at(-1)!;
+    observer?.topics?.refusedProduce(metadata.topicName(topicId) ?? name, answer.errorCode);
   }
 
   /** False when the client has closed its connection before the check of the batch began. */

@@ -26,7 +26,7 @@ import {
 import { allowedWaitMs } from "../fetch/wait-limit.ts";
 import { route, type Uses } from "./route.ts";
 
-type Parts = Uses<"clock" | "config" | "metadata" | "readyFetches" | "shareGroups">;
+type Parts = Uses<"clock" | "config" | "metadata" | "observer" | "readyFetches" | "shareGroups">;
 type TopicAnswer = ElementOf<ShareFetchResponseInput["responses"]>;
 type PartitionAnswer = ElementOf<TopicAnswer["partitions"]>;
 
@@ -181,6 +181,7 @@ async function fetchAll(
     if (acquired.ranges.length === 0) continue;
     answers.put(where, recordsOf(acquired));
     answers.hasRecords = true;
+    broker.observer?.topics?.fetched(partition.partition.topic, acquired.records.length, false);
     bytesLeft -= acquired.records.length;
     for (const { firstOffset, lastOffset } of acquired.ranges) {
       recordsLeft -= lastOffset - firstOffset + 1;

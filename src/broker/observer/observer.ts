@@ -1,5 +1,6 @@
 import type { Clock } from "../../platform/clock.ts";
 import { ClientTable } from "./client-table.ts";
+import type { TopicCounters } from "./topic-counters.ts";
 import type { RequestContext } from "../request/request-context.ts";
 
 /**
@@ -145,6 +146,8 @@ export class Observer {
   readonly joins = new Map<string, readonly JoinedClient[]>();
   /** Commits arrived for more partitions than are kept. */
   hasLostCommits = false;
+  /** Only on a node with a monitoring port. Unlike the tables of clients, it never runs out of rows. */
+  topics: TopicCounters | undefined;
   /** By API key. */
   readonly latencies: (ApiLatency | undefined)[] = new Array<ApiLatency | undefined>(API_KEYS_MAX);
   readonly #clock: Clock;
@@ -164,6 +167,7 @@ export class Observer {
     bytes: number,
     nowMs: number,
   ): void {
+    this.topics?.appended(topic, records, bytes);
     const traffic = this.#traffic(this.produced, context, topic, false);
     traffic.records += records;
     traffic.bytes += bytes;
@@ -182,6 +186,7 @@ export class Observer {
     isFollower = false,
   ): void {
     const nowMs = this.#clock.nowMs();
+    this.topics?.fetched(topic, bytes, isFollower);
     const traffic = this.#traffic(this.fetched, context, topic, isFollower);
     traffic.bytes += bytes;
     traffic.lastMs = nowMs;

@@ -28,6 +28,30 @@ export const clusterFamilies = {
     "1 if the cluster answers; if 0, the other metrics are the last known.",
     [],
   ),
+  hasController: new MetricFamily(
+    "moldau_cluster_has_controller",
+    "gauge",
+    "1 if a broker of this console is in contact with an active controller.",
+    [],
+  ),
+  offline: new MetricFamily(
+    "moldau_cluster_offline_partitions",
+    "gauge",
+    "Partitions without a leader.",
+    [],
+  ),
+  underReplicated: new MetricFamily(
+    "moldau_cluster_under_replicated_partitions",
+    "gauge",
+    "Partitions with a replica that is not in sync.",
+    [],
+  ),
+  replicaCount: new MetricFamily(
+    "moldau_topic_partition_replicas",
+    "gauge",
+    "Number of replicas.",
+    partitionLabels,
+  ),
   end: new MetricFamily(
     "moldau_topic_partition_end_offset",
     "gauge",
@@ -211,37 +235,90 @@ export const brokerFamilies = {
 export function* metricLines(
   state: ConsoleState,
   brokers: readonly BrokerInfo[],
+  hasController: boolean | undefined,
 ): Generator<string, void, undefined> {
+  const isUp = state.live.isAnswered && hasController !== false;
   yield clusterFamilies.up.head;
-  yield clusterFamilies.up.line([], state.live.isAnswered ? 1 : 0);
+  yield clusterFamilies.up.line([], isUp ? 1 : 0);
+  yield clusterFamilies.hasController.head;
+  if (hasController !== undefined)
+    yield clusterFamilies.hasController.line([], Number(hasController));
+  const unfenced = brokers.filter(({ isFenced }) => isFenced !== true);
+  // Without a controller the metadata still name dead brokers as leaders and as in sync.
+  if (isUp) yield* replicationLines(state, unfenced);
   yield* topicLines(state);
   yield* groupLines(state);
-  yield* brokerLines(brokers.filter(({ isFenced }) => isFenced !== true));
+  yield* brokerLines(unfenced);
   const { insight, observed } = state;
   if (insight === undefined || observed === undefined) return;
-  const families = familiesOf(insight);
   const processes = scrapedProcesses(insight);
-  yield* processLines(families, processes);
-  yield* requestLines(families, processes, observed.latencyBucketsMs);
-  yield* securityLines(families, processes);
-  yield* trafficLines(observed);
+  yield* brokerProcessLines(insight, processes);
+  const mayKnow = topicFilter(state, processes);
+  yield* trafficLines(observed, mayKnow);
   yield* clientMetricLines(
-    processes.map(({ now, node }) => ({ node: node[0], metrics: now?.clientMetrics() ?? [] })),
+    processes.map(({ now, node }) => ({
+      node: node[0],
+      metrics: [...(now?.clientMetrics() ?? [])].filter(({ labels }) =>
+        mayKnow(labels.get("topic") ?? ""),
+      ),
+    })),
   );
 }
 
+/** The metrics of memory, requests, ACLs and quotas, which the monitoring port of a node has too. */
+export function* brokerProcessLines(
+  insight: BrokerInsight,
+  processes: readonly ScrapedProcess[] = scrapedProcesses(insight),
+): Generator<string, void, undefined> {
+  const families = familiesOf(insight);
+  yield* processLines(families, processes);
+  yield* requestLines(families, processes, insight.observe().latencyBucketsMs);
+  yield* securityLines(families, processes);
+}
+
+/** The brokers count all topics. With an authorizer, a user learns only of those that the cluster lists for this user. */
+function topicFilter(
+  { view }: ConsoleState,
+  processes: readonly ScrapedProcess[],
+): (topic: string) => boolean {
+  if (processes.some(({ now }) => now !== undefined && now.authorizer === undefined))
+    return () => true;
+  const listed = new Set(view.sample.topics.map(({ name }) => name));
+  return (topic) => topic === "" || listed.has(topic);
+}
+
+function* replicationLines(
+  { view }: ConsoleState,
+  brokers: readonly BrokerInfo[],
+): Generator<string, void, undefined> {
+  const { inSync, offline, underReplicated, leaders } = clusterFamilies;
+  const counts = { offline: 0, underReplicated: 0 };
+  yield inSync.head;
+  for (const { name, partitions } of view.sample.topics) {
+    for (const { partition, leader, isr, replicas } of partitions) {
+      if (leader < 0) counts.offline++;
+      if (isr.length < replicas.length) counts.underReplicated++;
+      yield inSync.line([name, partition], isr.length);
+    }
+  }
+  yield offline.head + offline.line([], counts.offline);
+  yield underReplicated.head + underReplicated.line([], counts.underReplicated);
+  yield leaders.head;
+  for (const broker of brokers) yield leaders.line([broker.id], broker.leaders);
+}
+
 function* topicLines({ view }: ConsoleState): Generator<string, void, undefined> {
-  const { end, start, inSync, size, topicLag } = clusterFamilies;
+  const { end, start, replicaCount, size, topicLag } = clusterFamilies;
   const figures: readonly (readonly [MetricFamily, (one: PartitionSample) => number])[] = [
     [end, ({ endOffset }) => endOffset],
     [start, ({ startOffset }) => startOffset],
-    [inSync, ({ isr }) => isr.length],
+    [replicaCount, ({ replicas }) => replicas.length],
   ];
   for (const [family, valueOf] of figures) {
     yield family.head;
     for (const { name, partitions } of view.sample.topics) {
       for (const one of partitions) {
-        const isKnown = one.isUnknown !== true || family === inSync;
+        const isKnown = one.isUnknown !== true || family === replicaCount;
         if (isKnown) yield family.line([name, one.partition], valueOf(one));
       }
     }
@@ -306,11 +383,9 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
 }
 
 function* brokerLines(brokers: readonly BrokerInfo[]): Generator<string, void, undefined> {
-  const { replicas, leaders, dirUsed, dirFree, dirOffline } = clusterFamilies;
+  const { replicas, dirUsed, dirFree, dirOffline } = clusterFamilies;
   yield replicas.head;
   for (const { id, partitions } of brokers) yield replicas.line([id], partitions);
-  yield leaders.head;
-  for (const broker of brokers) yield leaders.line([broker.id], broker.leaders);
   yield dirUsed.head;
   for (const { id, logDirs } of brokers) {
     for (const { path, usedBytes } of logDirs) yield dirUsed.line([id, path], usedBytes);
@@ -443,10 +518,14 @@ function* securityLines(
   }
 }
 
-function* trafficLines(observed: Observations): Generator<string, void, undefined> {
+function* trafficLines(
+  observed: Observations,
+  mayKnow: (topic: string) => boolean,
+): Generator<string, void, undefined> {
   const { bytesIn, recordsIn, bytesOut } = brokerFamilies;
   const produced = new Map<string, { bytes: number; records: number }>();
   for (const { topic, bytes, records } of observed.produced.values()) {
+    if (!mayKnow(topic)) continue;
     const sum = produced.get(topic) ?? { bytes: 0, records: 0 };
     produced.set(topic, { bytes: sum.bytes + bytes, records: sum.records + records });
   }
@@ -456,7 +535,7 @@ function* trafficLines(observed: Observations): Generator<string, void, undefine
   for (const [topic, { records }] of produced) yield recordsIn.line([topic], records);
   const fetched = new Map<string, number>();
   for (const { topic, bytes } of observed.fetched.values()) {
-    fetched.set(topic, (fetched.get(topic) ?? 0) + bytes);
+    if (mayKnow(topic)) fetched.set(topic, (fetched.get(topic) ?? 0) + bytes);
   }
   yield bytesOut.head;
   for (const [topic, bytes] of fetched) yield bytesOut.line([topic], bytes);

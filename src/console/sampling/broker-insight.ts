@@ -31,6 +31,15 @@ export interface BrokerInsight {
   fetches(asked: readonly FetchQuestion[]): Promise<readonly FetchAnswer[]>;
   /** The process of each broker, by node id. */
   processes(): readonly BrokerProcess[];
+  /** The state of each broker that answers within a second. */
+  standings(): Promise<readonly BrokerStanding[]>;
+}
+
+/** What a broker knows of itself without asking another node. */
+export interface BrokerStanding {
+  /** `undefined` while it serves clients. */
+  readonly whyNotServing?: string | undefined;
+  readonly hasController: boolean;
 }
 
 /** The page and the scrapes of metrics each measure CPU and event loop over their own intervals. */

@@ -74,8 +74,6 @@ export function sessionRoutes(
   });
 
   scrapeRoute(app, sessions, sessionOf);
-  // The console runs. Whether the cluster does too needs a login.
-  app.get("/health", (context) => context.json({ status: "ok" }));
   app.onError((error, context) => {
     const { status, body } = problemOf(error);
     return problem(context, status, body);

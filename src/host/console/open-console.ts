@@ -65,6 +65,7 @@ async function consoleOf(
   const users = await usersOf(options, cluster, clusters?.current);
   const app = consoleApp({
     ...users,
+    insight: cluster.insight,
     clusters,
     isReadOnly: options.isReadOnly === true,
     disk,

@@ -3,6 +3,7 @@ import type { HostPlatform } from "../../platform/host-platform.ts";
 import { addressText } from "../console/node-addresses.ts";
 import type { Address } from "../hosted-node.ts";
 import { NodeMonitor } from "./node-monitor.ts";
+import { ScrapeBodies } from "./scrape-bodies.ts";
 
 export interface MonitorOptions extends Address {
   readonly platform: HostPlatform;
@@ -25,10 +26,11 @@ const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 export async function hostMonitor(options: MonitorOptions): Promise<MonitorHost> {
   const { platform, logger, host, port } = options;
   const monitor = new NodeMonitor(platform);
+  const bodies = new ScrapeBodies(platform.clock);
   const onFailed = (error: unknown): void =>
     logger.error("a request to the monitoring port failed", { error });
   const handle = (request: Request): Promise<Response> =>
-    answer(monitor, request).catch((error: unknown) => {
+    answer(monitor, bodies, request).catch((error: unknown) => {
       onFailed(error);
       return text(500, "the request failed; the log of the node has the reason");
     });
@@ -44,7 +46,11 @@ export async function hostMonitor(options: MonitorOptions): Promise<MonitorHost>
   };
 }
 
-async function answer(monitor: NodeMonitor, { method, url }: Request): Promise<Response> {
+async function answer(
+  monitor: NodeMonitor,
+  bodies: ScrapeBodies,
+  { method, url }: Request,
+): Promise<Response> {
   if (method !== "GET" && method !== "HEAD") {
     return text(405, "this port takes only GET and HEAD", { allow: "GET, HEAD" });
   }
@@ -56,7 +62,9 @@ async function answer(monitor: NodeMonitor, { method, url }: Request): Promise<R
       return reason === undefined ? text(200, "ok") : text(503, reason);
     }
     case "/metrics":
-      return new Response(await monitor.scrape(), { headers: { "content-type": METRICS_TYPE } });
+      return new Response(method === "HEAD" ? null : bodies.of(await monitor.scrape()), {
+        headers: { "content-type": METRICS_TYPE },
+      });
     default:
       return text(404, "this port serves /livez, /readyz and /metrics");
   }

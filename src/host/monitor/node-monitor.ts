@@ -1,22 +1,25 @@
 import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { RunningNode } from "../../server/node.ts";
+import { NodeMetrics } from "./metrics/node-metrics.ts";
 import { Readiness } from "./readiness.ts";
 
 const STARTING = "the node is starting";
 
 /** The readiness and the metrics of one node, from before its start until after its stop. */
 export class NodeMonitor {
-  readonly #platform: HostPlatform;
+  readonly #metrics: NodeMetrics;
   #readiness: Readiness | undefined;
   #hasStarted = false;
+  #scraping: Promise<readonly Uint8Array[]> | undefined;
 
   constructor(platform: HostPlatform) {
-    this.#platform = platform;
+    this.#metrics = new NodeMetrics(platform);
   }
 
   /** For `NodeOptions.onOpen`. */
   watch(node: RunningNode): void {
     this.#readiness = new Readiness(node.state);
+    this.#metrics.watch(node);
   }
 
   /** The host has done its own part of the start, such as storing the first users. */
@@ -29,11 +32,12 @@ export class NodeMonitor {
     return this.#readiness?.whyNot() ?? (this.#hasStarted ? undefined : STARTING);
   }
 
-  /** The metrics in Prometheus' text format. */
-  scrape(): Promise<string> {
-    const ready = this.whyNotReady() === undefined ? 1 : 0;
-    const started = this.#platform.processMeter.startedMs / 1000;
-    return Promise.resolve(`moldau_node_ready ${ready}\nprocess_start_time_seconds ${started}\n`);
+  /** The metrics in Prometheus' text format, in pieces. Scrapes at the same time share the work. */
+  scrape(): Promise<readonly Uint8Array[]> {
+    this.#scraping ??= this.#metrics.collect(this.whyNotReady() === undefined).finally(() => {
+      this.#scraping = undefined;
+    });
+    return this.#scraping;
   }
 
   close(): void {

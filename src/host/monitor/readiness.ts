@@ -1,28 +1,11 @@
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Timer } from "../../platform/clock.ts";
-import type { NodePhase, NodeState } from "../../server/node-state.ts";
+import type { NodeState } from "../../server/node-state.ts";
+import { whyNotServing } from "../node-standing.ts";
 
 /** How often a node looks whether it has caught up, so that the result does not depend on when a probe asks. */
 const CATCH_UP_CHECK_MS = 500;
-
-const phaseReasons: Readonly<Record<NodePhase, string | undefined>> = {
-  joining: "the node is waiting for an active controller to register it",
-  loading: "the node is loading its logs",
-  unfencing: "the broker is waiting for the controller to unfence it",
-  serving: undefined,
-  stopping: "the node is stopping",
-};
-
-/** Why a node does not serve clients, by its own state; `undefined` if it does. */
-export function whyNotServing({ phase, roles, config, logManager }: NodeState): string | undefined {
-  if (phase() !== "serving" || roles.lifecycle === undefined) return phaseReasons[phase()];
-  // Such a broker asks to be fenced, but cannot store the record that says so.
-  if (logManager.isMetadataSpaceUsedUp) return "the disk of the metadata log is full";
-  const own = roles.quorum.image.brokers.get(config.nodeId);
-  if (own === undefined) return "the broker is not registered";
-  return own.fenced ? "the broker is fenced" : undefined;
-}
 
 /**
  * Whether a node is ready. A node has to catch up only once after its start, which makes a rolling restart wait for it.

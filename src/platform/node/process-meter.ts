@@ -1,7 +1,10 @@
+import * as fs from "node:fs";
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import type { ProcessMeter, ProcessUsage, UsageReader } from "../process-meter.ts";
+import type { ProcessMeter, ProcessTotals, ProcessUsage, UsageReader } from "../process-meter.ts";
 
 const LOOP_RESOLUTION_MS = 10;
+/** The unit in which Linux counts the reads and writes of a process. */
+const BLOCK_BYTES = 512;
 const NS_PER_MS = 1e6;
 /** CPU usage is measured over at least this long; more frequent calls get the last value. */
 const WINDOW_MS = 1000;
@@ -12,7 +15,36 @@ const UNREAD_MAX_MS = 120_000;
 export const nodeProcessMeter: ProcessMeter = {
   startedMs: performance.timeOrigin,
   newReader: () => new ProcessReader(),
+  totals,
 };
+
+function totals(): ProcessTotals {
+  const { userCPUTime, systemCPUTime, fsRead, fsWrite } = process.resourceUsage();
+  const { idle, active } = performance.eventLoopUtilization();
+  const times = {
+    cpuMs: (userCPUTime + systemCPUTime) / 1000,
+    loopIdleMs: idle,
+    loopBusyMs: active,
+  };
+  if (process.platform !== "linux") return times;
+  return {
+    ...times,
+    openFiles: openFiles(),
+    diskReadBytes: fsRead * BLOCK_BYTES,
+    diskWrittenBytes: fsWrite * BLOCK_BYTES,
+  };
+}
+
+/** Synchronous, because the thread pool may be waiting for a slow disk. Since Linux 6.2 the folder's size is the count. */
+function openFiles(): number | undefined {
+  try {
+    const { size } = fs.statSync("/proc/self/fd");
+    return size > 0 ? size : fs.readdirSync("/proc/self/fd").length;
+  } catch {
+    // There is no /proc, or no file descriptor is left to read it.
+    return undefined;
+  }
+}
 
 /** Delays of the event loop since the last call. */
 class LoopDelay {

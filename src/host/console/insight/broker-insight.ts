@@ -6,6 +6,7 @@ import type {
 } from "../../../console/sampling/broker-insight.ts";
 import type { ProcessMeter, UsageReader } from "../../../platform/process-meter.ts";
 import type { RunningNode } from "../../../server/node.ts";
+import { standingOf } from "../../node-standing.ts";
 
 /** Gives the console access to the broker in this process. */
 export function insightOf(node: RunningNode, meter: ProcessMeter): BrokerInsight {
@@ -76,5 +77,6 @@ export function insightOf(node: RunningNode, meter: ProcessMeter): BrokerInsight
       );
     },
     processes: () => processes,
+    standings: () => Promise.resolve([standingOf(node.state)]),
   };
 }

@@ -1,6 +1,7 @@
 import { LATENCY_BUCKETS_MS } from "../../../broker/observer/observer.ts";
 import type {
   BrokerInsight,
+  BrokerStanding,
   ClientAddress,
   CommitPlace,
   FetchAnswer,
@@ -159,6 +160,11 @@ export class ClusterInsight implements BrokerInsight {
 
   processes(): readonly NodeFigures[] {
     return this.#nodes;
+  }
+
+  async standings(): Promise<readonly BrokerStanding[]> {
+    const answers = await this.#all(this.#nodes.map((node) => node.ask("standing", null)));
+    return answers.filter((answer) => answer !== undefined);
   }
 
   async #fetchesOf(asked: readonly FetchQuestion[]): Promise<readonly FetchAnswer[]> {

@@ -1,10 +1,15 @@
-import type { AuthorizerFigures, FigureReader } from "../../../console/sampling/broker-insight.ts";
+import type {
+  AuthorizerFigures,
+  BrokerStanding,
+  FigureReader,
+} from "../../../console/sampling/broker-insight.ts";
 import type { ProcessUsage } from "../../../platform/process-meter.ts";
 
 /** What the starting process asks a node of `--brokers` for its console, by name. All messages are JSON. */
 export interface FigureQuestions {
   /** Begin to count the traffic of clients. */
   readonly observe: null;
+  readonly standing: null;
   /** What has changed since the last answer. */
   readonly figures: { readonly reader: FigureReader };
   readonly group: { readonly group: string; readonly members: readonly ClientPair[] };
@@ -18,6 +23,7 @@ export interface FigureQuestions {
 
 export interface FigureAnswers {
   readonly observe: null;
+  readonly standing: BrokerStanding;
   readonly figures: ChangedFigures;
   readonly group: {
     readonly waitedFor: readonly string[];

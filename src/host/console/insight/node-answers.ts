@@ -7,6 +7,7 @@ import type {
 } from "../../../console/sampling/broker-insight.ts";
 import type { ProcessMeter } from "../../../platform/process-meter.ts";
 import type { RunningNode } from "../../../server/node.ts";
+import { standingOf } from "../../node-standing.ts";
 import { insightOf } from "./broker-insight.ts";
 import { ChangedRows } from "./changed-rows.ts";
 import {
@@ -113,6 +114,7 @@ export class NodeAnswers {
         this.#insight.observe();
         return null;
       },
+      standing: () => standingOf(this.#node.state),
       figures: ({ reader }) => this.#figures(reader),
       group: (of) => this.#group(of),
       fetches: (of) => this.#fetches(of),

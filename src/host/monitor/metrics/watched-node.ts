@@ -1,0 +1,37 @@
+import { TopicCounters } from "../../../broker/observer/topic-counters.ts";
+import type { BrokerInsight } from "../../../console/sampling/broker-insight.ts";
+import type { ProcessMeter } from "../../../platform/process-meter.ts";
+import type { NodeState } from "../../../server/node-state.ts";
+import type { RunningNode } from "../../../server/node.ts";
+import { ResponseErrors } from "../../../server/response-errors.ts";
+import { insightOf } from "../../console/insight/broker-insight.ts";
+import { MetadataCounters } from "./metadata-counters.ts";
+import { RecentGrowth } from "./recent-growth.ts";
+
+/** A node with the counters that only its metrics need. */
+export interface WatchedNode extends NodeState {
+  readonly insight: BrokerInsight;
+  readonly topics: TopicCounters;
+  readonly errors: ResponseErrors;
+  readonly events: MetadataCounters;
+  readonly recent: RecentGrowth;
+}
+
+/** Makes a node count from now on. Without this call its requests bear no cost for these counters. */
+export function watchNode(node: RunningNode, meter: ProcessMeter): WatchedNode {
+  const { state, broker, metrics } = node;
+  const topics = new TopicCounters((topic) => broker.image.topic(topic) !== undefined);
+  broker.observe().topics = topics;
+  state.roles.quorum.onMetadata((_image, { deletedTopics }) => {
+    for (const { name } of deletedTopics.values()) topics.byTopic.delete(name);
+  });
+  metrics.errors = new ResponseErrors();
+  return {
+    ...state,
+    insight: insightOf(node, meter),
+    topics,
+    errors: metrics.errors,
+    events: new MetadataCounters(state),
+    recent: new RecentGrowth(broker.clock),
+  };
+}
