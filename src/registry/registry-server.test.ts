@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Kafka } from "../client/kafka.ts";
-import type { RegistryLogin } from "./registry-server.ts";
+import type { RegistryLogin } from "./user-connections.ts";
 import { refusal, TestRegistry } from "./registry.fixture.ts";
 
 const UNAUTHORIZED = refusal(401, "Unauthorized");

@@ -11,8 +11,6 @@ import { UserConnections, type RegistryAccess, type RegistryLogin } from "./user
 import { sameThread, type JobRunner } from "./work/schema-jobs.ts";
 import { SchemaWork } from "./work/schema-work.ts";
 
-export type { RegistryAccess, RegistryLogin };
-
 /** What the node gives its registry besides the cluster. */
 export interface RegistryMeans {
   /** Parses and compares schemas. Default: the caller's thread. */

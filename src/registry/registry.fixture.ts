@@ -8,12 +8,8 @@ import "../schemas/compatibility/comparable-protobuf.ts";
 import { SimulatedNode } from "../simulator/simulated-node.fixture.ts";
 import { silentLogger, type Logger } from "../logging/logger.ts";
 import { SCHEMAS_TOPIC } from "./registry-records.ts";
-import {
-  registryServer,
-  type RegistryAccess,
-  type RegistryMeans,
-  type RegistryServer,
-} from "./registry-server.ts";
+import { registryServer, type RegistryMeans, type RegistryServer } from "./registry-server.ts";
+import type { RegistryAccess } from "./user-connections.ts";
 
 /** An Avro record with fields of the type `int`. One whose name ends with `?` has a default. */
 export function record(fields: string, name = "User"): string {

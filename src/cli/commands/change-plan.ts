@@ -1,7 +1,8 @@
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import type { ChangeOptions } from "../specs/common.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
-import { countText, printItems, readByPeople, type Listing } from "../output/listing.ts";
+import { printItems, readByPeople, type Listing } from "../output/listing.ts";
+import { countText } from "../../core/quantity-text.ts";
 import { printProblem, problemOf, usageProblem, type Problem } from "../terminal/problem.ts";
 import type { ChangeAction, ChangeItem, ChangeResult, Difference } from "../shapes/change.ts";
 import { displayWidth } from "../output/table.ts";

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { Readable, Writable } from "node:stream";
 import { test } from "node:test";
 import {
-  bytesText,
   isForPeople,
   outputFormat,
   printListing,
   type Listing,
   type OutputFormat,
 } from "./listing.ts";
+import { bytesText } from "../../core/quantity-text.ts";
 import { displayWidth } from "./table.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
 import { offlinePlatform } from "../terminal/terminal.fixture.ts";

@@ -125,5 +125,3 @@ export function freeText({
   if (totalBytes === null || usableBytes === null) return null;
   return `${bytesText(usableBytes)} of ${bytesText(totalBytes)}`;
 }
-
-export { bytesText, countText } from "../../core/quantity-text.ts";

@@ -1,7 +1,7 @@
 import type { RawRecord, RecordMetadata } from "../../client/producer/records/producer-record.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
-import { countText } from "../output/listing.ts";
+import { countText } from "../../core/quantity-text.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { InputPosition, RecordCheck, RecordRuns } from "./input.ts";

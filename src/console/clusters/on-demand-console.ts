@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { HttpExchange } from "../../platform/http-server.ts";
-import type { UserConsole } from "../sessions/sessions.ts";
+import type { UserConsole } from "../sessions/session.ts";
 
 /** A cluster without requests for so long is disconnected, and its history deleted. */
 export const UNUSED_MAX_MS = 10 * 60_000;

@@ -85,11 +85,13 @@ test("an access token without a name in the claim is refused, whatever the ID to
   }
 });
 
-test("the clients of a session share one renewal, and never get the token of another name", async () => {
+test("the clients of a session share one renewal, and never get the token of another name", async ({
+  signal,
+}) => {
   const tokens = ["eve", "eve", "ada"].map((sub, jti) => jwt({ sub, jti }));
   const { time, token } = await logIn([...tokens]);
   for (const expected of [tokens[0], tokens[1], tokens[1]]) {
-    const given = await Promise.all([1, 2].map(async () => (await token()).value));
+    const given = await Promise.all([1, 2].map(async () => (await token({ signal })).value));
     assert.deepEqual(given, [expected, expected]);
     time.ms += 0.8 * LIFETIME_S * 1000;
   }

@@ -3,7 +3,6 @@ import type { Hono } from "hono";
 import type { Kafka } from "../../client/kafka.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
-import type { ClientLogin } from "../shared/api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { rightsOf, type UserRights } from "./user-rights.ts";
 import { isWrongLogin } from "./wrong-login.ts";
@@ -16,12 +15,6 @@ const CONFIRM_EVERY_MS = 20_000;
 /** A session serves nothing on an older login. With the time between two checks, this stays below a minute. */
 const CONFIRMED_MAX_MS = 50_000;
 
-/** A client that is logged in, and how. */
-export interface LoggedIn {
-  readonly kafka: Kafka;
-  readonly login: ClientLogin;
-}
-
 /** What a user of the console sees, with the rights of that user. */
 export interface UserConsole {
   readonly state: ConsoleState;
@@ -29,13 +22,15 @@ export interface UserConsole {
   readonly routes: Hono;
 }
 
-/** How one user reaches the cluster. */
-export interface UserAccess {
-  /** Connects a new client; rejects with an authentication error if the brokers refuse the user. */
-  readonly logIn: () => Promise<LoggedIn>;
-  /** The console closes the client. */
-  readonly consoleOf: (loggedIn: LoggedIn, rights: UserRights) => UserConsole;
+/** A new client of one user. */
+export interface UserClient {
+  readonly kafka: Kafka;
+  /** Opens a console, which closes the client at its end. */
+  readonly consoleWith: (rights: UserRights) => UserConsole;
 }
+
+/** Logs a user in; rejects with an authentication error if the brokers refuse the user. */
+export type UserAccess = () => Promise<UserClient>;
 
 export interface SessionOptions {
   readonly clock: Clock;
@@ -120,13 +115,13 @@ export class Session {
 
   async #logIn(): Promise<void> {
     const beganMs = this.#clock.monotonicMs();
-    let loggedIn: LoggedIn | undefined;
+    let loggedIn: UserClient | undefined;
     try {
-      loggedIn = await this.#access.logIn();
+      loggedIn = await this.#access();
       const rights = await rightsOf(loggedIn.kafka);
       if (!this.#isClosed && !isDeepStrictEqual(rights, this.#rights)) {
         // A new console has none of the decisions and data of the old rights. Open pages connect again.
-        void this.#replaceConsole(this.#access.consoleOf(loggedIn, rights));
+        void this.#replaceConsole(loggedIn.consoleWith(rights));
         this.#rights = rights;
         loggedIn = undefined;
       }

@@ -1,3 +1,5 @@
+import type { Kafka } from "../../client/kafka.ts";
+import type { ClientLogin } from "../shared/api.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
@@ -5,8 +7,6 @@ import type { IdentityProvider, ProvidedUser } from "./identity-provider.ts";
 import { FailedLogins } from "./failed-logins.ts";
 import { Session, type UserAccess } from "./session.ts";
 import { isWrongLogin } from "./wrong-login.ts";
-
-export type { LoggedIn, UserConsole } from "./session.ts";
 
 const CHECK_EVERY_MS = 5000;
 /** Each session has connections of its own to the brokers. */
@@ -16,6 +16,12 @@ const TOKEN_BYTES = 32;
 export interface Credentials {
   readonly user: string;
   readonly password: string;
+}
+
+/** A client that is logged in, and how. */
+export interface LoggedIn {
+  readonly kafka: Kafka;
+  readonly login: ClientLogin;
 }
 
 export interface SessionsOptions {

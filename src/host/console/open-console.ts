@@ -3,12 +3,8 @@ import { clustersApp } from "../../console/clusters/clusters-app.ts";
 import { OnDemandConsole } from "../../console/clusters/on-demand-console.ts";
 import { consoleApp, stateRoutes } from "../../console/console-app.ts";
 import type { IdentityProvider } from "../../console/sessions/identity-provider.ts";
-import {
-  Sessions,
-  type Credentials,
-  type LoggedIn,
-  type UserConsole,
-} from "../../console/sessions/sessions.ts";
+import { Sessions, type Credentials, type LoggedIn } from "../../console/sessions/sessions.ts";
+import type { UserClient, UserConsole } from "../../console/sessions/session.ts";
 import type { UserRights } from "../../console/sessions/user-rights.ts";
 import type { ClusterNames } from "../../console/shared/api.ts";
 import { ConsoleState, type ConsoleStateOptions } from "../../console/state/console-state.ts";
@@ -132,18 +128,18 @@ async function usersOf(
     const state = new ConsoleState({ kafka, logger, bootstrap, ...shown });
     return { state, routes: stateRoutes(state, logger, name) };
   };
+  const clientOf = (loggedIn: LoggedIn, credentials?: Credentials): UserClient => ({
+    kafka: loggedIn.kafka,
+    consoleWith: (rights) => consoleOfUser(loggedIn, rights, credentials),
+  });
   const sessions = new Sessions({
     clock,
     random,
     accessOf:
-      logIn &&
-      ((credentials) => ({
-        logIn: () => logIn(credentials),
-        consoleOf: (loggedIn, rights) => consoleOfUser(loggedIn, rights, credentials),
-      })),
+      logIn && ((credentials) => async () => clientOf(await logIn(credentials), credentials)),
     provider: provider && {
       identity: await identityProviderOf(platform, provider),
-      accessOf: (user) => ({ logIn: () => provider.logIn(user), consoleOf: consoleOfUser }),
+      accessOf: (user) => async () => clientOf(await provider.logIn(user)),
     },
   });
   return { sessions };

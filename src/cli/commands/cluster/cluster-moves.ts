@@ -6,7 +6,8 @@ import {
 import { clearThrottle } from "../../../client/admin/placement/replication-throttle.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { bytesText, printItems } from "../../output/listing.ts";
+import { printItems } from "../../output/listing.ts";
+import { bytesText } from "../../../core/quantity-text.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { clusterCancel, clusterMoves } from "../../specs/cluster.ts";
 import type { PartitionMoveRow } from "../../shapes/cluster.ts";

@@ -1,7 +1,8 @@
 import { clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
 import { nodesOf } from "../../../client/admin/placement/nodes.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { bytesText, printItems, type Listing } from "../../output/listing.ts";
+import { printItems, type Listing } from "../../output/listing.ts";
+import { bytesText } from "../../../core/quantity-text.ts";
 import { controllerText } from "../../resources/active-controller.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { clusterNodes } from "../../specs/cluster.ts";

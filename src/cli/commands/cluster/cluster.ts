@@ -9,7 +9,8 @@ import type { clusterApiVersions, clusterDescribe, clusterFeatures } from "../..
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { activeController, controllerText } from "../../resources/active-controller.ts";
-import { bytesText, countText, printItems } from "../../output/listing.ts";
+import { printItems } from "../../output/listing.ts";
+import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { optionalResponse, usageProblem } from "../../terminal/problem.ts";
 import { metadataVersionOfLevel } from "../../../metadata/features.ts";
 import type { ClusterItem } from "../../shapes/cluster.ts";

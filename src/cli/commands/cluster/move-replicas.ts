@@ -7,7 +7,7 @@ import {
 import { clearThrottle } from "../../../client/admin/placement/replication-throttle.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
-import { bytesText } from "../../output/listing.ts";
+import { bytesText } from "../../../core/quantity-text.ts";
 import { parseBytes } from "../../../core/byte-units.ts";
 import type { ChangeOptions, waitOptions } from "../../specs/common.ts";
 import type { Values } from "../../specs/option.ts";

@@ -1,7 +1,8 @@
 import type { PartitionFates } from "../../../server/recovered-metadata.ts";
 import { withQuorumRecovery, type RecoveryPlan } from "../../../server/quorum-recovery.ts";
 import { loggerFor } from "../../connection/with-cluster.ts";
-import { countText, readByPeople } from "../../output/listing.ts";
+import { readByPeople } from "../../output/listing.ts";
+import { countText } from "../../../core/quantity-text.ts";
 import type { quorumRecover } from "../../specs/cluster.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import { readNodeConfiguration } from "../../start/node-configuration.ts";

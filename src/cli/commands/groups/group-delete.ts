@@ -15,7 +15,7 @@ import type { groupDelete, groupDeleteOffsets } from "../../specs/group.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { groupNames, missingGroup, refuseOtherTypes } from "../../resources/groups.ts";
-import { countText } from "../../output/listing.ts";
+import { countText } from "../../../core/quantity-text.ts";
 import { parsePartitions } from "../../parsing/name-patterns.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";

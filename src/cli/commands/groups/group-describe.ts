@@ -15,7 +15,8 @@ import {
   totalLag,
   type GroupWithLag,
 } from "../../resources/groups.ts";
-import { countText, printItems, type Listing } from "../../output/listing.ts";
+import { printItems, type Listing } from "../../output/listing.ts";
+import { countText } from "../../../core/quantity-text.ts";
 import { parsePartitions } from "../../parsing/name-patterns.ts";
 import type { GroupDescriptionItem, GroupPartition } from "../../shapes/group.ts";
 import { nestedListing } from "../../output/nested-listing.ts";

@@ -15,7 +15,7 @@ import type { groupReset, groupSeek } from "../../specs/group.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { readInput } from "../../files/read-file.ts";
-import { countText } from "../../output/listing.ts";
+import { countText } from "../../../core/quantity-text.ts";
 import { noOffsets, offsetsCsv, parseOffsetsCsv } from "../../files/offsets-csv.ts";
 import { mayWriteTo, writeText } from "../../files/write-file.ts";
 import type { PartitionOffset } from "../../../client/admin/log-positions.ts";

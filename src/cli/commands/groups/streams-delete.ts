@@ -1,7 +1,7 @@
 import { deleteGroups } from "../../../client/admin/groups.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
-import { countText } from "../../output/listing.ts";
+import { countText } from "../../../core/quantity-text.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { streamsDelete } from "../../specs/streams.ts";
 import { groupNames } from "../../resources/groups.ts";

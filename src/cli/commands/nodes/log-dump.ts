@@ -6,7 +6,8 @@ import type { logDump } from "../../specs/node.ts";
 import type { BatchEntry, DumpOptions, Entry, RecordEntry } from "../../dump/entry.ts";
 import { entriesOf, kindOfFile } from "../../dump/files.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { bytesText, countText, stringifyJson } from "../../output/listing.ts";
+import { stringifyJson } from "../../output/listing.ts";
+import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { printProblem, Problem } from "../../terminal/problem.ts";
 import { paintFor, write, type Paint, type Terminal } from "../../terminal/terminal.ts";
 

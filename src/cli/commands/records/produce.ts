@@ -11,13 +11,8 @@ import type { produce as produceCommand } from "../../specs/record.ts";
 import { hasRegistry } from "../../connection/settings.ts";
 import { timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import {
-  countText,
-  isForPeople,
-  outputFormat,
-  printListing,
-  stringifyJson,
-} from "../../output/listing.ts";
+import { isForPeople, outputFormat, printListing, stringifyJson } from "../../output/listing.ts";
+import { countText } from "../../../core/quantity-text.ts";
 import { printProblem, Problem, usageProblem } from "../../terminal/problem.ts";
 import {
   checkedRecords,

@@ -6,7 +6,7 @@ import type { recordDelete } from "../../specs/record.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { readInput } from "../../files/read-file.ts";
-import { countText } from "../../output/listing.ts";
+import { countText } from "../../../core/quantity-text.ts";
 import { partitionsIn } from "../../files/partitions-json.ts";
 import {
   logBounds,

@@ -17,7 +17,7 @@ import type { topicAlter, topicCreate, topicDelete, topicEmpty } from "../../spe
 import { explainSetting, valueWithout } from "../../resources/configs.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
-import { countText } from "../../output/listing.ts";
+import { countText } from "../../../core/quantity-text.ts";
 import { parseNumbers } from "../../parsing/name-patterns.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import type { Difference } from "../../shapes/change.ts";

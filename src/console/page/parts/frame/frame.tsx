@@ -81,7 +81,10 @@ function Count({ path }: { path: string }): JSX.Element | null {
       : path === "groups"
         ? groups.value.size
         : undefined;
-  return figure === undefined ? null : <span class="badge">{short(figure)}</span>;
+  // Before the first sample the numbers are unknown.
+  return figure === undefined || overview.value === undefined ? null : (
+    <span class="badge">{short(figure)}</span>
+  );
 }
 
 /** Who is logged in, and whether the page may change anything. */
