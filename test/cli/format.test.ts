@@ -19,7 +19,7 @@ test("a folder of kafka-storage format can be started", async () => {
       "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
       "controller.listener.names=CONTROLLER",
       "controller.quorum.voters=1@127.0.0.1:9093",
-      `log.dirs=${data}`,
+      `log.dirs=${data.replaceAll("\\", "/")}`,
     ].join("\n"),
   );
   const { stdout: uuid } = await moldauHere(["kafka-storage", "random-uuid"]);

@@ -64,7 +64,7 @@ test("every login works, with options, environment, file and properties", async 
       "sasl.mechanism=SCRAM-SHA-256",
       "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \\",
       `  username="alice" password="${passwords.alice}";`,
-      `ssl.truststore.location=${ca()}`,
+      `ssl.truststore.location=${ca().replaceAll("\\", "/")}`,
       "ssl.truststore.type=PEM",
     ].join("\n"),
   );
