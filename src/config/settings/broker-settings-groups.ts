@@ -87,7 +87,7 @@ export const groupsSettings = settings(
     importance: "medium",
     implemented: true,
     about:
-      "How long writes of the group coordinator wait for company; -1 takes what is waiting anyway.",
+      "How long writes of the group coordinator wait to be combined with others; -1 combines only those that are already waiting.",
   }),
   setting("group.coordinator.background.threads", int32({ default: 2, min: 1 }), {
     importance: "high",
@@ -154,7 +154,7 @@ export const groupsSettings = settings(
   setting("offsets.retention.check.interval.ms", int64({ default: 600_000, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "How often committed offsets are looked at for expiry.",
+    about: "How often committed offsets are checked for expiry.",
   }),
   setting("offsets.retention.minutes", int32({ default: 10_080, min: 1 }), {
     importance: "high",

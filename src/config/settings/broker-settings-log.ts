@@ -239,7 +239,7 @@ export const logSettings = settings(
     synonyms: RETENTION_SYNONYMS,
     implemented: true,
     about:
-      "Age beyond which segments go, in hours; the third choice after minutes and milliseconds.",
+      "Age after which segments are deleted, in hours, if it is set neither in minutes nor in milliseconds.",
   }),
   setting("log.retention.minutes", int32({ default: null }), {
     importance: "high",
@@ -265,7 +265,8 @@ export const logSettings = settings(
     importance: "high",
     synonyms: JITTER_SYNONYMS,
     implemented: true,
-    about: "Random hours taken off that age, so that segments do not close all at once.",
+    about:
+      "Random hours taken off the age at which a segment is closed, so that not all close at once.",
   }),
   setting("log.roll.jitter.ms", int64({ default: null }), {
     changes: "cluster-wide",

@@ -13,7 +13,7 @@ export const operationsSettings = settings(
   }),
   setting("alter.log.dirs.replication.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "low",
-    about: "Length of such a window of the moving rate.",
+    about: "Length of each window in which moves between log directories are measured.",
   }),
   setting("client.quota.callback.class", javaClass({ default: null }), {
     importance: "low",
@@ -63,7 +63,7 @@ export const operationsSettings = settings(
   setting("quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "low",
     implemented: true,
-    about: "Length of such a window of the clients' rates.",
+    about: "Length of each window in which the rates of clients are measured.",
   }),
   setting("telemetry.max.bytes", int32({ default: 1_048_576, min: 1 }), {
     importance: "low",

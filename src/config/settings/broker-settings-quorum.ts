@@ -18,7 +18,7 @@ export const quorumSettings = settings(
   setting("broker.rack", string({ default: null }), {
     importance: "medium",
     implemented: true,
-    about: "Where this broker stands; replicas are spread over racks.",
+    about: "The rack or zone of this broker; replicas are spread over racks.",
   }),
   setting("broker.session.timeout.ms", int32({ default: 9000 }), {
     importance: "medium",
@@ -84,7 +84,7 @@ export const quorumSettings = settings(
     importance: "high",
     implemented: true,
     about:
-      "How long a voter goes without hearing from the leader before it stands for election. Unless it is set, one stands at once when the leader's process has ended.",
+      "How long a voter goes without hearing from the leader before it stands for election. Unless it is set, a voter stands at once when the leader's process has ended.",
   }),
   setting("controller.quorum.request.timeout.ms", int32({ default: 2000, min: 0 }), {
     importance: "medium",
@@ -109,7 +109,7 @@ export const quorumSettings = settings(
   setting("controller.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "low",
     implemented: true,
-    about: "Length of such a window of the change rate.",
+    about: "Length of each window in which changes to topics are counted.",
   }),
   setting("controller.socket.timeout.ms", int32({ default: 30_000 }), {
     importance: "medium",

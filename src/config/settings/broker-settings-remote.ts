@@ -71,7 +71,7 @@ export const remoteSettings = settings(
   }),
   setting("remote.log.manager.copy.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "medium",
-    about: "Length of such a window of the copying rate.",
+    about: "Length of each window in which the copying rate is measured.",
   }),
   setting("remote.log.manager.expiration.thread.pool.size", int32({ default: 10, min: 1 }), {
     changes: "cluster-wide",
@@ -89,7 +89,7 @@ export const remoteSettings = settings(
   }),
   setting("remote.log.manager.fetch.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "medium",
-    about: "Length of such a window of the reading rate.",
+    about: "Length of each window in which the reading rate is measured.",
   }),
   setting("remote.log.manager.follower.thread.pool.size", int32({ default: 2, min: 1 }), {
     changes: "cluster-wide",
@@ -113,7 +113,7 @@ export const remoteSettings = settings(
   setting("remote.log.manager.task.retry.jitter", double({ default: 0.2, min: 0, max: 0.5 }), {
     importance: "low",
     internal: true,
-    about: "Random share by which such a pause varies.",
+    about: "Random share by which the pause before another attempt varies.",
   }),
   setting("remote.log.manager.thread.pool.size", int32({ default: 2, min: 1 }), {
     importance: "medium",

@@ -122,7 +122,7 @@ export const replicationSettings = settings(
   setting("replication.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "low",
     implemented: true,
-    about: "Length of such a window of the replication rate.",
+    about: "Length of each window in which the replication rate is measured.",
   }),
   setting("unclean.leader.election.enable", boolean({ default: false }), {
     changes: "cluster-wide",

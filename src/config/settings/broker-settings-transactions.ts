@@ -11,7 +11,7 @@ export const transactionsSettings = settings(
   setting("add.partitions.to.txn.retry.backoff.ms", int32({ default: 20, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Pause between two such repetitions.",
+    about: "Pause before the broker tries again to add a partition to a transaction.",
   }),
   setting("producer.id.expiration.check.interval.ms", int32({ default: 600_000, min: 1 }), {
     importance: "low",
