@@ -80,7 +80,9 @@ async function read(
   options: { group?: string } = {},
 ): Promise<unknown[]> {
   const records = kafka.consume(declare(name), { ...options, from: "earliest", until: "end" });
-  return Array.fromAsync(records, ({ value }) => value);
+  const values: unknown[] = [];
+  for await (const { value } of records) values.push(value);
+  return values;
 }
 
 async function useEveryCodec(kafka: Kafka): Promise<void> {
