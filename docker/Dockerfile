@@ -25,13 +25,17 @@ COPY --from=build /image/usr/lib/moldau /usr/lib/moldau
 COPY --from=build /image/usr/bin/ /usr/bin/
 COPY --from=build /image/usr/local/bin/cub /usr/local/bin/cub
 # Testcontainers edits the scripts in /etc/confluent/docker, and the configuration is written at start.
-COPY --from=build --chown=appuser:appuser /image/etc/kafka /etc/kafka
-COPY --from=build --chown=appuser:appuser /image/etc/confluent /etc/confluent
-COPY --from=build --chown=appuser:appuser /image/opt/kafka /opt/kafka
-COPY --from=build --chown=appuser:appuser /image/mnt/shared /mnt/shared
-COPY --from=build --chown=appuser:appuser /image/var/lib/kafka /var/lib/kafka
+COPY --from=build --chown=appuser:root /image/etc/kafka /etc/kafka
+COPY --from=build --chown=appuser:root /image/etc/confluent /etc/confluent
+COPY --from=build --chown=appuser:root /image/opt/kafka /opt/kafka
+COPY --from=build --chown=appuser:root /image/mnt/shared /mnt/shared
+COPY --from=build --chown=appuser:root /image/var/lib/kafka /var/lib/kafka
+# OpenShift runs a container as any user of the group root. A new volume takes the mode of its folder in the image.
+RUN chmod -R g+w /etc/kafka /etc/confluent /opt/kafka/config /mnt/shared /var/lib/kafka \
+    && chmod 1777 /var/lib/kafka/data && chmod 755 /home/appuser
 ENV PATH=/opt/kafka/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-USER appuser
+# Kubernetes checks runAsNonRoot only for a number.
+USER 1000
 WORKDIR /home/appuser
 EXPOSE 9092
 VOLUME ["/etc/kafka/secrets", "/var/lib/kafka/data", "/mnt/shared/config"]

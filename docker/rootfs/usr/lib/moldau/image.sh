@@ -2,6 +2,7 @@
 # folder in its test.
 
 root="${MOLDAU_ROOT:-}"
+. "$root/usr/lib/moldau/secrets.sh"
 
 # A cluster id that the apache/kafka image uses when CLUSTER_ID is not given.
 default_cluster_id="5L6g3nShT-eMCtK--X86sw"
@@ -92,13 +93,31 @@ single_node() {
   esac
 }
 
+# Prints the path $1 if its folder is writable, or else a path in a temporary folder. With `docker run --read-only` only
+# /dev/shm is writable. Each script of one start gets the same answer.
+writable_path() {
+  local folder
+  if [ -w "${1%/*}" ]; then
+    printf '%s' "$1"
+    return
+  fi
+  for folder in "${TMPDIR:-$root/tmp}" "$root/dev/shm"; do
+    if [ -w "$folder" ]; then
+      (umask 077 && mkdir -p "$folder/moldau-$UID")
+      printf '%s' "$folder/moldau-$UID/${1##*/}"
+      return
+    fi
+  done
+  echo "moldau: there is no writable folder for ${1##*/}; mount one at /tmp" >&2
+  return 1
+}
+
 # Writes the configuration of the node to $1. $2 is a mounted server.properties, which may be missing;
 # the others are folders for default_data_dir. With process.roles the settings describe a whole node; without it they
 # change single settings of the defaults. The file has no variables: `moldau start` reads them, and they win.
 write_configuration() {
   local file="$1" mounted="$2"
   shift 2
-  mkdir -p "$(dirname "$file")"
   {
     if [ -z "${KAFKA_LOG_DIRS:-}${KAFKA_LOG_DIR:-}" ] && ! sets log.dirs "$mounted" && ! sets log.dir "$mounted"; then
       echo "log.dirs=$(default_data_dir "$@")"
@@ -118,5 +137,6 @@ start_node() {
   if [ -z "$directories" ]; then directories="$(value_in log.dirs "$file")"; fi
   if [ -z "$directories" ]; then directories="$(value_in log.dir "$file")"; fi
   if [ -f "${directories%%,*}/meta.properties" ]; then unset CLUSTER_ID; fi
+  take_secrets
   exec moldau start "$file"
 }
