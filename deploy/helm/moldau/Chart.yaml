@@ -1,0 +1,7 @@
+apiVersion: v2
+name: moldau
+description: Moldau, a Kafka-compatible broker, as one node or a cluster
+type: application
+version: 0.1.0
+appVersion: "0.1.0"
+keywords: [kafka, streaming]

@@ -1,0 +1,55 @@
+{{- define "moldau.protocol" -}}
+{{ if .Values.auth.enabled }}SASL_{{ end }}{{ ternary "SSL" "PLAINTEXT" .Values.tls.enabled }}
+{{- end }}
+
+{{/* The settings that `config` cannot change, as YAML. scripts/node adds those that differ between nodes. */}}
+{{- define "moldau.fixedSettings" -}}
+{{- $protocol := include "moldau.protocol" . -}}
+{{/* The root of a volume may contain lost+found. */}}
+log.dirs: /var/lib/kafka/data/log
+controller.listener.names: CONTROLLER
+inter.broker.listener.name: NODES
+listener.security.protocol.map: CLIENTS:{{ $protocol }},EXTERNAL:{{ $protocol }},NODES:{{ $protocol }},CONTROLLER:{{ $protocol }}
+{{- if .Values.tls.enabled }}
+ssl.keystore.type: PEM
+ssl.keystore.location: /tmp/keystore.pem
+ssl.truststore.type: PEM
+ssl.truststore.location: /mnt/tls/ca.crt
+{{- end }}
+{{- if .Values.auth.enabled }}
+listener.name.nodes.sasl.enabled.mechanisms: PLAIN
+listener.name.controller.sasl.enabled.mechanisms: PLAIN
+sasl.mechanism.inter.broker.protocol: PLAIN
+sasl.mechanism.controller.protocol: PLAIN
+authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
+{{- end }}
+{{- end }}
+
+{{/* All shared settings, as JSON. The defaults follow from the controllers, so that adding a broker restarts no node. */}}
+{{- define "moldau.settings" -}}
+{{- $copies := min 3 (include "moldau.identity" . | fromJson).CONTROLLERS }}
+{{- $inSync := max 1 (sub $copies 1) }}
+{{- $settings := dict
+  "default.replication.factor" $copies
+  "offsets.topic.replication.factor" $copies
+  "transaction.state.log.replication.factor" $copies
+  "share.coordinator.state.topic.replication.factor" $copies
+  "min.insync.replicas" $inSync
+  "transaction.state.log.min.isr" $inSync
+  "share.coordinator.state.topic.min.isr" $inSync }}
+{{- if .Values.auth.enabled }}{{ $_ := set $settings "sasl.enabled.mechanisms" "SCRAM-SHA-512" }}{{ end }}
+{{- range $name, $value := .Values.config }}
+{{- /* Helm would print 604800000 as 6.048e+08. */}}
+{{- $_ := set $settings $name (ternary $value (toJson $value) (kindIs "string" $value)) }}
+{{- end }}
+{{- if .Values.auth.enabled }}
+{{- $_ := set $settings "super.users" (list "User:moldau-node" "User:admin" (get $settings "super.users") | compact | join ";") }}
+{{- end }}
+{{- merge (include "moldau.fixedSettings" . | fromYaml) $settings | toJson }}
+{{- end }}
+
+{{- define "moldau.properties" -}}
+{{- range $name, $value := include "moldau.settings" . | fromJson -}}
+{{ $name }}={{ toString $value | replace "\\" "\\\\" | replace "\n" "\\n" | replace "\r" "\\r" | println }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,28 @@
+# Nodes with different voters could form two quorums. So this object is immutable, whichever tool applies the chart, and
+# it is kept with the volumes.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "moldau.metadata" (list . "-identity") | nindent 2 }}
+  annotations:
+    helm.sh/resource-policy: keep
+immutable: true
+data:
+  {{- include "moldau.identity" . | fromJson | toYaml | nindent 2 }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "moldau.metadata" (list . "-config") | nindent 2 }}
+data:
+  server.properties: {{ include "moldau.properties" . | toJson }}
+  # The next upgrade finds the removed users by this list.
+  users: {{ include "moldau.users" . | quote }}
+  {{- range $id, $address := include "moldau.externalAddresses" . | fromJsonArray }}
+  external-{{ $id }}: "{{ $address.host }}:{{ $address.port }}"
+  {{- end }}
+  {{- range $path, $_ := .Files.Glob "scripts/*" }}
+  {{ base $path }}: |
+    {{- /* Git for Windows checks files out with CRLF. */}}
+    {{- $.Files.Get $path | replace "\r" "" | trim | nindent 4 }}
+  {{- end }}
