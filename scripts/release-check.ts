@@ -37,6 +37,11 @@ const CLIENT_PROGRAMS: Packages = {
   }),
 };
 
+const CONTAINER_PROGRAMS = {
+  debian: { mmdebstrap: "mmdebstrap", nft: "nftables", ip: "iproute2", curl: "curl", kcat: "kcat" },
+  condaForge: { podman: "podman", buildah: "buildah", runc: "runc" },
+} as const;
+
 /** The fixed seeds of the tests are far below. */
 const NEW_SEED_MIN = 100_000;
 const NEW_SEED_MAX = 1_000_000_000;
@@ -94,6 +99,25 @@ const parts: ReadonlyMap<string, Part> = new Map(
     scenarios: {
       about: "the simulator must find each known bug",
       commands: () => [["scenarios"]],
+    },
+    image: {
+      about:
+        "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",
+      tests: ["test/real-time/docker"],
+      ...CONTAINER_PROGRAMS,
+    },
+    helm: {
+      about:
+        "the Helm chart on the control plane of Kubernetes, with its pods under podman; needs root",
+      tests: ["test/real-time/kubernetes"],
+      debian: { ...CONTAINER_PROGRAMS.debian, openssl: "openssl" },
+      condaForge: {
+        ...CONTAINER_PROGRAMS.condaForge,
+        etcd: "etcd",
+        helm: "kubernetes-helm",
+        kubectl: "kubernetes-client",
+        "kube-apiserver": "kubernetes-server",
+      },
     },
     package: {
       about:

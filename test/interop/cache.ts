@@ -118,8 +118,12 @@ async function jars(
     | "connect",
   kafkaVersion?: string,
 ): Promise<string> {
+  return jarsOf(name, pomOf(name), kafkaVersion);
+}
+
+/** All that a pom asks for, as a class path. `name` names its folder in the cache. */
+export async function jarsOf(name: string, pom: string, kafkaVersion?: string): Promise<string> {
   need("java");
-  const pom = pomOf(name);
   const suffix = kafkaVersion === undefined ? "" : `-${kafkaVersion}`;
   const folder = await cached(`java-${name}${suffix}`, [pom], async (into) => {
     need("mvn");
@@ -228,10 +232,14 @@ async function compiled(
 }
 
 /** The Python that has the clients installed. */
-export async function python(): Promise<string> {
+export function python(): Promise<string> {
+  return pythonWith("python", join(here, "python", "requirements.txt"));
+}
+
+/** A Python with the packages of a requirements file. `name` names its folder in the cache. */
+export async function pythonWith(name: string, requirements: string): Promise<string> {
   need("python3");
-  const requirements = join(here, "python", "requirements.txt");
-  const folder = await cached("python", [requirements], async (into) => {
+  const folder = await cached(name, [requirements], async (into) => {
     const environment = join(into, "venv");
     await must("python3", ["-m", "venv", environment], {});
     const pip = join(environment, "bin", "pip");
@@ -259,12 +267,16 @@ export async function goClient(): Promise<string> {
 }
 
 /** The folder in which the Node clients are installed, programs included. */
-export async function nodeClients(): Promise<string> {
+export function nodeClients(): Promise<string> {
+  return installedCopy("node", join(here, "node"));
+}
+
+/** A folder of the cache with the programs in `source`, and the packages of its lock file. */
+export async function installedCopy(cacheName: string, source: string): Promise<string> {
   need("npm");
-  const source = join(here, "node");
   const names = ["package.json", "package-lock.json"];
   const files = names.map((name) => join(source, name));
-  const folder = await cached("node", files, async (into) => {
+  const folder = await cached(cacheName, files, async (into) => {
     for (const name of names) cpSync(join(source, name), join(into, name));
     await must("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund"], { cwd: into });
   });

@@ -1,0 +1,11 @@
+// Starts the image, and runs the command in the arguments with the address of the broker.
+import { execFileSync } from "node:child_process";
+import { KafkaContainer } from "@testcontainers/kafka";
+import { Wait } from "testcontainers";
+
+const [program, ...args] = process.argv.slice(2);
+await using kafka = await new KafkaContainer("moldau:8.0.0")
+  .withWaitStrategy(Wait.forLogMessage("Kafka Server started"))
+  .start();
+const address = `${kafka.getHost()}:${kafka.getMappedPort(9093)}`;
+execFileSync(program, [...args, address], { stdio: "inherit" });
