@@ -96,6 +96,11 @@ const parts: ReadonlyMap<string, Part> = new Map(
       },
       condaForge: { actionlint: "actionlint" },
     },
+    monitoring: {
+      about: "alert rules and dashboard in a real Prometheus, and faults of a secure cluster",
+      tests: ["test/real-time/monitoring"],
+      debian: { prometheus: "prometheus", promtool: "prometheus" },
+    },
     scenarios: {
       about: "the simulator must find each known bug",
       commands: () => [["scenarios"]],

@@ -86,7 +86,10 @@ function kindOf(was: PartitionImage, now: PartitionImage, after: MetadataImage):
 }
 
 /** `leaderRecovering` alone does not tell, because it may be left from an earlier election. */
-function isUnclean(was: PartitionImage, { leader, leaderRecovering }: PartitionImage): boolean {
+export function isUnclean(
+  was: PartitionImage,
+  { leader, leaderRecovering }: PartitionImage,
+): boolean {
   if (!leaderRecovering) return false;
   if (isUnproven(was)) return true;
   return !was.isr.includes(leader) && !was.eligibleLeaderReplicas.includes(leader);

@@ -1,3 +1,4 @@
+import { isUnclean } from "../../../controller/change-lines.ts";
 import type { MetadataDelta } from "../../../metadata/delta.ts";
 import type { MetadataImage, PartitionImage } from "../../../metadata/image.ts";
 import type { NodeState } from "../../../server/node-state.ts";
@@ -39,7 +40,5 @@ export class MetadataCounters {
 }
 
 function isUncleanElection(before: PartitionImage, now: PartitionImage): boolean {
-  const { leader, leaderRecovering } = now;
-  if (leader < 0 || !leaderRecovering) return false;
-  return !before.isr.includes(leader) && !before.eligibleLeaderReplicas.includes(leader);
+  return now.leader >= 0 && now.leader !== before.leader && isUnclean(before, now);
 }

@@ -1,0 +1,372 @@
+# For "promtool test rules". Each fault begins at minute 10. Its alert is silent a minute before it is due, and then fires.
+rule_files: [alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - series: 'moldau_node_info{job="kafka",instance="one:9404",node_id="1"}'
+        values: 1x9 stale
+      - series: 'up{job="kafka",instance="one:9404"}'
+        values: 1x9 0x60
+    alert_rule_test:
+      - { alertname: MoldauNodeDown, eval_time: 10m }
+      - alertname: MoldauNodeDown
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", instance: "one:9404", node_id: "1" }
+            exp_annotations:
+              summary: "Node 1 at one:9404 is down."
+              description: Prometheus cannot read its metrics. Check the process and its log.
+
+  # A node that was never scraped is known only by the name of its job.
+  - interval: 1m
+    input_series:
+      - series: 'up{job="moldau",instance="one:9404"}'
+        values: 1x9 0x60
+      - series: 'up{job="web"}'
+        values: 0x70
+    alert_rule_test:
+      - { alertname: MoldauNodeDown, eval_time: 10m }
+      - alertname: MoldauNodeDown
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "moldau", instance: "one:9404" }
+            exp_annotations:
+              summary: "Node at one:9404 is down."
+              description: Prometheus cannot read its metrics. Check the process and its log.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_node_info{job="kafka",instance="one:9404",node_id="1"}'
+        values: 1x9 stale
+      - series: 'up{job="kafka",instance="one:9404"}'
+        values: 1x9 0x60
+      - series: 'scrape_duration_seconds{job="kafka",instance="one:9404"}'
+        values: 2x9 10x60
+      - series: 'moldau_node_info{job="kafka",instance="refused:9404",node_id="2"}'
+        values: 1x9 stale
+      - series: 'up{job="kafka",instance="refused:9404"}'
+        values: 1x9 0x60
+      - series: 'scrape_duration_seconds{job="kafka",instance="refused:9404"}'
+        values: 0.01x70
+    alert_rule_test:
+      - { alertname: MoldauNodeHangs, eval_time: 10m }
+      - alertname: MoldauNodeHangs
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404", node_id: "1" }
+            exp_annotations:
+              summary: "Node 1 at one:9404 hangs, or its network drops packets."
+              description: Scrapes are not refused, but get no answer. Check the machine, its disk and its network.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_node_ready{job="kafka",instance="one:9404"}'
+        values: 1x9 0x60
+    alert_rule_test:
+      - { alertname: MoldauNodeNotReady, eval_time: 24m }
+      - alertname: MoldauNodeNotReady
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The node at one:9404 is not ready."
+              description: Its /readyz gives the reason.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_broker_fenced{job="kafka",instance="one:9404",broker="2"}'
+        values: 0x9 1x60
+    alert_rule_test:
+      - { alertname: MoldauBrokerFenced, eval_time: 10m }
+      - alertname: MoldauBrokerFenced
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", broker: "2" }
+            exp_annotations:
+              summary: "Broker 2 is fenced."
+              description: The log of the active controller gives the reason. Unregister a broker that is gone for good.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_node_has_controller{job="kafka",instance="one:9404"}'
+        values: 1x9 0x60
+      - series: 'moldau_node_has_controller{job="kafka",instance="two:9404"}'
+        values: 0x70
+      - series: 'moldau_node_has_controller{job="other"}'
+        values: 1x70
+    alert_rule_test:
+      - { alertname: MoldauNoActiveController, eval_time: 10m }
+      - alertname: MoldauNoActiveController
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka" }
+            exp_annotations:
+              summary: "The cluster has no active controller."
+              description: No leader can be elected. Bring a majority of the controllers back.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_controller_kafkacontroller_activecontrollercount{job="kafka",instance="one:9404"}'
+        values: 0x9 1x60
+      - series: 'kafka_controller_kafkacontroller_activecontrollercount{job="kafka",instance="two:9404"}'
+        values: 1x70
+    alert_rule_test:
+      - { alertname: MoldauSeveralActiveControllers, eval_time: 10m }
+      - alertname: MoldauSeveralActiveControllers
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka" }
+            exp_annotations:
+              summary: "2 controllers are active."
+              description: The controllers have formed separate quorums, or one job scrapes several clusters.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_node_has_controller{job="kafka",instance="one:9404"}'
+        values: 1x9 0x60
+      - series: 'moldau_node_has_controller{job="kafka",instance="two:9404"}'
+        values: 1x70
+      - series: 'moldau_node_has_controller{job="other"}'
+        values: 0x70
+    alert_rule_test:
+      - { alertname: MoldauNodeCutOff, eval_time: 10m }
+      - alertname: MoldauNodeCutOff
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The node at one:9404 does not get the metadata of the active controller."
+              description: Other nodes do. Check its network, its certificates and its disk.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_quorum_voter_up{job="kafka",instance="one:9404",voter="2"}'
+        values: 1x9 0x60
+    alert_rule_test:
+      - { alertname: MoldauVoterDown, eval_time: 10m }
+      - alertname: MoldauVoterDown
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", voter: "2" }
+            exp_annotations:
+              summary: "Controller 2 does not fetch the metadata log."
+              description: Bring it back before another controller fails.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_quorum_replica_lag_records{job="kafka",instance="one:9404",replica="2"}'
+        values: 1000x9 1001x60
+    alert_rule_test:
+      - { alertname: MoldauMetadataLag, eval_time: 14m }
+      - alertname: MoldauMetadataLag
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", replica: "2" }
+            exp_annotations:
+              summary: "Node 2 lacks 1001 metadata records."
+              description: Check its disk and its network.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_server_raftmetrics_current_epoch{job="kafka",instance="one:9404"}'
+        values: 1x4 2+1x60
+    alert_rule_test:
+      - { alertname: MoldauFrequentElections, eval_time: 9m }
+      - alertname: MoldauFrequentElections
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka" }
+            exp_annotations:
+              summary: "The controllers have held more than five elections in 15 minutes."
+              description: Their logs give the reason for each election.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_controller_kafkacontroller_offlinepartitionscount{job="kafka",instance="one:9404"}'
+        values: 0x9 3x60
+    alert_rule_test:
+      - { alertname: MoldauOfflinePartitions, eval_time: 10m }
+      - alertname: MoldauOfflinePartitions
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka" }
+            exp_annotations:
+              summary: "Partitions without a leader: 3."
+              description: They can be neither read nor written. moldau cluster health names the brokers that they need.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_server_replicamanager_underminisrpartitioncount{job="kafka",instance="one:9404"}'
+        values: 0x9 3x60
+    alert_rule_test:
+      - { alertname: MoldauUnderMinIsr, eval_time: 10m }
+      - alertname: MoldauUnderMinIsr
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka" }
+            exp_annotations:
+              summary: "Partitions below min.insync.replicas: 3."
+              description: They refuse records with acks=all. Bring their replicas back.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_server_replicamanager_underreplicatedpartitions{job="kafka",instance="one:9404"}'
+        values: 0x9 3x60
+    alert_rule_test:
+      - { alertname: MoldauUnderReplicatedPartitions, eval_time: 14m }
+      - alertname: MoldauUnderReplicatedPartitions
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka" }
+            exp_annotations:
+              summary: "Under-replicated partitions: 3."
+              description: A broker is down, slow or out of space. Restart no other broker meanwhile.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="kafka",instance="one:9404"}'
+        values: 0x9 1x60
+    alert_rule_test:
+      - { alertname: MoldauUncleanLeaderElection, eval_time: 9m }
+      - alertname: MoldauUncleanLeaderElection
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka" }
+            exp_annotations:
+              summary: "An unclean leader election may have lost records."
+              description: The log of the controller names the partitions.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_node_info{job="kafka",instance="one:9404",node_id="1"}'
+        values: 1x70
+      - series: 'moldau_directory_full{job="kafka",instance="one:9404",path="/data"}'
+        values: 0x9 1x60
+    alert_rule_test:
+      - { alertname: MoldauDiskFull, eval_time: 9m }
+      - alertname: MoldauDiskFull
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", instance: "one:9404", node_id: "1", path: "/data" }
+            exp_annotations:
+              summary: "The disk of node 1 is full (/data)."
+              description: Free some space, lower the retention or enlarge the volume.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_directory_size_bytes{job="kafka",instance="one:9404",path="/data"}'
+        values: 100x70
+      - series: 'moldau_directory_free_bytes{job="kafka",instance="one:9404",path="/data"}'
+        values: 15x9 14x60
+    alert_rule_test:
+      - { alertname: MoldauDiskAlmostFull, eval_time: 14m }
+      - alertname: MoldauDiskAlmostFull
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404", path: "/data" }
+            exp_annotations:
+              summary: "Less than 15 % of /data is free at one:9404."
+              description: Lower the retention or enlarge the volume.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_directory_offline{job="kafka",instance="one:9404",path="/data"}'
+        values: 0x9 1x60
+    alert_rule_test:
+      - { alertname: MoldauDirectoryOffline, eval_time: 9m }
+      - alertname: MoldauDirectoryOffline
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", instance: "one:9404", path: "/data" }
+            exp_annotations:
+              summary: "The directory /data at one:9404 has failed."
+              description: Repair or replace the disk, and restart the node.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_certificate_expiry_timestamp_seconds{job="kafka",instance="one:9404",subject="CN=one"}'
+        values: 1814970x70
+    alert_rule_test:
+      - { alertname: MoldauCertificateExpiresSoon, eval_time: 9m }
+      - alertname: MoldauCertificateExpiresSoon
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", subject: "CN=one" }
+            exp_annotations:
+              summary: "The certificate CN=one is valid for less than 21 more days."
+              description: Renew it, or remove it from the truststore. The labels of the metric say where it is used.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_certificate_expiry_timestamp_seconds{job="kafka",instance="one:9404",subject="CN=one"}'
+        values: 259770x70
+    alert_rule_test:
+      - { alertname: MoldauCertificateExpires, eval_time: 9m }
+      - alertname: MoldauCertificateExpires
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", subject: "CN=one" }
+            exp_annotations:
+              summary: "The certificate CN=one is valid for less than 3 more days."
+              description: Renew it, or remove it from the truststore. The labels of the metric say where it is used.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_server_brokertopicmetrics_failedproducerequests_total{job="kafka",instance="one:9404",topic="orders"}'
+        values: 0x9 1+1x60
+    alert_rule_test:
+      - { alertname: MoldauFailedProduceRequests, eval_time: 19m }
+      - alertname: MoldauFailedProduceRequests
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", topic: "orders" }
+            exp_annotations:
+              summary: "Brokers keep refusing records for the topic orders."
+              description: kafka_network_requestmetrics_errors_total names the error.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_consumergroup_lag{job="kafka",instance="one:9404",consumergroup="billing",topic="orders"}'
+        values: 10000x9 10001x60
+    alert_rule_test:
+      - { alertname: MoldauConsumerLag, eval_time: 24m }
+      - alertname: MoldauConsumerLag
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", consumergroup: "billing", topic: "orders" }
+            exp_annotations:
+              summary: "The group billing is 10001 records behind in orders."
+              description: The page of the group in the console says why.
+
+  - interval: 1m
+    input_series:
+      - series: 'kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent{job="kafka",instance="one:9404"}'
+        values: 0.1x9 0.05x60
+    alert_rule_test:
+      - { alertname: MoldauNodeBusy, eval_time: 24m }
+      - alertname: MoldauNodeBusy
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The node at one:9404 is busy more than 90 % of the time."
+              description: Move partitions to other brokers, or add brokers.
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_node_info{job="kafka",instance="one:9404",node_id="1"}'
+        values: 1x70
+      - series: 'process_max_fds{job="kafka",instance="one:9404"}'
+        values: 100x70
+      - series: 'process_open_fds{job="kafka",instance="one:9404"}'
+        values: 90x9 91x60
+    alert_rule_test:
+      - { alertname: MoldauTooManyOpenFiles, eval_time: 14m }
+      - alertname: MoldauTooManyOpenFiles
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", instance: "one:9404" }
+            exp_annotations:
+              summary: "The node at one:9404 uses more than 90 % of its open files."
+              description: Raise the limit, or find the client that leaks connections.

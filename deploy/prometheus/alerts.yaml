@@ -1,0 +1,190 @@
+# Alerts for the monitoring ports of Moldau; docs/monitoring.md explains them.
+# The nodes of one cluster share the label job, and in Kubernetes also the label namespace.
+groups:
+  - name: moldau
+    rules:
+      - alert: MoldauNodeDown
+        expr: |-
+          (max by (job, namespace, instance, node_id) (last_over_time(moldau_node_info[1d]))
+            and on (job, instance) up == 0)
+          or on (job, instance) up{job=~".*moldau.*"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Node {{ with $labels.node_id }}{{ . }} {{ end }}at {{ $labels.instance }} is down."
+          description: Prometheus cannot read its metrics. Check the process and its log.
+
+      - alert: MoldauNodeHangs
+        expr: |-
+          max by (job, namespace, instance, node_id) (last_over_time(moldau_node_info[1d]))
+          and on (job, instance) up == 0
+          and on (job, instance) scrape_duration_seconds > 0.9
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.node_id }} at {{ $labels.instance }} hangs, or its network drops packets."
+          description: Scrapes are not refused, but get no answer. Check the machine, its disk and its network.
+
+      - alert: MoldauNodeNotReady
+        expr: moldau_node_ready == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The node at {{ $labels.instance }} is not ready."
+          description: Its /readyz gives the reason.
+
+      - alert: MoldauBrokerFenced
+        expr: max by (job, namespace, broker) (moldau_broker_fenced) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Broker {{ $labels.broker }} is fenced."
+          description: The log of the active controller gives the reason. Unregister a broker that is gone for good.
+
+      - alert: MoldauNoActiveController
+        expr: max by (job, namespace) (moldau_node_has_controller) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster has no active controller."
+          description: No leader can be elected. Bring a majority of the controllers back.
+
+      - alert: MoldauSeveralActiveControllers
+        expr: sum by (job, namespace) (kafka_controller_kafkacontroller_activecontrollercount) > 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} controllers are active."
+          description: The controllers have formed separate quorums, or one job scrapes several clusters.
+
+      - alert: MoldauNodeCutOff
+        expr: |-
+          moldau_node_has_controller == 0
+          and on (job, namespace) moldau_node_has_controller == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The node at {{ $labels.instance }} does not get the metadata of the active controller."
+          description: Other nodes do. Check its network, its certificates and its disk.
+
+      - alert: MoldauVoterDown
+        expr: max by (job, namespace, voter) (moldau_quorum_voter_up) == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Controller {{ $labels.voter }} does not fetch the metadata log."
+          description: Bring it back before another controller fails.
+
+      - alert: MoldauMetadataLag
+        expr: max by (job, namespace, replica) (moldau_quorum_replica_lag_records) > 1000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.replica }} lacks {{ $value }} metadata records."
+          description: Check its disk and its network.
+
+      - alert: MoldauFrequentElections
+        expr: max by (job, namespace) (changes(kafka_server_raftmetrics_current_epoch[15m])) > 5
+        labels: { severity: warning }
+        annotations:
+          summary: "The controllers have held more than five elections in 15 minutes."
+          description: Their logs give the reason for each election.
+
+      - alert: MoldauOfflinePartitions
+        expr: max by (job, namespace) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Partitions without a leader: {{ $value }}."
+          description: They can be neither read nor written. moldau cluster health names the brokers that they need.
+
+      - alert: MoldauUnderMinIsr
+        expr: sum by (job, namespace) (kafka_server_replicamanager_underminisrpartitioncount) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Partitions below min.insync.replicas: {{ $value }}."
+          description: They refuse records with acks=all. Bring their replicas back.
+
+      - alert: MoldauUnderReplicatedPartitions
+        expr: sum by (job, namespace) (kafka_server_replicamanager_underreplicatedpartitions) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Under-replicated partitions: {{ $value }}."
+          description: A broker is down, slow or out of space. Restart no other broker meanwhile.
+
+      - alert: MoldauUncleanLeaderElection
+        expr: sum by (job, namespace) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "An unclean leader election may have lost records."
+          description: The log of the controller names the partitions.
+
+      - alert: MoldauDiskFull
+        expr: moldau_directory_full * on (job, instance) group_left (node_id) moldau_node_info == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of node {{ $labels.node_id }} is full ({{ $labels.path }})."
+          description: Free some space, lower the retention or enlarge the volume.
+
+      - alert: MoldauDiskAlmostFull
+        expr: moldau_directory_free_bytes / moldau_directory_size_bytes < 0.15
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Less than 15 % of {{ $labels.path }} is free at {{ $labels.instance }}."
+          description: Lower the retention or enlarge the volume.
+
+      - alert: MoldauDirectoryOffline
+        expr: moldau_directory_offline == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "The directory {{ $labels.path }} at {{ $labels.instance }} has failed."
+          description: Repair or replace the disk, and restart the node.
+
+      - alert: MoldauCertificateExpiresSoon
+        expr: min by (job, namespace, subject) (moldau_certificate_expiry_timestamp_seconds) - time() < 21 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate {{ $labels.subject }} is valid for less than 21 more days."
+          description: Renew it, or remove it from the truststore. The labels of the metric say where it is used.
+
+      - alert: MoldauCertificateExpires
+        expr: min by (job, namespace, subject) (moldau_certificate_expiry_timestamp_seconds) - time() < 3 * 86400
+        labels: { severity: critical }
+        annotations:
+          summary: "The certificate {{ $labels.subject }} is valid for less than 3 more days."
+          description: Renew it, or remove it from the truststore. The labels of the metric say where it is used.
+
+      - alert: MoldauFailedProduceRequests
+        expr: sum by (job, namespace, topic) (rate(kafka_server_brokertopicmetrics_failedproducerequests_total[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Brokers keep refusing records for the topic {{ $labels.topic }}."
+          description: kafka_network_requestmetrics_errors_total names the error.
+
+      - alert: MoldauConsumerLag
+        expr: sum by (job, namespace, consumergroup, topic) (kafka_consumergroup_lag) > 10000
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The group {{ $labels.consumergroup }} is {{ $value }} records behind in {{ $labels.topic }}."
+          description: The page of the group in the console says why.
+
+      - alert: MoldauNodeBusy
+        expr: kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent < 0.1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The node at {{ $labels.instance }} is busy more than 90 % of the time."
+          description: Move partitions to other brokers, or add brokers.
+
+      - alert: MoldauTooManyOpenFiles
+        expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) moldau_node_info
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The node at {{ $labels.instance }} uses more than 90 % of its open files."
+          description: Raise the limit, or find the client that leaks connections.
