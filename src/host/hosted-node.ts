@@ -97,8 +97,15 @@ export class HostedNode {
     try {
       for (const service of this.#services.splice(0).reverse()) await service.close();
     } finally {
-      const last = this.#lastServices.splice(0);
-      await this.node.close().finally(() => Promise.all(last.map((service) => service.close())));
+      await this.#closeNode();
+    }
+  }
+
+  async #closeNode(): Promise<void> {
+    try {
+      await this.node.close();
+    } finally {
+      for (const service of this.#lastServices.splice(0)) await service.close();
     }
   }
 }

@@ -54,7 +54,7 @@ export class SecureCluster implements AsyncDisposable {
     const [, ...documented] = markedBlock("monitor-start")
       .replace("0.0.0.0:9404", this.monitorOf(id))
       .split(" ");
-    const [program = "", ...args] = [
+    const [program, ...args] = [
       ...(id === SMALL_NODE
         ? ["unshare", "--map-root-user", "--mount", "sh", "-c", ON_SMALL_DISK, "sh"]
         : []),

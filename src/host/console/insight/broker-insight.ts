@@ -10,33 +10,9 @@ import { standingOf } from "../../node-standing.ts";
 
 /** Gives the console access to the broker in this process. */
 export function insightOf(node: RunningNode, meter: ProcessMeter): BrokerInsight {
-  const { broker, nodeId, metrics } = node;
+  const { broker, nodeId } = node;
   const { startedMs } = meter;
-  const readers = new Map<FigureReader, UsageReader>();
-  const own: BrokerProcess = {
-    nodeId,
-    requests: metrics.requests,
-    requestBytes: metrics.requestBytes,
-    get latencies() {
-      return broker.observer?.latencies ?? [];
-    },
-    now(who) {
-      let reader = readers.get(who);
-      if (reader === undefined) {
-        reader = meter.newReader();
-        readers.set(who, reader);
-      }
-      return {
-        startedMs,
-        connections: node.connectionCount,
-        process: reader.read(),
-        authorizer: node.authorizer,
-        quotaUsages: () => broker.quotas.usages(),
-        clientMetrics: () => broker.clientTelemetry.metrics(),
-      };
-    },
-  };
-  const processes = [own];
+  const processes = [processOf(node, meter)];
   return {
     nodeId,
     startedMs,
@@ -78,5 +54,34 @@ export function insightOf(node: RunningNode, meter: ProcessMeter): BrokerInsight
     },
     processes: () => processes,
     standings: () => Promise.resolve([standingOf(node.state)]),
+  };
+}
+
+function processOf(node: RunningNode, meter: ProcessMeter): BrokerProcess {
+  const { broker, nodeId, metrics } = node;
+  const { startedMs } = meter;
+  const readers = new Map<FigureReader, UsageReader>();
+  return {
+    nodeId,
+    requests: metrics.requests,
+    requestBytes: metrics.requestBytes,
+    get latencies() {
+      return broker.observer?.latencies ?? [];
+    },
+    now(who) {
+      let reader = readers.get(who);
+      if (reader === undefined) {
+        reader = meter.newReader();
+        readers.set(who, reader);
+      }
+      return {
+        startedMs,
+        connections: node.connectionCount,
+        process: reader.read(),
+        authorizer: node.authorizer,
+        quotaUsages: () => broker.quotas.usages(),
+        clientMetrics: () => broker.clientTelemetry.metrics(),
+      };
+    },
   };
 }
