@@ -143,10 +143,10 @@ test("a transaction holds back the last stable offset until its marker is replic
   assert.equal(log.lastStableOffset, 2, "the marker is not below the high watermark");
   log.advanceHighWatermark(log.logEndOffset);
   assert.equal(log.lastStableOffset, 6, "the other transaction is open");
-  assert.deepEqual(log.abortedTransactions(0, 6), [
+  assert.deepEqual(await log.abortedTransactions(0, 6), [
     { producerId: 7, firstOffset: 2, lastOffset: 8, lastStableOffset: 6 },
   ]);
-  assert.deepEqual(log.abortedTransactions(9, 12), []);
+  assert.deepEqual(await log.abortedTransactions(9, 12), []);
 });
 
 test("a marker with a higher epoch resets the sequences; an old coordinator is fenced", async (t) => {
@@ -187,7 +187,7 @@ test("transactions are recovered after a crash", async (t) => {
   log = manager.logOf(place)!;
   log.advanceHighWatermark(4);
   assert.equal(log.lastStableOffset, 2);
-  assert.equal(log.abortedTransactions(0, 4)?.length, 1);
+  assert.equal((await log.abortedTransactions(0, 4))?.length, 1);
   assert.ok(accepted(log.appendAsLeader(transactional(1, 0, 8), 0, client)).duplicate);
 });
 
@@ -243,9 +243,9 @@ test("a segment is rolled when an index is full", async (t) => {
 
 test("aborted transactions that cannot be read are an error", async (t) => {
   const log = await openLog(t);
-  assert.deepEqual(log.abortedTransactions(0, 10), []);
+  assert.deepEqual(await log.abortedTransactions(0, 10), []);
   log.abandon();
-  assert.equal(log.abortedTransactions(0, 10), undefined);
+  assert.equal(await log.abortedTransactions(0, 10), undefined);
 });
 
 test("flush.messages flushes the log after as many records", async (t) => {

@@ -16,7 +16,7 @@ import { OpenFiles } from "./segments/log-file.ts";
 import type { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
 import {
-  foundNow,
+  foundBy,
   logConfig,
   openManager,
   realFilesPlatform,
@@ -184,13 +184,13 @@ function checkRecords(log: Log, want: ExpectedPartition): void {
   assert.equal(index, wanted.length, "all batches");
 }
 
-function checkAnswers(log: Log, answers: Answers): void {
+async function checkAnswers(log: Log, answers: Answers): Promise<void> {
   const { earliest, latest, lastStable, maxTimestamp } = answers.offsets;
   assert.equal(log.logStartOffset, earliest?.[log.name], "earliest");
   assert.equal(log.logEndOffset, latest?.[log.name], "latest");
   assert.equal(log.lastStableOffset, lastStable?.[log.name], "lastStable");
   assert.equal(
-    foundNow(log.maxTimestamp())?.offset ?? -1,
+    foundBy(await log.maxTimestamp())?.offset ?? -1,
     maxTimestamp?.[log.name],
     "maxTimestamp",
   );
@@ -202,7 +202,7 @@ function checkAnswers(log: Log, answers: Answers): void {
   assert.deepEqual([...log.activeProducers()].sort(byId), kept.sort(byId));
 }
 
-function checkPartition(log: Log, want: ExpectedPartition): void {
+async function checkPartition(log: Log, want: ExpectedPartition): Promise<void> {
   assert.equal(log.topicId, want.topicId);
   assert.equal(log.logEndOffset, want.endOffset);
   const bases = log.segments.map((segment) => segment.baseOffset);
@@ -213,7 +213,7 @@ function checkPartition(log: Log, want: ExpectedPartition): void {
   // Loading drops an epoch without records.
   const known = want.leaderEpochs.filter((line) => Number(line.split(" ")[1]) < want.endOffset);
   assert.deepEqual(epochs, known);
-  const aborted = log.abortedTransactions(0, log.logEndOffset);
+  const aborted = await log.abortedTransactions(0, log.logEndOffset);
   assert.deepEqual(
     aborted,
     want.abortedTransactions.map(({ segment: _segment, ...transaction }) => transaction),
@@ -268,8 +268,8 @@ test("a directory that Kafka closed opens with everything that Kafka finds in it
   );
   for (const log of manager.logs()) {
     const want = tree.partitions[log.name]!;
-    checkPartition(log, want);
-    checkAnswers(log, tree.admin);
+    await checkPartition(log, want);
+    await checkAnswers(log, tree.admin);
     for (const [name, { entries }] of Object.entries(want.indexes)) {
       assert.deepEqual(entriesOf(log, name), entries, `${log.name} ${name}`);
     }
@@ -299,9 +299,9 @@ test("a directory after a kill of Kafka is recovered as Kafka does it", async (t
   assert.equal(manager.previousBrokerEpoch, -1);
   await load(manager, tree);
   for (const log of manager.logs()) {
-    checkPartition(log, tree.partitions[log.name]!);
+    await checkPartition(log, tree.partitions[log.name]!);
     log.advanceHighWatermark(log.logEndOffset);
-    checkAnswers(log, expected.killedAfterRecovery);
+    await checkAnswers(log, expected.killedAfterRecovery);
     const names = fs.readdirSync(log.folder);
     assert.deepEqual(
       names.filter((name) => name.endsWith(".snapshot")).sort(),

@@ -181,7 +181,11 @@ test("a transaction that was aborted while its index could not be written stays 
       }
       await clock.wait(end(node));
       await node.open();
-      assert.equal(node.log.abortedTransactions(0, 3)?.length, 1, `${how}, ${isRecovered}`);
+      assert.equal(
+        (await node.world.clock.wait(node.log.abortedTransactions(0, 3)))?.length,
+        1,
+        `${how}, ${isRecovered}`,
+      );
     }
   }
 });

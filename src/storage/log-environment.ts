@@ -1,3 +1,4 @@
+import type { Semaphore } from "../core/semaphore.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Random } from "../platform/random.ts";
@@ -5,7 +6,6 @@ import type { Logger } from "../logging/logger.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
 import type { OpenFiles } from "./segments/log-file.ts";
 import type { PrefetchedReads } from "./reading/prefetched-reads.ts";
-import type { ReadAhead } from "./reading/read-ahead.ts";
 import type { ReadBuffers } from "./reading/read-buffers.ts";
 import type { TailCache } from "./reading/tail-cache.ts";
 
@@ -25,7 +25,8 @@ export interface LogEnvironment {
   readonly openFiles: OpenFiles;
   readonly readBuffers: ReadBuffers;
   readonly tailCache: TailCache;
-  readonly readAhead: ReadAhead;
+  /** Has a permit for each byte of the reads that wait for the disk. */
+  readonly coldReads: Semaphore;
   readonly prefetched: PrefetchedReads;
   /** `producer.id.expiration.ms`, which changes while the node runs. */
   producerIdExpirationMs: number;

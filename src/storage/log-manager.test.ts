@@ -10,7 +10,7 @@ import type { Log } from "./log.ts";
 import { LogDirectoryError } from "./storage-error.ts";
 import {
   batchOf,
-  foundNow,
+  foundBy,
   logConfig,
   openManager,
   realFilesPlatform,
@@ -174,7 +174,7 @@ test("a segment is recovered if its offset index is missing, but not for a missi
   const again = manager.logOf(place)!;
   assert.equal(again.logEndOffset, 40);
   const timestamp = again.segments[2]!.maxTimestamp.timestamp;
-  assert.equal(foundNow(again.offsetForTimestamp(timestamp))?.timestamp, timestamp);
+  assert.equal(foundBy(await again.offsetForTimestamp(timestamp))?.timestamp, timestamp);
 });
 
 test("an index that does not match its records is rebuilt when it is used", async (t) => {

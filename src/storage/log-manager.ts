@@ -1,5 +1,6 @@
 import { assert } from "../core/assert.ts";
 import { messageOf } from "../core/errors.ts";
+import { Semaphore } from "../core/semaphore.ts";
 import { topicPartitionName, type TopicPartition } from "../core/topic-partition.ts";
 import { fullDirectoryId, isReservedUuid, METADATA_TOPIC_ID, type Uuid } from "../core/uuid.ts";
 import type { LogConfig } from "../config/log-config.ts";
@@ -41,7 +42,7 @@ import {
 import type { Log } from "./log.ts";
 import { PeriodicTask } from "./periodic-task.ts";
 import { PrefetchedReads } from "./reading/prefetched-reads.ts";
-import { ReadAhead } from "./reading/read-ahead.ts";
+import { COLD_READ_BYTES_MAX } from "./reading/file-reads.ts";
 import { ReadBuffers } from "./reading/read-buffers.ts";
 import { SparingDisk } from "./disk-space/sparing-disk.ts";
 import { SpaceReserve } from "./disk-space/space-reserve.ts";
@@ -129,7 +130,7 @@ export class LogManager {
       openFiles,
       readBuffers,
       tailCache: new TailCache({ maxBytes: bounds.tailCacheBytes, poison }),
-      readAhead: new ReadAhead(platform),
+      coldReads: new Semaphore(COLD_READ_BYTES_MAX),
       prefetched: new PrefetchedReads(platform.clock, readBuffers),
       producerIdExpirationMs: settings.producerIdExpirationMs,
       unlinkLater: (directory, paths, delayMs) => this.#removeLater(directory, paths, delayMs),

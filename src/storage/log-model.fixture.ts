@@ -10,7 +10,7 @@ import { OpenFiles } from "./segments/log-file.ts";
 import { LogManager } from "./log-manager.ts";
 import { LogSegment } from "./segments/log-segment.ts";
 import type { Log } from "./log.ts";
-import { foundNow, logConfig, settings, TOPIC_ID } from "./storage.fixture.ts";
+import { foundBy, logConfig, settings, TOPIC_ID } from "./storage.fixture.ts";
 
 /**
  * Compares a log with a list, through appends, reads, truncations, deletions, clean stops, kills
@@ -179,7 +179,7 @@ class Life {
       const end = model.end;
       await this.world.clock.wait(log.flush({ complete: random.below(2) === 0 }));
       model.durable = Math.max(model.durable, Math.min(end, model.end));
-    } else if (dice < 80) this.#checkTime();
+    } else if (dice < 80) await this.#checkTime();
     else if (dice < 84) {
       log.advanceLogStartOffset(random.between(model.logStartOffset, model.end));
       model.logStartOffset = log.logStartOffset;
@@ -249,7 +249,7 @@ class Life {
     log.advanceHighWatermark(model.end);
   }
 
-  #checkTime(): void {
+  async #checkTime(): Promise<void> {
     const { log, model } = this;
     const timestamp = this.world.clock.nowMs() - this.random.below(5000);
     let want = -1;
@@ -257,7 +257,8 @@ class Life {
       if (model.records[offset]!.timestamp >= timestamp) want = offset;
     }
     assert.equal(
-      foundNow(log.offsetForTimestamp(timestamp))?.offset ?? -1,
+      foundBy(await this.world.clock.wait(Promise.resolve(log.offsetForTimestamp(timestamp))))
+        ?.offset ?? -1,
       want,
       "offset for a time",
     );

@@ -26,7 +26,8 @@ import type { LogDirectory } from "./directories/log-directory.ts";
 import type { LogEnvironment } from "./log-environment.ts";
 import { LogFlusher } from "./flushing/log-flusher.ts";
 import type { LogParts } from "./log-parts.ts";
-import { emptyRead, LogReader, type ReadOptions, type ReadResult } from "./reading/log-reader.ts";
+import { LogQueries } from "./reading/log-queries.ts";
+import type { ReadOptions, ReadResult } from "./reading/log-reader.ts";
 import {
   LogSegment,
   rollJitter,
@@ -35,13 +36,7 @@ import {
 } from "./segments/log-segment.ts";
 import type { LogSegments } from "./segments/log-segments.ts";
 import type { EpochEndOffset, LeaderEpochCache } from "./leader-epoch-cache.ts";
-import {
-  findMaxTimestamp,
-  findTimestamp,
-  lookUp,
-  type TimestampLookup,
-  type TimestampSearch,
-} from "./reading/log-timestamps.ts";
+import { findMaxTimestamp, findTimestamp, type TimestampLookup } from "./reading/log-timestamps.ts";
 import type { LogProducers } from "./producers/log-producers.ts";
 import { HELD_BACK } from "./producers/unwritten-batches.ts";
 import { expiredSegments } from "./retention.ts";
@@ -50,8 +45,8 @@ import type { ActiveProducer, ProducerState } from "./producers/producer-state.t
 import type { AbortedTransaction } from "./indexes/transaction-index.ts";
 
 /**
- * The records of one partition on this node. Appends and reads are synchronous; only a flush is
- * not. Once {@link isOffline}, every operation returns KAFKA_STORAGE_ERROR or does nothing.
+ * The records of one partition on this node. Appends are synchronous; flushes and fetches of old
+ * records are not. Once {@link isOffline}, every operation returns KAFKA_STORAGE_ERROR or does nothing.
  */
 export class Log implements TopicPartition {
   readonly topic: string;
@@ -66,7 +61,7 @@ export class Log implements TopicPartition {
   readonly #segments: LogSegments;
   readonly #epochs: LeaderEpochCache;
   readonly #producers: LogProducers;
-  readonly #reader: LogReader;
+  readonly #queries: LogQueries;
   readonly #flusher: LogFlusher;
   readonly #cutRecords: CutRecords;
   #config: LogConfig;
@@ -101,7 +96,7 @@ export class Log implements TopicPartition {
     this.#logEndOffset = parts.logEndOffset;
     this.#highWatermark = parts.highWatermark;
     this.#cutRecords = new CutRecords(environment, parts.logEndOffset);
-    this.#reader = new LogReader(parts.segments, environment);
+    this.#queries = new LogQueries(this, parts.segments, environment);
     this.#flusher = new LogFlusher(
       environment,
       parts.directory,
@@ -291,63 +286,51 @@ export class Log implements TopicPartition {
     return accepted(facts, -1, this.#afterAppend(facts));
   }
 
-  /** Reads whole batches from the one with `fromOffset` on. */
+  /** Reads whole batches from the one with `fromOffset` on. It blocks the event loop; see {@link fetch}. */
   read(fromOffset: number, options: ReadOptions): ReadResult {
-    if (this.isOffline) return emptyRead(ErrorCode.KAFKA_STORAGE_ERROR, fromOffset);
-    if (fromOffset < this.#logStartOffset || fromOffset > this.#logEndOffset) {
-      return emptyRead(ErrorCode.OFFSET_OUT_OF_RANGE, fromOffset);
-    }
-    if (fromOffset >= options.upToOffset || fromOffset === this.#logEndOffset) {
-      return emptyRead(ErrorCode.NONE, fromOffset);
-    }
-    try {
-      return this.#reader.read(fromOffset, options, this.#logEndOffset);
-    } catch (error) {
-      return emptyRead(this.#readFailed(error), fromOffset);
-    }
+    return this.#queries.read(fromOffset, options);
   }
 
-  /** Bytes of the batches between two offsets, for fetches that wait for a number of bytes. */
+  /** Like {@link read}, but gives a promise instead of waiting for the disk. The result is that of the log when it resolves. */
+  fetch(fromOffset: number, options: ReadOptions): ReadResult | Promise<ReadResult> {
+    return this.#queries.fetch(fromOffset, options);
+  }
+
+  /** Whether the records from `offset` on are taken to be in the page cache. */
+  isRecent(offset: number): boolean {
+    return this.#queries.isRecent(offset);
+  }
+
+  /** Bytes of the batches between two offsets, for fetches that wait for a number of bytes. For old records it may be more. */
   bytesBetween(fromOffset: number, toOffset: number): number {
     if (fromOffset >= toOffset) return 0;
     if (toOffset >= this.#logEndOffset && fromOffset === this.#lastAppendOffset) {
       return this.#segments.active.sizeBytes - this.#lastAppendPosition;
     }
-    return this.#guard(0, () => this.#positionOf(toOffset) - this.#positionOf(fromOffset));
+    return this.#guard(0, () => this.#queries.bytesBetween(fromOffset, toOffset));
   }
 
   /**
    * The aborted transactions with records in `[fromOffset, upToOffset)`. `undefined` when they
    * cannot be read, because a consumer must not take their records for committed ones.
    */
-  abortedTransactions(fromOffset: number, upToOffset: number): AbortedTransaction[] | undefined {
-    return this.#guard(undefined, () => {
-      const found: AbortedTransaction[] = [];
-      for (let i = Math.max(0, this.#segments.floorIndex(fromOffset)); ; i++) {
-        const index = this.#segments.at(i)?.transactionIndex;
-        if (index?.collect(fromOffset, upToOffset, found) ?? true) return found;
-      }
-    });
+  abortedTransactions(
+    fromOffset: number,
+    upToOffset: number,
+  ): Promise<AbortedTransaction[] | undefined> {
+    return this.#queries.abortedTransactions(fromOffset, upToOffset);
   }
 
   /** The first record with this timestamp or a later one. */
   offsetForTimestamp(timestamp: number): TimestampLookup | Promise<TimestampLookup> {
-    return this.#lookUp((options) => findTimestamp(options, timestamp, this.#logStartOffset));
+    return this.#queries.lookUp((options) =>
+      findTimestamp(options, timestamp, this.#logStartOffset),
+    );
   }
 
   /** The first record with the greatest timestamp. */
   maxTimestamp(): TimestampLookup | Promise<TimestampLookup> {
-    return this.#lookUp(findMaxTimestamp);
-  }
-
-  #lookUp(find: TimestampSearch): TimestampLookup | Promise<TimestampLookup> {
-    return lookUp(find, {
-      segments: this.#segments,
-      clock: this.#environment.clock,
-      decompressedBytesMax: this.#config.maxDecompressedMessageBytes,
-      isOffline: () => this.isOffline,
-      errorCodeOf: (error) => this.#readFailed(error),
-    });
+    return this.#queries.lookUp(findMaxTimestamp);
   }
 
   /** The leader epoch of an offset, or `undefined`. */
@@ -388,7 +371,7 @@ export class Log implements TopicPartition {
       return;
     }
     this.#change(() => {
-      this.#reader.invalidate();
+      this.#queries.invalidate();
       const index = this.#segments.floorIndex(offset);
       const end = Math.min(
         offset,
@@ -417,7 +400,7 @@ export class Log implements TopicPartition {
   truncateFullyAndStartAt(offset: number): void {
     if (this.isOffline) return;
     this.#change(() => {
-      this.#reader.invalidate();
+      this.#queries.invalidate();
       for (const segment of this.#segments.all) this.#unlink(segment.renameToDeleted(), 0);
       this.#flusher.removed(this.#segments.all);
       const segment = this.#newSegment(offset);
@@ -490,7 +473,7 @@ export class Log implements TopicPartition {
     const areThere = sources.every((source, i) => this.#segments.at(index + i) === source);
     if (this.isOffline || index < 0 || !areThere) return false;
     this.#change(() => {
-      this.#reader.invalidate();
+      this.#queries.invalidate();
       cleaned.renameSuffix(CLEANED_SUFFIX, SWAP_SUFFIX);
       this.#segments.replace(index, sources.length, cleaned);
       this.#discard(sources, this.#config.fileDeleteDelayMs, cleaned.baseOffset);
@@ -501,7 +484,7 @@ export class Log implements TopicPartition {
 
   #deleteFirst(count: number): void {
     const deleted = this.#segments.removeFirst(count);
-    this.#reader.invalidate();
+    this.#queries.invalidate();
     this.advanceLogStartOffset(this.#segments.first.baseOffset);
     this.#discard(deleted, this.#config.fileDeleteDelayMs);
   }
@@ -596,7 +579,7 @@ export class Log implements TopicPartition {
   }
 
   #closeFiles(): void {
-    this.#reader.invalidate();
+    this.#queries.invalidate();
     for (const segment of this.#segments.all) {
       try {
         segment.close();
@@ -642,8 +625,8 @@ export class Log implements TopicPartition {
     }
     this.#lastAppendOffset = facts.firstOffset;
     this.#lastAppendPosition = position;
+    this.#queries.appended(segment, position, batches);
     this.#logEndOffset = facts.lastOffset + 1;
-    this.#reader.appended(segment, position, batches);
     return undefined;
   }
 
@@ -697,18 +680,6 @@ export class Log implements TopicPartition {
     );
   }
 
-  #readFailed(
-    error: unknown,
-  ): typeof ErrorCode.CORRUPT_MESSAGE | typeof ErrorCode.KAFKA_STORAGE_ERROR {
-    if (error instanceof DiskError) {
-      this.directory.survives(error);
-      return ErrorCode.KAFKA_STORAGE_ERROR;
-    }
-    if (!(error instanceof MoldauError)) throw error;
-    this.#environment.logger.error(`cannot read ${this.name}: ${error.message}`);
-    return ErrorCode.CORRUPT_MESSAGE;
-  }
-
   /**
    * Runs a change in several steps. If one fails, the directory goes offline, because the log is in
    * an unknown state.
@@ -740,19 +711,6 @@ export class Log implements TopicPartition {
       else this.#damaged(error);
       return otherwise;
     }
-  }
-
-  /** Bytes of the log before the batch with `offset`. */
-  #positionOf(offset: number): number {
-    if (offset >= this.#logEndOffset) return this.sizeBytes;
-    const place = this.#reader.locate(offset);
-    if (place === undefined) return this.sizeBytes;
-    let before = 0;
-    for (const segment of this.#segments.all) {
-      if (segment === place.segment) break;
-      before += segment.sizeBytes;
-    }
-    return before + place.position;
   }
 
   #newSegment(baseOffset: number): LogSegment {

@@ -126,11 +126,8 @@ export function openManager(
   return manager;
 }
 
-/** The result of a search by time that needs no promise. */
-export function foundNow(
-  lookup: TimestampLookup | Promise<TimestampLookup>,
-): TimestampLookup["found"] {
-  assert.ok(!(lookup instanceof Promise), "the search had to wait");
+/** The result of a search by time that must not fail. */
+export function foundBy(lookup: TimestampLookup): TimestampLookup["found"] {
   assert.equal(lookup.errorCode, ErrorCode.NONE);
   return lookup.found;
 }

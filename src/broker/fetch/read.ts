@@ -1,11 +1,13 @@
+import type { Clock } from "../../platform/clock.ts";
 import { UNDEFINED_EPOCH } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { FetchResponseInput } from "../../protocol/messages/fetch.ts";
+import type { ReadResult } from "../../storage/reading/log-reader.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
-import type { Steps } from "../turns/turns.ts";
+import { awaited, type Steps } from "../turns/turns.ts";
 import { preferredReadReplica } from "./preferred-replica.ts";
 import type { FetchMemory } from "./memory.ts";
 import { STEP_PARTITIONS, type FetchPlan, type Follower } from "./plan.ts";
@@ -22,6 +24,8 @@ const ZSTD_VERSION = 10;
 /** From here an error names the leader (KIP-951). */
 const LEADER_VERSION = 16;
 const READ_COMMITTED = 1;
+/** A fetch that has records and has waited this long for the disk leaves other old records to the next fetch. */
+const DISK_WAIT_MS_MAX = 200;
 
 /** A partition that a fetch has looked at, and the offset up to which it could be read then. */
 interface SeenPartition {
@@ -41,7 +45,8 @@ export interface Reading {
   /** To call when the response is sent. */
   readonly prefetches: (() => void)[];
   /** What memory allows for records, 0 when none is left. A larger first batch may exceed it. */
-  readonly memoryBytes: number;
+  memoryBytes: number;
+  diskWaitMs: number;
   bytes: number;
   /** There is no use in waiting: the response can take no more, or sends the client to another broker. */
   isFull: boolean;
@@ -52,7 +57,14 @@ export interface Reading {
   readonly isRepeated: boolean;
 }
 
+/** The records of a partition that are on their way from the disk. */
+interface DiskRead extends SeenPartition {
+  readonly result: Promise<ReadResult>;
+  readonly answerWith: (result: ReadResult) => PartitionAnswer;
+}
+
 interface Parts {
+  readonly clock: Clock;
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
   readonly fetchMemory: FetchMemory;
@@ -73,6 +85,7 @@ export function* readAll(
     releases: [],
     prefetches: [],
     memoryBytes: broker.fetchMemory.allowanceBytes,
+    diskWaitMs: 0,
     bytes: 0,
     isFull: false,
     failed: false,
@@ -81,10 +94,13 @@ export function* readAll(
   };
   try {
     for (const [key, wanted] of plan.partitions) {
-      const answer = inVersion(
-        readPartition(plan, apiVersion, wanted, reading, broker),
-        apiVersion,
-      );
+      let read = readPartition(plan, apiVersion, wanted, reading, broker);
+      while ("answerWith" in read) {
+        read =
+          (yield* waitForDisk(plan, read, reading, broker)) ??
+          readPartition(plan, apiVersion, wanted, reading, broker);
+      }
+      const answer = inVersion(read, apiVersion);
       // A topic that is unknown or denied does not end the wait: its client would fetch again without a pause.
       const errorCode = answer.errorCode ?? ErrorCode.NONE;
       const failed = errorCode !== ErrorCode.NONE && !isWithoutPartition(errorCode);
@@ -98,6 +114,31 @@ export function* readAll(
   }
   if (reading.lacksMemory) reading.waitFor.push(broker.fetchMemory);
   return reading;
+}
+
+/** Returns `undefined` if the partition has to be looked at again, because it or the free memory has changed. */
+function* waitForDisk(
+  plan: FetchPlan,
+  read: DiskRead,
+  reading: Reading,
+  { clock, fetchMemory, replicas }: Parts,
+): Steps<PartitionAnswer | undefined> {
+  const { partition } = read;
+  const { log, isLeader } = partition;
+  const startMs = clock.monotonicMs();
+  fetchMemory.hold(reading.bytes);
+  const result = yield* awaited(read.result.finally(() => fetchMemory.release(reading.bytes)));
+  reading.diskWaitMs += clock.monotonicMs() - startMs;
+  reading.memoryBytes = Math.min(reading.memoryBytes, fetchMemory.allowanceBytes);
+  const isSame =
+    replicas.partitionOf(partition.topic, partition.partition) === partition &&
+    partition.log === log &&
+    partition.isLeader === isLeader &&
+    partition.leaderEpoch === read.leaderEpoch &&
+    endFor(plan, partition) >= read.endOffset;
+  if (isSame && reading.memoryBytes > 0) return read.answerWith(result);
+  result.release?.();
+  return undefined;
 }
 
 /**
@@ -141,7 +182,7 @@ function readPartition(
   wanted: FetchPartition,
   reading: Reading,
   { metadata, replicas, leaderQuota }: Parts,
-): PartitionAnswer {
+): PartitionAnswer | DiskRead {
   const { usesTopicIds, mayRead } = plan;
   if (usesTopicIds && wanted.topic === "") {
     wanted.topic = metadata.topicName(wanted.topicId) ?? "";
@@ -225,7 +266,7 @@ function readRecords(
   wanted: FetchPartition,
   reading: Reading,
   quota: ReplicationQuota,
-): PartitionAnswer {
+): PartitionAnswer | DiskRead {
   const { log } = partition;
   const { follower } = plan;
   const committed = follower === undefined && plan.isolationLevel === READ_COMMITTED;
@@ -239,13 +280,18 @@ function readRecords(
     partition.followerFetched(brokerId, fetchOffset, brokerEpoch, logStartOffset);
   }
   const upToOffset = endFor(plan, partition);
-  reading.seen.push({ partition, leaderEpoch: partition.leaderEpoch, endOffset: upToOffset });
+  const seen = { partition, leaderEpoch: partition.leaderEpoch, endOffset: upToOffset };
+  reading.seen.push(seen);
   const isThrottled = follower !== undefined && quota.isThrottled(partition);
   const answer = offsetsOf(partition);
   if (isThrottled && quota.isExceeded && !partition.state.isr.includes(follower.brokerId)) {
     return answer;
   }
-  const left = Math.min(plan.maxBytes, reading.memoryBytes) - reading.bytes;
+  const isLate =
+    reading.diskWaitMs >= DISK_WAIT_MS_MAX &&
+    reading.bytes > 0 &&
+    !log.isRecent(wanted.fetchOffset);
+  const left = isLate ? 0 : Math.min(plan.maxBytes, reading.memoryBytes) - reading.bytes;
   const isAtEnd = wanted.fetchOffset >= upToOffset;
   const minOneBatch = reading.bytes === 0 && reading.memoryBytes > 0;
   if (!isAtEnd && reading.memoryBytes === 0) reading.lacksMemory = true;
@@ -253,25 +299,27 @@ function readRecords(
   if (isAtEnd || (left <= 0 && !minOneBatch)) {
     return committed ? { ...answer, abortedTransactions: [] } : answer;
   }
-  const result = log.read(wanted.fetchOffset, {
+  const read = log.fetch(wanted.fetchOffset, {
     maxBytes: Math.max(0, Math.min(left, wanted.partitionMaxBytes)),
     upToOffset,
     minOneBatch,
+    withAborted: committed,
   });
-  if (result.errorCode !== ErrorCode.NONE) return refuse(wanted, result.errorCode);
-  reading.bytes += result.sizeBytes;
-  if (isThrottled) quota.record(result.sizeBytes);
-  if (result.nextOffset < upToOffset && left <= wanted.partitionMaxBytes) reading.isFull = true;
-  if (result.release !== undefined) reading.releases.push(result.release);
-  // A follower asks again at once, so it would gain nothing.
-  if (result.prefetch !== undefined && follower === undefined) {
-    reading.prefetches.push(result.prefetch);
-  }
-  const records = result.sizeBytes === 0 ? {} : { records: result.chunks };
-  if (!committed) return { ...answer, ...records };
-  const aborted = log.abortedTransactions(wanted.fetchOffset, result.nextOffset);
-  if (aborted === undefined) return refuse(wanted, ErrorCode.KAFKA_STORAGE_ERROR);
-  return { ...answer, ...records, abortedTransactions: aborted };
+  const answerWith = (result: ReadResult): PartitionAnswer => {
+    if (result.errorCode !== ErrorCode.NONE) return refuse(wanted, result.errorCode);
+    reading.bytes += result.sizeBytes;
+    if (isThrottled) quota.record(result.sizeBytes);
+    if (result.nextOffset < upToOffset && left <= wanted.partitionMaxBytes) reading.isFull = true;
+    if (result.release !== undefined) reading.releases.push(result.release);
+    // A follower asks again at once, so it would gain nothing.
+    if (result.prefetch !== undefined && follower === undefined) {
+      reading.prefetches.push(result.prefetch);
+    }
+    const records = result.sizeBytes === 0 ? {} : { records: result.chunks };
+    if (!committed) return { ...answer, ...records };
+    return { ...answer, ...records, abortedTransactions: result.aborted ?? [] };
+  };
+  return read instanceof Promise ? { ...seen, result: read, answerWith } : answerWith(read);
 }
 
 /** The offset up to which the records can be read. */

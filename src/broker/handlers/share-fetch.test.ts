@@ -14,7 +14,7 @@ import {
   ONE_STATE_PARTITION,
   sharedOf,
 } from "../share/share-node.fixture.ts";
-import { wanted } from "../share/share-partition.fixture.ts";
+import { acquiredNow, wanted } from "../share/share-partition.fixture.ts";
 import { AcknowledgeType } from "../share/share-partition.ts";
 
 const node: SimulatedNode = SimulatedNode.forFile({ set: [ONE_STATE_PARTITION] });
@@ -110,7 +110,9 @@ node.test(
     );
     await node.pause(1000);
     assert.equal(shareGroups.sessions.hasGroup(groupId), false);
-    const acquired = (await sharedOf(node, key)).acquire({ ...wanted, memberId: "next" });
+    const acquired = acquiredNow(
+      (await sharedOf(node, key)).acquire({ ...wanted, memberId: "next" }),
+    );
     assert.equal(acquired.ranges[0]?.firstOffset, 1);
   },
 );

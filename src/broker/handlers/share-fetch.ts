@@ -166,10 +166,12 @@ async function fetchAll(
       continue;
     }
     shared.push(partition);
-    // The partition may have been forgotten, or the session ended, while its state was read.
-    const isWanted = broker.shareGroups.sessions.isOpen(session) && session.partitions.has(key);
-    if (recordsLeft <= 0 || bytesLeft <= 0 || !isWanted) continue;
-    const acquired = partition.acquire({
+    // The partition may have been forgotten, or the session ended, while its state or records were read.
+    const isStillWanted = (): boolean =>
+      broker.shareGroups.sessions.isOpen(session) && session.partitions.has(key);
+    if (recordsLeft <= 0 || bytesLeft <= 0) continue;
+    const acquired = await partition.acquire({
+      isStillWanted,
       memberId: session.memberId,
       maxBytes: Math.min(bytesLeft, PARTITION_BYTES_MAX),
       maxRecords: recordsLeft,

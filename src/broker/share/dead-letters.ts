@@ -116,7 +116,7 @@ export class DeadLetters {
     const builder = new BatchBuilder();
     const nowMs = clock.nowMs();
     for (const letter of letters) {
-      const record = this.#recordOf(groupId, source, letter, nowMs);
+      const record = await this.#recordOf(groupId, source, letter, nowMs);
       if (!hasRoom(builder, record)) break;
       builder.append(record);
     }
@@ -162,16 +162,16 @@ export class DeadLetters {
       : problem(`${name} needs the setting ${ENABLED}=true`, false);
   }
 
-  #recordOf(
+  async #recordOf(
     groupId: string,
     source: Partition,
     { offset, deliveryCount, reason }: DeadLetter,
     nowMs: number,
-  ): NewRecord {
+  ): Promise<NewRecord> {
     const { config, metadata } = this.#options;
     const overrides = metadata.image.configsOf(ConfigResourceType.GROUP, groupId);
     const isCopied = groupValue(config, overrides, "errors.deadletterqueue.copy.record.enable");
-    const original = isCopied ? originalOf(source, offset) : undefined;
+    const original = isCopied ? await originalOf(source, offset) : undefined;
     const header = (key: string, value: string | number) => ({
       key: `__dlq.errors.${key}`,
       value: Buffer.from(String(value)),
@@ -207,11 +207,15 @@ function problem(message: string, isRetriable: boolean): Problem {
 }
 
 /** The record, if the log still has it. */
-function originalOf(
+async function originalOf(
   { log, highWatermark }: Partition,
   offset: number,
-): { readonly key: Buffer | null; readonly value: Buffer | null } | undefined {
-  const read = log.read(offset, { maxBytes: 1, upToOffset: highWatermark, minOneBatch: true });
+): Promise<{ readonly key: Buffer | null; readonly value: Buffer | null } | undefined> {
+  const read = await log.fetch(offset, {
+    maxBytes: 1,
+    upToOffset: highWatermark,
+    minOneBatch: true,
+  });
   if (read.errorCode !== ErrorCode.NONE) return undefined;
   const bytes = Buffer.concat(read.chunks);
   read.release?.();

@@ -41,8 +41,15 @@ export function acknowledgementsOf(text: string): AcknowledgementBatch[] {
   });
 }
 
+/** The result of a fetch of recent records. */
+export function acquiredNow(acquired: AcquiredRecords | Promise<AcquiredRecords>): AcquiredRecords {
+  assert.ok(!(acquired instanceof Promise), "the fetch had to wait");
+  return acquired;
+}
+
 /** `0-4, 5-5 x2`, with the number of deliveries if it is not 1; or the name of the error. */
-export function textOfAcquired({ errorCode, ranges }: AcquiredRecords): string {
+export function textOfAcquired(acquired: AcquiredRecords | Promise<AcquiredRecords>): string {
+  const { errorCode, ranges } = acquiredNow(acquired);
   if (errorCode !== ErrorCode.NONE) return errorName(errorCode);
   return ranges
     .map(({ firstOffset, lastOffset, deliveryCount }) => {
@@ -84,7 +91,8 @@ export interface SceneOptions extends Partial<ShareSettings> {
 /** A share partition over a log on a simulated disk. The test answers in place of the coordinator and the dead letter queue. */
 export class Scene {
   readonly clock = new TestClock();
-  readonly host = new SimWorld({ seed: 1 }).host("broker");
+  readonly world = new SimWorld({ seed: 1 });
+  readonly host = this.world.host("broker");
   readonly partition: Partition;
   readonly shared: SharePartition;
   settings: ShareSettings;

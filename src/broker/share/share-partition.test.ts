@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { batchesIn } from "../../records/record-batch.ts";
-import { LOCK_MS, Scene, wanted, type SceneOptions } from "./share-partition.fixture.ts";
+import {
+  acquiredNow,
+  LOCK_MS,
+  Scene,
+  wanted,
+  type SceneOptions,
+} from "./share-partition.fixture.ts";
 import type { WantedRecords } from "./share-partition.ts";
 
 const THREE = "0-4, 5-9, 10-14";
@@ -95,7 +101,7 @@ for (const [name, options, changes, acquired] of [
 test("a response has the batches up to the last acquired record, and no others", (t) => {
   const { shared } = new Scene(t, { log: THREE });
   const batchesFor = (changes: Partial<WantedRecords>): number[] => {
-    const { records } = shared.acquire({ ...wanted, ...changes });
+    const { records } = acquiredNow(shared.acquire({ ...wanted, ...changes }));
     return Array.from(batchesIn(records), ({ baseOffset }) => baseOffset);
   };
   assert.deepEqual(batchesFor(strictly(7)), [0, 5]);

@@ -1,7 +1,10 @@
 import type { WrittenState } from "../../coordinator/share/share-coordinator.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
+import { nextTurn } from "../../platform/next-turn.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { batchesIn } from "../../records/record-batch.ts";
+import type { AbortedTransaction } from "../../storage/indexes/transaction-index.ts";
+import type { ReadResult } from "../../storage/reading/log-reader.ts";
 import type { Partition } from "../partition/partition.ts";
 import { WaitingFetches, type WaitingFetch } from "../partition/waiting-fetches.ts";
 import { DeadLetterReason, type DeadLetter } from "./dead-letters.ts";
@@ -36,6 +39,8 @@ export interface WantedRecords {
   readonly isStrict: boolean;
   /** Batches of the log are joined to ranges of at least this size, which the member acknowledges together. */
   readonly batchSize: number;
+  /** Asked after each wait, because a member that has left must not get locks. */
+  readonly isStillWanted?: () => boolean;
 }
 
 export interface AcquiredRecords {
@@ -52,6 +57,11 @@ export interface AcknowledgementBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly acknowledgeTypes: readonly number[];
+}
+
+interface AvailableRange {
+  readonly fromOffset: number;
+  readonly upToOffset: number;
 }
 
 interface PendingChange {
@@ -74,6 +84,8 @@ export interface SharePartitionOptions {
 const ARCHIVE_RETRY_MS = 1000;
 /** Offsets that compaction has removed take memory while a record before them is not done. This limits them. */
 const WINDOW_WITH_GAPS_MAX = 20_000;
+/** After so many bytes of records that no member gets, other events are handled. */
+const SKIPPED_BYTES_PER_TURN = 16 * 1024;
 
 /**
  * A partition as one share group reads it, at its leader: gives records to members under locks, and stores what they
@@ -130,7 +142,7 @@ export class SharePartition {
   }
 
   /** The range of the log in which the next records are; `undefined` if there are none, or too many are locked. */
-  #available(): { readonly fromOffset: number; readonly upToOffset: number } | undefined {
+  #available(): AvailableRange | undefined {
     const { locksMax, isCommittedOnly } = this.#options.settings();
     const { highWatermark, lastStableOffset, log } = this.partition;
     this.#records.dropBefore(log.logStartOffset);
@@ -146,28 +158,60 @@ export class SharePartition {
     return offset >= endOffset && endOffset - startOffset >= locksMax;
   }
 
-  /** Reads records and locks them for a member. */
-  acquire(wanted: WantedRecords): AcquiredRecords {
-    const { log } = this.partition;
-    const { lockMs, locksMax, isCommittedOnly } = this.#options.settings();
-    const available = this.#available();
-    // A closed one could not end its locks, and its successor would not know them.
-    if (available === undefined || this.#isClosed) return NOTHING;
+  /** Reads records and locks them for a member. Gives a promise if it waits for the disk, or has much to skip. */
+  acquire(wanted: WantedRecords, skippedBytes = 0): AcquiredRecords | Promise<AcquiredRecords> {
+    const available = this.#availableFor(wanted);
+    if (available === undefined) return NOTHING;
     const { fromOffset, upToOffset } = available;
-    const { maxBytes, memberId, maxRecords, isStrict } = wanted;
-    const read = log.read(fromOffset, { maxBytes, upToOffset, minOneBatch: true });
+    const { clock, settings } = this.#options;
+    const withAborted = settings().isCommittedOnly;
+    const options = { maxBytes: wanted.maxBytes, upToOffset, minOneBatch: true, withAborted };
+    const take = (read: ReadResult): AcquiredRecords | Promise<AcquiredRecords> => {
+      const acquired = this.#lockRecords(wanted, read);
+      if (acquired !== NOTHING || this.#records.nextOffset() <= fromOffset) return acquired;
+      // Only records that no member gets: what is behind them may be for this one.
+      const skipped = skippedBytes + read.sizeBytes;
+      if (skipped < SKIPPED_BYTES_PER_TURN) return this.acquire(wanted, skipped);
+      return nextTurn(clock).then(() => this.acquire(wanted));
+    };
+    const reading = this.partition.log.fetch(fromOffset, options);
+    if (!(reading instanceof Promise)) return take(reading);
+    return reading.then((read) => {
+      // Other members may have taken or released records meanwhile.
+      const next = this.#availableFor(wanted)?.fromOffset ?? -1;
+      const hasNext = next === fromOffset || (next > fromOffset && next < read.nextOffset);
+      const isLeader = this.partition.leaderEpoch === this.leaderEpoch;
+      if (hasNext && isLeader && withAborted === settings().isCommittedOnly) return take(read);
+      read.release?.();
+      return isLeader ? this.acquire(wanted) : NOTHING;
+    });
+  }
+
+  #availableFor(wanted: WantedRecords): AvailableRange | undefined {
+    // A closed one could not end its locks, and its successor would not know them.
+    return this.#isClosed || wanted.isStillWanted?.() === false ? undefined : this.#available();
+  }
+
+  #lockRecords(wanted: WantedRecords, read: ReadResult): AcquiredRecords {
     if (read.errorCode !== ErrorCode.NONE) return { ...NOTHING, errorCode: read.errorCode };
+    const { lockMs, locksMax } = this.#options.settings();
+    const { memberId, maxRecords, isStrict } = wanted;
     const bytes = Buffer.concat(read.chunks);
     read.release?.();
-    const isAborted = isCommittedOnly ? this.#abortedIn(fromOffset, read.nextOffset) : NEVER;
-    if (isAborted === undefined) return { ...NOTHING, errorCode: ErrorCode.KAFKA_STORAGE_ERROR };
+    const isAborted = abortedAmong(read.aborted ?? []);
+    const fromOffset = this.#records.nextOffset();
     const lock: Lock = { memberId };
     const windowMax = Math.max(locksMax, WINDOW_WITH_GAPS_MAX);
     const ranges: AcquiredRange[] = [];
     let count = 0;
+    let start = 0;
     let end = 0;
     for (const batch of batchesIn(bytes)) {
       const { baseOffset, lastOffset } = batch;
+      if (lastOffset < fromOffset) {
+        start = batch.at + batch.sizeBytes;
+        continue;
+      }
       if (count >= maxRecords || (count > 0 && this.#exceedsLocks(baseOffset, locksMax))) break;
       const isAfterGap = baseOffset > this.#records.nextOffset();
       if (isAfterGap && !this.#records.skipGap(baseOffset, windowMax)) break;
@@ -186,12 +230,9 @@ export class SharePartition {
       if (togetherMax !== undefined) break;
     }
     this.#resumeDeadLetters();
-    if (count === 0) {
-      // Only records that no member gets: what is behind them may be for this one.
-      return this.#records.nextOffset() > fromOffset ? this.acquire(wanted) : NOTHING;
-    }
+    if (count === 0) return NOTHING;
     this.#startLock(lock, lockMs);
-    return { errorCode: ErrorCode.NONE, records: bytes.subarray(0, end), ranges };
+    return { errorCode: ErrorCode.NONE, records: bytes.subarray(start, end), ranges };
   }
 
   /** Applies what a member did with its records, all or nothing. Resolves when it is stored. */
@@ -347,22 +388,19 @@ export class SharePartition {
     const { lockMs } = this.#options.settings();
     for (const lock of locks) if (lock !== undefined) this.#startLock(lock, lockMs);
   }
+}
 
-  /** Tells whether a batch belongs to an aborted transaction; `undefined` when the index cannot be read. */
-  #abortedIn(
-    fromOffset: number,
-    toOffset: number,
-  ): ((producerId: number, baseOffset: number) => boolean) | undefined {
-    const aborted = this.partition.log.abortedTransactions(fromOffset, toOffset);
-    if (aborted === undefined) return undefined;
-    return (producerId, baseOffset) =>
-      aborted.some(
-        (transaction) =>
-          transaction.producerId === producerId &&
-          baseOffset >= transaction.firstOffset &&
-          baseOffset <= transaction.lastOffset,
-      );
-  }
+/** Tells whether a batch belongs to one of the transactions. It must be asked in the order of the offsets. */
+function abortedAmong(
+  aborted: readonly AbortedTransaction[],
+): (producerId: number, baseOffset: number) => boolean {
+  const byProducer = Map.groupBy(aborted.toReversed(), ({ producerId }) => producerId);
+  return (producerId, baseOffset) => {
+    const left = byProducer.get(producerId);
+    if (left === undefined) return false;
+    while ((left.at(-1)?.lastOffset ?? Infinity) < baseOffset) left.pop();
+    return (left.at(-1)?.firstOffset ?? Infinity) <= baseOffset;
+  };
 }
 
 /** Adds a range, or joins it with the one before while that is smaller than `batchSize`. */
@@ -376,7 +414,6 @@ export function addRange(ranges: AcquiredRange[], range: AcquiredRange, batchSiz
   else ranges.push(range);
 }
 
-const NEVER = (): boolean => false;
 const NOTHING: AcquiredRecords = {
   errorCode: ErrorCode.NONE,
   records: Buffer.alloc(0),

@@ -1,4 +1,7 @@
 import type { Clock } from "../../platform/clock.ts";
+import { isWorkWaiting, nextTurn } from "../../platform/next-turn.ts";
+
+export { nextTurn };
 
 /** How long a request is worked on before other events are handled. */
 const TURN_MS = 5;
@@ -61,6 +64,13 @@ async function goOn<T>(
   }
 }
 
+/** Waits for a promise within steps. */
+export function* awaited<T>(promise: Promise<T>): Steps<T> {
+  const values: T[] = [];
+  yield promise.then((value) => values.push(value));
+  return values[0]!;
+}
+
 /** Maps a list. Other events may be handled after every `stepItems` items. */
 export function* mapInSteps<T, R>(
   items: Iterable<T>,
@@ -75,35 +85,6 @@ export function* mapInSteps<T, R>(
   return results;
 }
 
-/** The work that waits for its next turn, in order. */
-const lines = new WeakMap<Clock, (() => void)[]>();
-
-/**
- * Resolves after the events that are ready now. Between two events only one of the waiting requests
- * gets a turn, so that short requests do not wait for all the long ones.
- */
-export function nextTurn(clock: Clock): Promise<void> {
-  let line = lines.get(clock);
-  if (line === undefined) {
-    line = [];
-    lines.set(clock, line);
-  }
-  const waiting = line;
-  return new Promise((resolve) => {
-    waiting.push(resolve);
-    if (waiting.length === 1) clock.defer(() => takeTurn(clock, waiting));
-  });
-}
-
-function takeTurn(clock: Clock, line: (() => void)[]): void {
-  line[0]!();
-  // If it needs another turn, it is last in line.
-  clock.defer(() => {
-    line.shift();
-    if (line.length > 0) takeTurn(clock, line);
-  });
-}
-
 function firstTurnMs(clock: Clock): number {
-  return (lines.get(clock)?.length ?? 0) > 0 ? SHORT_TURN_MS : TURN_MS;
+  return isWorkWaiting(clock) ? SHORT_TURN_MS : TURN_MS;
 }

@@ -25,9 +25,13 @@ export interface CoordinatorLog {
   append(partition: number, batch: Buffer, leaderEpoch: number): CoordinatorAppendResult;
   /**
    * Reads up to `maxBytes` from the batch with `fromOffset`, and at least one batch if there is one. Includes
-   * batches above the high watermark.
+   * batches above the high watermark. Gives a promise if it has to wait for the disk.
    */
-  read(partition: number, fromOffset: number, maxBytes: number): CoordinatorReadResult;
+  read(
+    partition: number,
+    fromOffset: number,
+    maxBytes: number,
+  ): CoordinatorReadResult | Promise<CoordinatorReadResult>;
   /** -1 when this broker has no replica. */
   logStartOffset(partition: number): number;
   logEndOffset(partition: number): number;

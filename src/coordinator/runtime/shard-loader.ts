@@ -1,10 +1,11 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
+import { nextTurn } from "../../platform/next-turn.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
 import type { RecordBatchView } from "../../records/record-batch.ts";
 import type { Logger } from "../../logging/logger.ts";
-import type { CoordinatorLog } from "./coordinator-log.ts";
+import type { CoordinatorLog, CoordinatorReadResult } from "./coordinator-log.ts";
 import { NO_TRANSACTION, type CoordinatorMachine } from "./coordinator-machine.ts";
 import { isCommitMarker } from "./end-marker.ts";
 import type { Timeline } from "./timeline.ts";
@@ -29,13 +30,13 @@ export interface LoadOptions<R> {
 }
 
 /** Bound of one read, so that replaying it does not hold the event loop for long. */
-const PIECE_BYTES_MAX = 1 << 20;
+const PIECE_BYTES_MAX = 256 * 1024;
 /** Bound of the warnings about unknown record types, which are one per type. */
 const UNKNOWN_TYPES_WARNED_MAX = 16;
 
 /**
- * Replays a partition from the start of its log to its end, one piece per turn of the event loop, so
- * that other work goes on.
+ * Replays a partition from the start of its log to its end, in pieces. All loaders together replay one piece
+ * per turn of the event loop, so that other work goes on.
  */
 export class ShardLoader<R> {
   readonly #options: LoadOptions<R>;
@@ -50,43 +51,50 @@ export class ShardLoader<R> {
 
   /** An empty log, such as that of a new topic, is loaded before this returns. */
   start(): void {
-    const { log, partition, clock } = this.#options;
-    if (this.#nextOffset >= 0 && this.#nextOffset >= log.logEndOffset(partition)) this.#step();
-    else clock.defer(() => this.#step());
+    if (this.#nextOffset >= 0 && this.#isAtEnd) this.#end();
+    else this.#options.clock.defer(() => void this.#load());
   }
 
   cancel(): void {
     this.#isCancelled = true;
   }
 
-  #step(): void {
-    if (this.#isCancelled) return;
-    const { log, partition, clock, timeline, onEnd } = this.#options;
-    timeline.tracking = false;
+  get #isAtEnd(): boolean {
+    const { log, partition } = this.#options;
+    return this.#nextOffset >= log.logEndOffset(partition);
+  }
+
+  async #load(): Promise<void> {
+    const { log, partition, clock, timeline, maxBytes, onEnd } = this.#options;
     try {
-      if (this.#nextOffset < 0) {
-        onEnd({ kind: "failed", error: "this broker has no replica of the partition" });
-        return;
-      }
-      const isDone = this.#replayPiece();
-      if (!isDone) {
-        clock.defer(() => this.#step());
-        return;
+      for (let isDone = false; !isDone;) {
+        const read = await log.read(
+          partition,
+          this.#nextOffset,
+          Math.min(maxBytes, PIECE_BYTES_MAX),
+        );
+        await nextTurn(clock);
+        if (this.#isCancelled) return;
+        if (this.#nextOffset < 0)
+          throw new CoordinatorLoadError("this broker has no replica of the partition");
+        timeline.tracking = false;
+        isDone = this.#replayPiece(read);
       }
     } catch (thrown) {
-      onEnd({ kind: "failed", error: messageOf(thrown) });
+      if (!this.#isCancelled) onEnd({ kind: "failed", error: messageOf(thrown) });
       return;
     }
+    this.#end();
+  }
+
+  #end(): void {
+    const { log, partition, timeline, onEnd } = this.#options;
     timeline.tracking = true;
     onEnd({ kind: "loaded", endOffset: log.logEndOffset(partition) });
   }
 
   /** Returns whether the end of the log is reached. */
-  #replayPiece(): boolean {
-    const { log, partition, maxBytes } = this.#options;
-    const endOffset = log.logEndOffset(partition);
-    if (this.#nextOffset >= endOffset) return true;
-    const read = log.read(partition, this.#nextOffset, Math.min(maxBytes, PIECE_BYTES_MAX));
+  #replayPiece(read: CoordinatorReadResult): boolean {
     if (read.kind === "failed") throw new CoordinatorLoadError(errorName(read.error));
     let isFound = false;
     for (const batch of anyBatchesIn(read.bytes)) {
@@ -97,7 +105,7 @@ export class ShardLoader<R> {
       isFound = true;
     }
     // Compaction may have removed the last batches; their offsets remain.
-    return !isFound || this.#nextOffset >= endOffset;
+    return !isFound || this.#isAtEnd;
   }
 
   #replayRecords(batch: AnyBatchView): void {

@@ -164,7 +164,7 @@ test("records of aborted transactions are removed, and do not replace others wit
     await setting.compact();
   }
   assert.deepEqual(setting.records(), [...wanted, [7, "c", "2"]]);
-  assert.deepEqual(setting.log.abortedTransactions(0, 8), []);
+  assert.deepEqual(await setting.world.clock.wait(setting.log.abortedTransactions(0, 8)), []);
 });
 
 test("a producer continues its sequence after its records were compacted", async () => {
@@ -365,10 +365,10 @@ test("consumers learn of an aborted transaction as long as a batch of it is left
   play(setting, "a a@7 abort@7 b");
   await setting.compact();
   const aborted = [{ producerId: 7, firstOffset: 1, lastOffset: 2, lastStableOffset: 3 }];
-  assert.deepEqual(setting.log.abortedTransactions(0, 4), aborted);
+  assert.deepEqual(await setting.world.clock.wait(setting.log.abortedTransactions(0, 4)), aborted);
   await setting.world.clock.wait(setting.manager.close());
   await setting.open();
-  assert.deepEqual(setting.log.abortedTransactions(0, 4), aborted);
+  assert.deepEqual(await setting.world.clock.wait(setting.log.abortedTransactions(0, 4)), aborted);
 });
 
 test("a transaction after an aborted one replaces older records, also if the checkpoint is in the aborted one", async () => {

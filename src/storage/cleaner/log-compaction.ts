@@ -77,7 +77,7 @@ export class LogCompaction {
       pace: this.#options.pace,
     };
     // Also those below the log start, which a crash can move back: without their index entries aborted records would be read.
-    const transactions = this.#transactionsFrom(this.#range.segments[0]!.baseOffset);
+    const transactions = await this.#transactionsFrom(this.#range.segments[0]!.baseOffset);
     const sources = this.#range.segments.filter((segment) => segment.baseOffset < mappedTo);
     const endOffset = this.#range.segments[sources.length]?.baseOffset ?? this.#range.endOffset;
     for (const group of groupsOf(sources, endOffset, this.#log.config.segmentBytes)) {
@@ -89,7 +89,7 @@ export class LogCompaction {
   /** Finds the newest offset of each key. Returns the offset from which on keys are missing. */
   async #collectKeys(): Promise<number> {
     const { firstDirtyOffset, segments, endOffset } = this.#range;
-    const transactions = this.#transactionsFrom(firstDirtyOffset);
+    const transactions = await this.#transactionsFrom(firstDirtyOffset);
     for (let i = 0; i < segments.length; i++) {
       const next = segments[i + 1]?.baseOffset ?? endOffset;
       if (next <= firstDirtyOffset) continue;
@@ -212,9 +212,10 @@ export class LogCompaction {
     return batch.nextOffset === this.#lastStableOffset;
   }
 
-  #transactionsFrom(offset: number): CleanedTransactions {
-    const aborted = this.#log.abortedTransactions(offset, this.#range.endOffset);
+  async #transactionsFrom(offset: number): Promise<CleanedTransactions> {
+    const aborted = await this.#log.abortedTransactions(offset, this.#range.endOffset);
     if (aborted === undefined) throw new CleaningStoppedError();
+    this.#options.pace.throwIfStopped();
     return new CleanedTransactions(aborted);
   }
 

@@ -1,14 +1,24 @@
 import { assert } from "../../core/assert.ts";
 import { putInt32, int32At } from "../../core/bytes.ts";
 import type { Disk, DiskFile } from "../../platform/disk.ts";
+import { fileAt, readNow, type FileReads } from "../reading/file-reads.ts";
 
 /** Entries that are kept in memory before {@link IndexFile.isWriteDue} asks for a write. */
 const PENDING_ENTRIES_MAX = 512;
 const PENDING_ENTRIES_FIRST = 16;
 /** A binary search reads the last entries in one read of this many. */
-const SEARCH_WINDOW_ENTRIES = 256;
+const SEARCH_WINDOW_ENTRIES = 2048;
 /** Entries in one read when all are checked. */
 const PAIR_WINDOW_ENTRIES = 4096;
+
+/** Entry `n`, which begins at `at` in `bytes`. If there is none, `n` is −1. */
+interface FoundEntry {
+  readonly n: number;
+  readonly bytes: Buffer;
+  readonly at: number;
+}
+
+const NO_ENTRY: FoundEntry = { n: -1, bytes: Buffer.alloc(0), at: 0 };
 
 /**
  * A file of fixed-size entries in rising order, for both indexes of a segment. New entries stay in
@@ -129,12 +139,17 @@ export class IndexFile {
    * entries and true for all after them.
    */
   findLast(isAbove: (bytes: Buffer, at: number) => boolean): number {
+    return readNow(this.search(isAbove)).n;
+  }
+
+  /** Like {@link findLast}, but yields its reads. */
+  *search(isAbove: (bytes: Buffer, at: number) => boolean): FileReads<FoundEntry> {
     const pending = this.#pending;
     if (pending !== undefined && this.#count > this.#pendingFrom && !isAbove(pending, 0)) {
       return this.#findInBytes(pending, this.#pendingFrom, this.#count, isAbove);
     }
-    if (this.#pendingFrom === 0) return -1;
-    return this.#withFile((file) => this.#findInFile(file, isAbove));
+    if (this.#pendingFrom === 0) return NO_ENTRY;
+    return yield* this.#findInFile(isAbove);
   }
 
   /** Whether enough entries are in memory to be worth a write. */
@@ -212,18 +227,19 @@ export class IndexFile {
     this.#fileBytes = sizeBytes;
   }
 
-  #findInFile(file: DiskFile, isAbove: (bytes: Buffer, at: number) => boolean): number {
+  *#findInFile(isAbove: (bytes: Buffer, at: number) => boolean): FileReads<FoundEntry> {
+    const file = fileAt(this.#disk, this.#path);
     const one = Buffer.alloc(this.#entryBytes);
     let low = 0;
     let high = this.#pendingFrom;
     while (high - low > SEARCH_WINDOW_ENTRIES) {
       const middle = (low + high) >>> 1;
-      file.read(one, 0, this.#entryBytes, middle * this.#entryBytes);
+      yield { file, target: one, length: one.length, position: middle * this.#entryBytes };
       if (isAbove(one, 0)) high = middle;
       else low = middle;
     }
     const window = Buffer.alloc((high - low) * this.#entryBytes);
-    file.read(window, 0, window.length, low * this.#entryBytes);
+    yield { file, target: window, length: window.length, position: low * this.#entryBytes };
     return this.#findInBytes(window, low, high, isAbove);
   }
 
@@ -233,7 +249,7 @@ export class IndexFile {
     first: number,
     end: number,
     isAbove: (bytes: Buffer, at: number) => boolean,
-  ): number {
+  ): FoundEntry {
     let low = first - 1;
     let high = end;
     while (high - low > 1) {
@@ -241,7 +257,7 @@ export class IndexFile {
       if (isAbove(bytes, (middle - first) * this.#entryBytes)) high = middle;
       else low = middle;
     }
-    return low;
+    return low < first ? NO_ENTRY : { n: low, bytes, at: (low - first) * this.#entryBytes };
   }
 
   #withFile<T>(run: (file: DiskFile) => T): T {

@@ -8,6 +8,7 @@ import { OffsetIndex } from "./offset-index.ts";
 import { temporaryFolder } from "../storage.fixture.ts";
 import { TimeIndex } from "./time-index.ts";
 import { TransactionIndex } from "./transaction-index.ts";
+import { readNow } from "../reading/file-reads.ts";
 
 const BASE = 1000;
 
@@ -34,7 +35,7 @@ test("an offset index finds the last entry up to an offset, in memory and on dis
           const n = entries.findLastIndex((entry) => entry <= BASE + target);
           const want =
             n < 0 ? { offset: BASE, position: 0 } : { offset: entries[n]!, position: n * 10 + 10 };
-          assert.deepEqual(index.lookup(BASE + target), want);
+          assert.deepEqual(readNow(index.lookup(BASE + target)), want);
         }
       };
       check();
@@ -57,7 +58,7 @@ test("a time index accepts only later times, and keeps space for the last entry"
   const file = path.join(temporaryFolder(t), "0.timeindex");
   const index = new TimeIndex(nodeDisk, file, BASE, 36);
   index.file.create();
-  assert.deepEqual(index.lookup(5), { timestamp: -1, offset: BASE });
+  assert.deepEqual(readNow(index.lookup(5)), { timestamp: -1, offset: BASE });
   index.maybeAppend(100, BASE + 3);
   index.maybeAppend(100, BASE + 4);
   index.maybeAppend(50, BASE + 5);
@@ -68,7 +69,7 @@ test("a time index accepts only later times, and keeps space for the last entry"
   index.maybeAppend(300, BASE + 7);
   index.maybeAppend(400, BASE + 8);
   assert.equal(index.file.count, 3);
-  assert.deepEqual(index.lookup(299), { timestamp: 200, offset: BASE + 6 });
+  assert.deepEqual(readNow(index.lookup(299)), { timestamp: 200, offset: BASE + 6 });
   index.truncateTo(BASE + 6);
   assert.deepEqual(index.lastEntry, { timestamp: 100, offset: BASE + 3 });
   index.file.trim();
@@ -88,9 +89,9 @@ test("a transaction index has a file only after an aborted transaction", (t) => 
   for (const entry of entries) index.append(entry);
   assert.equal(fs.statSync(file).size, 3 * 34);
   const found: typeof entries = [];
-  assert.ok(index.collect(6, 16, found), "later entries end later");
+  assert.ok(readNow(index.collect(6, 16, found)), "later entries end later");
   assert.deepEqual(found, [entries[1]]);
-  assert.ok(!index.collect(0, 100, []));
+  assert.ok(!readNow(index.collect(0, 100, [])));
   index.truncateTo(15);
   assert.deepEqual(index.entries(), entries.slice(0, 1));
   assert.ok(index.load(0));

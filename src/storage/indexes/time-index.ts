@@ -1,6 +1,7 @@
 import { bigInt64At, int64At, putInt64 } from "../../core/bytes.ts";
 import type { Disk } from "../../platform/disk.ts";
 import { IndexFile, putRelativeOffset, relativeOffsetAt } from "./index-file.ts";
+import type { FileReads } from "../reading/file-reads.ts";
 
 /** An entry of `.timeindex`: timestamp (8), offset relative to the base (4). */
 const ENTRY_BYTES = 12;
@@ -41,6 +42,10 @@ export class TimeIndex {
 
   entry(n: number): TimestampOffset {
     const { bytes, at } = this.#file.entry(n);
+    return this.#decode(bytes, at);
+  }
+
+  #decode(bytes: Buffer, at: number): TimestampOffset {
     return {
       timestamp: int64At(bytes, at),
       offset: this.#baseOffset + relativeOffsetAt(bytes, at + OFFSET),
@@ -58,9 +63,11 @@ export class TimeIndex {
   }
 
   /** The last entry whose timestamp is at most `timestamp`, or the start of the segment. */
-  lookup(timestamp: number): TimestampOffset {
-    const n = this.#file.findLast((bytes, at) => int64At(bytes, at) > timestamp);
-    return n < 0 ? { timestamp: -1, offset: this.#baseOffset } : this.entry(n);
+  *lookup(timestamp: number): FileReads<TimestampOffset> {
+    const found = yield* this.#file.search((bytes, at) => int64At(bytes, at) > timestamp);
+    return found.n < 0
+      ? { timestamp: -1, offset: this.#baseOffset }
+      : this.#decode(found.bytes, found.at);
   }
 
   /** Removes the entries from `offset` on. */

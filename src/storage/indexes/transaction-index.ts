@@ -2,6 +2,7 @@ import { int16At, int64At, putInt16, putInt64 } from "../../core/bytes.ts";
 import type { Disk, DiskFile } from "../../platform/disk.ts";
 import { isTemporaryDiskError } from "../../platform/disk-problem.ts";
 import { DamagedFileError } from "../storage-error.ts";
+import { fileAt, readNow, type FileReads } from "../reading/file-reads.ts";
 
 /** An entry of `.txnindex`: version 0 (2), then four 64-bit numbers. */
 const ENTRY_BYTES = 34;
@@ -81,10 +82,7 @@ export class TransactionIndex {
 
   entries(): AbortedTransaction[] {
     const found: AbortedTransaction[] = [];
-    this.#scan((entry) => {
-      found.push(entry);
-      return true;
-    });
+    readNow(this.collect(-Infinity, Infinity, found));
     return found;
   }
 
@@ -92,14 +90,20 @@ export class TransactionIndex {
    * Adds the transactions with records in `[fromOffset, upToOffset)` to `found`. Returns true when
    * later segments cannot have more.
    */
-  collect(fromOffset: number, upToOffset: number, found: AbortedTransaction[]): boolean {
-    let complete = false;
-    this.#scan((entry) => {
-      if (entry.lastOffset >= fromOffset && entry.firstOffset < upToOffset) found.push(entry);
-      complete = entry.lastStableOffset >= upToOffset;
-      return !complete;
-    });
-    return complete;
+  *collect(
+    fromOffset: number,
+    upToOffset: number,
+    found: AbortedTransaction[],
+  ): FileReads<boolean> {
+    for (let next = yield* this.#skipBelow(fromOffset); next < this.count;) {
+      const entries = yield* this.#read(next, READ_ENTRIES);
+      for (const entry of entries) {
+        if (entry.lastOffset >= fromOffset && entry.firstOffset < upToOffset) found.push(entry);
+        if (entry.lastStableOffset >= upToOffset) return true;
+      }
+      next += entries.length;
+    }
+    return false;
   }
 
   /** Removes transactions that ended at `offset` or above. */
@@ -135,24 +139,26 @@ export class TransactionIndex {
     this.#path = to;
   }
 
-  /** Calls `visit` for each entry until it returns false. */
-  #scan(visit: (entry: AbortedTransaction) => boolean): void {
-    if (this.#count === 0) {
-      this.#pending.every(visit);
-      return;
+  /** A number of entries that all end below `offset`. One read from there reaches the first that does not. */
+  *#skipBelow(offset: number): FileReads<number> {
+    let low = 0;
+    for (let high = this.#count; high - low >= READ_ENTRIES;) {
+      const middle = (low + high) >>> 1;
+      const [entry] = yield* this.#read(middle, 1);
+      if (entry !== undefined && entry.lastOffset < offset) low = middle + 1;
+      else high = middle;
     }
-    const complete = this.#withFile((file) => {
-      const bytes = Buffer.allocUnsafe(Math.min(READ_ENTRIES, this.#count) * ENTRY_BYTES);
-      for (let first = 0; first < this.#count; first += READ_ENTRIES) {
-        const entries = Math.min(READ_ENTRIES, this.#count - first);
-        const length = file.read(bytes, 0, entries * ENTRY_BYTES, first * ENTRY_BYTES);
-        for (let at = 0; at + ENTRY_BYTES <= length; at += ENTRY_BYTES) {
-          if (!visit(this.#decode(bytes, at))) return true;
-        }
-      }
-      return false;
-    });
-    if (!complete) this.#pending.every(visit);
+    return low;
+  }
+
+  *#read(first: number, countMax: number): FileReads<AbortedTransaction[]> {
+    if (first >= this.#count) return this.#pending.slice(first - this.#count);
+    const count = Math.min(countMax, this.#count - first);
+    const target = Buffer.allocUnsafe(count * ENTRY_BYTES);
+    const file = fileAt(this.#disk, this.#path);
+    const length = yield { file, target, length: target.length, position: first * ENTRY_BYTES };
+    if (length < target.length) throw new DamagedFileError(this.#path, "entries are missing");
+    return Array.from({ length: count }, (_, n) => this.#decode(target, n * ENTRY_BYTES));
   }
 
   #decode(bytes: Buffer, at: number): AbortedTransaction {

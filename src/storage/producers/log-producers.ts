@@ -15,6 +15,7 @@ import type { ProducerSnapshots } from "./producer-snapshot.ts";
 import { ProducerState } from "./producer-state.ts";
 import { UnwrittenBatches } from "./unwritten-batches.ts";
 import { DamagedFileError } from "../storage-error.ts";
+import { readNow } from "../reading/file-reads.ts";
 
 /** Segments by rising base offset. */
 export interface SegmentList {
@@ -188,7 +189,7 @@ export class LogProducers {
       if (lastOffsetAt(bytes, at) >= endOffset) return;
       if (producerIdAt(bytes, at) <= NO_PRODUCER_ID) continue;
       // Of a control batch the body matters too.
-      if (isControlAt(bytes, at)) scan.readWhole();
+      if (isControlAt(bytes, at)) readNow(scan.readWhole());
       this.apply(scan.bytes, scan.at, undefined);
     }
     if (scan.scanEnd !== "whole") {

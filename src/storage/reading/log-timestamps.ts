@@ -10,6 +10,7 @@ import { BatchScan } from "../segments/batch-scan.ts";
 import type { ReadResult } from "./log-reader.ts";
 import type { LogSegment } from "../segments/log-segment.ts";
 import type { LogSegments } from "../segments/log-segments.ts";
+import type { FileReads } from "./file-reads.ts";
 
 /** The timestamp and the offset of a record. */
 export interface TimestampAndOffset {
@@ -33,11 +34,16 @@ export interface SearchedLog {
   /** The most bytes to which a batch may decompress. */
   readonly decompressedBytesMax: number;
   readonly isOffline: () => boolean;
+  /** Runs work that reads files. It begins anew if the log changes meanwhile. */
+  readonly read: <T>(begin: () => FileReads<T>) => T | Promise<T>;
   /** The error code for a failed read. */
   readonly errorCodeOf: (error: unknown) => ReadResult["errorCode"];
 }
 
-interface TimestampSearchOptions extends Pick<SearchedLog, "segments" | "decompressedBytesMax"> {
+interface TimestampSearchOptions extends Pick<
+  SearchedLog,
+  "segments" | "decompressedBytesMax" | "read"
+> {
   /** Resolves after the events that are ready now. Rejects if the log cannot be read any more. */
   readonly pause: () => Promise<void>;
 }
@@ -54,7 +60,7 @@ export function lookUp(
   find: TimestampSearch,
   log: SearchedLog,
 ): TimestampLookup | Promise<TimestampLookup> {
-  const { segments, decompressedBytesMax, clock } = log;
+  const { segments, decompressedBytesMax, clock, read } = log;
   const failed = (error: unknown): TimestampLookup =>
     log.isOffline() ? OFFLINE : { errorCode: log.errorCodeOf(error), found: undefined };
   const pause = async (): Promise<void> => {
@@ -63,7 +69,7 @@ export function lookUp(
   };
   if (log.isOffline()) return OFFLINE;
   try {
-    const found = find({ segments, decompressedBytesMax, pause });
+    const found = find({ segments, decompressedBytesMax, pause, read });
     if (!(found instanceof Promise)) return { errorCode: ErrorCode.NONE, found };
     return found.then((later) => ({ errorCode: ErrorCode.NONE, found: later }), failed);
   } catch (error) {
@@ -90,8 +96,10 @@ export function findTimestamp(
   timestamp: number,
   fromOffset: number,
 ): ReturnType<TimestampSearch> {
-  const step = look(options, timestamp, fromOffset);
-  return isInterruption(step) ? goOn(options, timestamp, fromOffset, step) : step;
+  const step = options.read(() => look(options, timestamp, fromOffset));
+  return step instanceof Promise || isInterruption(step)
+    ? goOn(options, timestamp, fromOffset, step)
+    : step;
 }
 
 /** The first record with the greatest timestamp. If no record has a timestamp, the first record. */
@@ -114,9 +122,9 @@ async function goOn(
   options: TimestampSearchOptions,
   timestamp: number,
   firstOffset: number,
-  interruption: Interruption,
+  first: Step | Promise<Step>,
 ): Promise<TimestampAndOffset | undefined> {
-  let step: Step = interruption;
+  let step: Step = await first;
   let fromOffset = firstOffset;
   while (isInterruption(step)) {
     const { batch, offset } = step;
@@ -124,7 +132,7 @@ async function goOn(
     if (found !== undefined) return found;
     await options.pause();
     fromOffset = offset;
-    step = look(options, timestamp, fromOffset);
+    step = await options.read(() => look(options, timestamp, offset));
   }
   return step;
 }
@@ -133,7 +141,11 @@ function isInterruption(step: Step): step is Interruption {
   return step !== undefined && "kind" in step;
 }
 
-function look(options: TimestampSearchOptions, timestamp: number, fromOffset: number): Step {
+function* look(
+  options: TimestampSearchOptions,
+  timestamp: number,
+  fromOffset: number,
+): FileReads<Step> {
   const { segments } = options;
   let reads = 0;
   for (let i = Math.max(0, segments.floorIndex(fromOffset)); i < segments.length; i++) {
@@ -141,37 +153,38 @@ function look(options: TimestampSearchOptions, timestamp: number, fromOffset: nu
     if (!segment.isMaxTimestampKnown && ++reads > SEGMENT_READS_PER_TURN) {
       return { kind: "interruption", offset: Math.max(fromOffset, segment.baseOffset) };
     }
+    if (!segment.isMaxTimestampKnown) yield* segment.loadMaxTimestamp();
     if (segment.maxTimestamp.timestamp < timestamp) continue;
-    const found = lookInSegment(options, segment, timestamp, fromOffset);
+    const found = yield* lookInSegment(options, segment, timestamp, fromOffset);
     if (found !== undefined) return found;
   }
   return undefined;
 }
 
-function lookInSegment(
+function* lookInSegment(
   options: TimestampSearchOptions,
   segment: LogSegment,
   timestamp: number,
   fromOffset: number,
-): Step {
-  const known = segment.timeIndex.lookup(timestamp);
-  const { position } = segment.offsetIndex.lookup(Math.max(known.offset, fromOffset));
+): FileReads<Step> {
+  const known = yield* segment.timeIndex.lookup(timestamp);
+  const { position } = yield* segment.offsetIndex.lookup(Math.max(known.offset, fromOffset));
   const scan = new BatchScan(segment.file, position, segment.sizeBytes, "headers");
-  while (scan.next()) {
+  while (yield* scan.nextHeader()) {
     if (scan.maxTimestamp < timestamp || scan.lastOffset < fromOffset) continue;
-    const found = lookInBatch(options, scan, timestamp, fromOffset);
+    const found = yield* lookInBatch(options, scan, timestamp, fromOffset);
     if (found !== undefined) return found;
   }
   return undefined;
 }
 
-function lookInBatch(
+function* lookInBatch(
   options: TimestampSearchOptions,
   scan: BatchScan,
   timestamp: number,
   fromOffset: number,
-): Step {
-  scan.readWhole();
+): FileReads<Step> {
+  yield* scan.readWhole();
   const { bytes, at, sizeBytes, lastOffset } = scan;
   const isLegacy = magicAt(bytes, at) < 2;
   const capBytes = isLegacy ? options.decompressedBytesMax : STEP_BYTES_MAX;

@@ -24,14 +24,18 @@ function longLog(t: TestContext) {
 }
 
 function read(log: Log, offset: number, maxBytes = FETCH_BYTES) {
-  return log.read(offset, { maxBytes, upToOffset: log.logEndOffset, minOneBatch: true });
+  return log.fetch(offset, { maxBytes, upToOffset: log.logEndOffset, minOneBatch: true });
 }
 
 /** Reads to the log end like a consumer, with a prefetch after each response. */
-function consume(log: Log, from: number, sizeOf: (turn: number) => number = () => FETCH_BYTES) {
+async function consume(
+  log: Log,
+  from: number,
+  sizeOf: (turn: number) => number = () => FETCH_BYTES,
+) {
   const parts: Buffer[] = [];
   for (let offset = from; offset < log.logEndOffset;) {
-    const result = read(log, offset, sizeOf(parts.length));
+    const result = await read(log, offset, sizeOf(parts.length));
     parts.push(Buffer.concat(result.chunks));
     assert.ok(result.nextOffset > offset, "a read goes forward");
     offset = result.nextOffset;
@@ -41,37 +45,37 @@ function consume(log: Log, from: number, sizeOf: (turn: number) => number = () =
   return Buffer.concat(parts);
 }
 
-test("the read after a prefetch does not touch the file", (t) => {
+test("the read after a prefetch does not touch the file", async (t) => {
   const { log, file } = longLog(t);
-  const first = read(log, 0);
+  const first = await read(log, 0);
   first.prefetch!();
   const reads = t.mock.method(file, "read");
-  assert.ok(read(log, first.nextOffset).sizeBytes > FETCH_BYTES / 2);
+  assert.ok((await read(log, first.nextOffset)).sizeBytes > FETCH_BYTES / 2);
   assert.equal(reads.mock.callCount(), 0);
 });
 
-test("a consumer gets the bytes of the file, also if it changes the size of its fetches", (t) => {
+test("a consumer gets the bytes of the file, also if it changes the size of its fetches", async (t) => {
   const { log, file } = longLog(t);
   const whole = fs.readFileSync(file.path);
   for (const sizes of [[FETCH_BYTES], [70_000, 70_000, 300_000, 1], [1_200_000, 100_000]]) {
-    const got = consume(log, 0, (turn) => sizes[turn % sizes.length]!);
+    const got = await consume(log, 0, (turn) => sizes[turn % sizes.length]!);
     assert.ok(got.equals(whole), `sizes ${sizes.join()}`);
   }
 });
 
-test("a prefetch does not bring back truncated records", (t) => {
+test("a prefetch does not bring back truncated records", async (t) => {
   const { log, file } = longLog(t);
-  const first = read(log, 0);
+  const first = await read(log, 0);
   first.prefetch!();
   log.truncateTo(first.nextOffset + 3);
   fill(log, 3000);
   const rest = fs.readFileSync(file.path).subarray(first.sizeBytes);
-  assert.ok(consume(log, first.nextOffset).equals(rest));
+  assert.ok((await consume(log, first.nextOffset)).equals(rest));
 });
 
-test("a prefetch does not open the file of a segment that is gone", (t) => {
+test("a prefetch does not open the file of a segment that is gone", async (t) => {
   const { log, file } = longLog(t);
-  const first = read(log, 0);
+  const first = await read(log, 0);
   log.abandon();
   fs.rmSync(file.path);
   first.prefetch!();
@@ -83,17 +87,17 @@ test("prefetched reads stay within their memory, and old ones give way", async (
   const prefetched = new PrefetchedReads(clock, new ReadBuffers());
   let bytesRead = 0;
   const file = {
-    read(_target: Uint8Array, _offset: number, length: number): number {
+    readAsync(_target: Uint8Array, length: number): Promise<number> {
       bytesRead += length;
-      return length;
+      return Promise.resolve(length);
     },
   };
-  const prefetch = (position: number): void =>
+  const prefetch = (position: number): Promise<void> =>
     prefetched.prefetch(file, { file, position, length: MEBIBYTE });
-  for (let position = 0; position < 100; position++) prefetch(position);
+  await Promise.all(Array.from({ length: 100 }, (_, position) => prefetch(position)));
   assert.equal(bytesRead, PREFETCHED_BYTES_MAX);
   await clock.advance(PREFETCH_KEPT_MS);
-  prefetch(100);
+  await prefetch(100);
   assert.equal(prefetched.take(file, 0, MEBIBYTE), undefined);
   assert.equal(prefetched.take(file, 100, MEBIBYTE)?.length, MEBIBYTE);
 });

@@ -13,11 +13,11 @@ import {
 } from "../../records/record-batch.ts";
 import { LegacyBatchView } from "../../records/legacy.ts";
 import { DamagedFileError } from "../storage-error.ts";
+import { readNow, type FileReads, type ReadableFile } from "../reading/file-reads.ts";
 
 /** The file that a scan reads. */
-export interface ScanSource {
+export interface ScanSource extends ReadableFile {
   readonly path: string;
-  read(target: Uint8Array, targetOffset: number, length: number, position: number): number;
 }
 
 /** Bytes of one read when the scan needs only headers. */
@@ -81,8 +81,17 @@ export class BatchScan {
     return true;
   }
 
+  /** Like {@link next} in `headers` mode, but yields its read. */
+  *nextHeader(): FileReads<boolean> {
+    const position = this.position + this.sizeBytes;
+    const length = Math.min(this.#end - position, BATCH_HEADER_BYTES);
+    if (length > 0 && !this.#has(position, length)) yield* this.#load(position, length);
+    return this.next();
+  }
+
   /** Reads all of the current batch into {@link bytes}. Its position there may change. */
-  readWhole(): void {
+  *readWhole(): FileReads<void> {
+    if (!this.#has(this.position, this.sizeBytes)) yield* this.#load(this.position, this.sizeBytes);
     if (this.#fill(this.sizeBytes)) return;
     throw new DamagedFileError(
       this.#source.path,
@@ -115,14 +124,21 @@ export class BatchScan {
    * shorter.
    */
   #fill(length: number): boolean {
+    if (!this.#has(this.position, length)) readNow(this.#load(this.position, length));
     this.at = this.position - this.#windowStart;
-    if (this.at >= 0 && this.at + length <= this.#windowLength) return true;
-    if (length > this.bytes.length) this.bytes = Buffer.allocUnsafe(length);
-    const wanted = Math.min(this.bytes.length, this.#end - this.position);
-    this.#windowStart = this.position;
-    this.#windowLength = this.#source.read(this.bytes, 0, wanted, this.position);
-    this.at = 0;
-    return this.#windowLength >= length;
+    return this.#has(this.position, length);
+  }
+
+  #has(position: number, length: number): boolean {
+    const at = position - this.#windowStart;
+    return at >= 0 && at + length <= this.#windowLength;
+  }
+
+  *#load(position: number, lengthMin: number): FileReads<void> {
+    if (lengthMin > this.bytes.length) this.bytes = Buffer.allocUnsafe(lengthMin);
+    const length = Math.min(this.bytes.length, this.#end - position);
+    this.#windowStart = position;
+    this.#windowLength = yield { file: this.#source, target: this.bytes, length, position };
   }
 }
 

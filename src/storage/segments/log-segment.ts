@@ -10,6 +10,7 @@ import { OffsetIndex, type OffsetPosition } from "../indexes/offset-index.ts";
 import { DamagedFileError } from "../storage-error.ts";
 import { TimeIndex, type TimestampOffset } from "../indexes/time-index.ts";
 import { TransactionIndex } from "../indexes/transaction-index.ts";
+import { readNow, type FileReads } from "../reading/file-reads.ts";
 
 /**
  * The greatest offset in a segment relative to its base offset. Index entries have 31 bits for it.
@@ -243,8 +244,21 @@ export class LogSegment {
 
   /** The greatest timestamp of the records and its offset. −1 without timestamps. */
   get maxTimestamp(): TimestampOffset {
-    this.#maxTimestamp ??= this.#readMaxTimestamp();
+    this.#maxTimestamp ??= readNow(
+      this.#readMaxTimestamp(this.timeIndex.lastEntry, this.offsetIndex.lastEntry),
+    );
     return this.#maxTimestamp;
+  }
+
+  /** Makes {@link maxTimestamp} known. */
+  *loadMaxTimestamp(): FileReads<void> {
+    const lastTime = yield* this.timeIndex.lookup(Infinity);
+    const greatest = yield* this.#readMaxTimestamp(
+      lastTime,
+      yield* this.offsetIndex.lookup(Infinity),
+    );
+    // An append during the reads has set a newer one.
+    this.#maxTimestamp ??= greatest;
   }
 
   /** The greatest timestamp of the records, else the time at which the file was last changed. */
@@ -269,9 +283,14 @@ export class LogSegment {
    * records.
    */
   findBatch(offset: number): FoundBatch | undefined {
-    const entry = this.offsetIndex.lookup(offset);
+    return readNow(this.searchBatch(offset));
+  }
+
+  /** Like {@link findBatch}, but yields its reads. */
+  *searchBatch(offset: number): FileReads<FoundBatch | undefined> {
+    const entry = yield* this.offsetIndex.lookup(offset);
     try {
-      return this.#findFrom(entry, offset);
+      return yield* this.#findFrom(entry, offset);
     } catch (error) {
       if (!(error instanceof DamagedFileError) || entry.position === 0) throw error;
       this.#place.logger.warn(
@@ -279,7 +298,7 @@ export class LogSegment {
       );
       this.rebuildIndexes();
       this.finish();
-      return this.#findFrom(this.offsetIndex.lookup(offset), offset);
+      return yield* this.#findFrom(yield* this.offsetIndex.lookup(offset), offset);
     }
   }
 
@@ -430,10 +449,10 @@ export class LogSegment {
     this.#firstBatchTimestamp = undefined;
   }
 
-  #findFrom(entry: OffsetPosition, offset: number): FoundBatch | undefined {
+  *#findFrom(entry: OffsetPosition, offset: number): FileReads<FoundBatch | undefined> {
     const { position } = entry;
     const scan = new BatchScan(this.file, position, this.#sizeBytes, "headers");
-    while (scan.next()) {
+    while (yield* scan.nextHeader()) {
       const { lastOffset } = scan;
       if (scan.position === position && position > 0 && lastOffset > entry.offset) {
         throw damaged(this.file.path, position);
@@ -447,7 +466,8 @@ export class LogSegment {
       }
     }
     if (scan.scanEnd !== "whole") throw damaged(this.file.path, scan.position);
-    return undefined;
+    // The segment may have grown during a read.
+    return scan.position < this.#sizeBytes ? yield* this.#findFrom(entry, offset) : undefined;
   }
 
   #ageMax(config: SegmentConfig): number {
@@ -467,11 +487,13 @@ export class LogSegment {
   }
 
   /** The last time entry covers all batches up to the last offset entry. The others are read. */
-  #readMaxTimestamp(): TimestampOffset {
-    let greatest = this.timeIndex.lastEntry;
-    const { position } = this.offsetIndex.lastEntry;
+  *#readMaxTimestamp(
+    lastTime: TimestampOffset,
+    { position }: OffsetPosition,
+  ): FileReads<TimestampOffset> {
+    let greatest = lastTime;
     const scan = new BatchScan(this.file, position, this.#sizeBytes, "headers");
-    while (scan.next()) {
+    while (yield* scan.nextHeader()) {
       const timestamp = scan.maxTimestamp;
       if (timestamp > greatest.timestamp) greatest = { timestamp, offset: scan.lastOffset };
     }

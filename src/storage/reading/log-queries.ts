@@ -1,0 +1,188 @@
+import { MoldauError } from "../../core/errors.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import type { LogDirectory } from "../directories/log-directory.ts";
+import type { AbortedTransaction } from "../indexes/transaction-index.ts";
+import type { LogEnvironment } from "../log-environment.ts";
+import type { LogSegment } from "../segments/log-segment.ts";
+import type { LogSegments } from "../segments/log-segments.ts";
+import { readCold, readNow, type FileReads } from "./file-reads.ts";
+import { emptyRead, LogReader, type ReadOptions, type ReadResult } from "./log-reader.ts";
+import { lookUp, type TimestampLookup, type TimestampSearch } from "./log-timestamps.ts";
+import { RecentRecords } from "./recent-records.ts";
+
+interface QueriedLog {
+  readonly name: string;
+  readonly directory: LogDirectory;
+  readonly isOffline: boolean;
+  readonly logStartOffset: number;
+  readonly logEndOffset: number;
+  readonly config: { readonly maxDecompressedMessageBytes: number };
+}
+
+/** Runs the reads and searches of a log: for recent records on the event loop, for others on other threads. */
+export class LogQueries {
+  readonly #log: QueriedLog;
+  readonly #segments: LogSegments;
+  readonly #environment: LogEnvironment;
+  readonly #reader: LogReader;
+  #recent: RecentRecords | undefined;
+  #reportedDamage: string | undefined;
+
+  constructor(log: QueriedLog, segments: LogSegments, environment: LogEnvironment) {
+    this.#log = log;
+    this.#segments = segments;
+    this.#environment = environment;
+    this.#reader = new LogReader(log, segments, environment);
+  }
+
+  /** Batches were written at `position`, and the end of the log has not moved yet. */
+  appended(segment: LogSegment, position: number, bytes: Buffer): void {
+    const nowMs = this.#environment.clock.monotonicMs();
+    this.#recent ??= new RecentRecords();
+    this.#recent.appended(this.#log.logEndOffset, bytes.length, nowMs);
+    this.#reader.appended(segment, position, bytes);
+  }
+
+  /** The log is truncated, compacted or closed, or loses segments. Reads that are under way begin anew. */
+  invalidate(): void {
+    this.#reader.invalidate();
+  }
+
+  isRecent(offset: number): boolean {
+    return this.#recent?.has(offset, this.#environment.clock.monotonicMs()) === true;
+  }
+
+  read(fromOffset: number, options: ReadOptions): ReadResult {
+    try {
+      return readNow(this.#read(fromOffset, options));
+    } catch (error) {
+      return emptyRead(this.#failed(error), fromOffset);
+    }
+  }
+
+  fetch(fromOffset: number, options: ReadOptions): ReadResult | Promise<ReadResult> {
+    const prefetching = this.#reader.prefetching(fromOffset);
+    if (prefetching !== undefined) return prefetching.then(() => this.fetch(fromOffset, options));
+    if (this.isRecent(fromOffset)) return this.read(fromOffset, options);
+    const failed = (error: unknown): ReadResult => emptyRead(this.#failed(error), fromOffset);
+    try {
+      const result = this.#readCold(() => this.#read(fromOffset, options), options.maxBytes);
+      return result instanceof Promise ? result.catch(failed) : result;
+    } catch (error) {
+      return failed(error);
+    }
+  }
+
+  /** Gives the size of the log instead of reading records that are not recent. */
+  bytesBetween(fromOffset: number, toOffset: number): number {
+    const reads = this.#bytesBetween(fromOffset, toOffset);
+    if (this.isRecent(fromOffset)) return readNow(reads);
+    const step = reads.next();
+    return step.done === true ? step.value : this.#segments.sizeBytes;
+  }
+
+  /** `undefined` if they cannot be read. */
+  async abortedTransactions(
+    fromOffset: number,
+    upToOffset: number,
+  ): Promise<AbortedTransaction[] | undefined> {
+    try {
+      return await this.#search(() => this.#aborted(fromOffset, upToOffset));
+    } catch (error) {
+      this.#failed(error);
+      return undefined;
+    }
+  }
+
+  lookUp(find: TimestampSearch): TimestampLookup | Promise<TimestampLookup> {
+    return lookUp(find, {
+      segments: this.#segments,
+      clock: this.#environment.clock,
+      decompressedBytesMax: this.#log.config.maxDecompressedMessageBytes,
+      isOffline: () => this.#log.isOffline,
+      errorCodeOf: (error) => this.#failed(error),
+      read: (begin) => this.#search(begin),
+    });
+  }
+
+  /** Runs work that may read anywhere in the log. */
+  #search<T>(begin: () => FileReads<T>): T | Promise<T> {
+    const checked = (): FileReads<T> => {
+      if (this.#log.isOffline) throw new Error("the log went offline during a search");
+      return begin();
+    };
+    return this.isRecent(this.#log.logStartOffset)
+      ? readNow(checked())
+      : this.#readCold(checked, 0);
+  }
+
+  #readCold<T>(begin: () => FileReads<T>, bytes: number): T | Promise<T> {
+    const version = (): number => this.#reader.invalidations;
+    return readCold(this.#environment.coldReads, { begin, version, bytes });
+  }
+
+  *#read(fromOffset: number, options: ReadOptions): FileReads<ReadResult> {
+    const before = this.#withoutRecords(fromOffset, options);
+    if (before !== undefined) return before;
+    let result = yield* this.#reader.read(fromOffset, options);
+    if (options.withAborted === true) {
+      // In the same work as the records, because compaction drops the entries together with them.
+      result = { ...result, aborted: yield* this.#aborted(fromOffset, result.nextOffset) };
+    }
+    // DeleteRecords may have moved the start of the log meanwhile.
+    const after = this.#withoutRecords(fromOffset, options);
+    if (after !== undefined) result.release?.();
+    return after ?? result;
+  }
+
+  #withoutRecords(fromOffset: number, { upToOffset }: ReadOptions): ReadResult | undefined {
+    const { isOffline, logStartOffset, logEndOffset } = this.#log;
+    if (isOffline) return emptyRead(ErrorCode.KAFKA_STORAGE_ERROR, fromOffset);
+    if (fromOffset < logStartOffset || fromOffset > logEndOffset) {
+      return emptyRead(ErrorCode.OFFSET_OUT_OF_RANGE, fromOffset);
+    }
+    const isAtEnd = fromOffset >= upToOffset || fromOffset === logEndOffset;
+    return isAtEnd ? emptyRead(ErrorCode.NONE, fromOffset) : undefined;
+  }
+
+  *#aborted(fromOffset: number, upToOffset: number): FileReads<AbortedTransaction[]> {
+    const found: AbortedTransaction[] = [];
+    for (let i = Math.max(0, this.#segments.floorIndex(fromOffset)); ; i++) {
+      const index = this.#segments.at(i)?.transactionIndex;
+      if (index === undefined) return found;
+      if (index.count > 0 && (yield* index.collect(fromOffset, upToOffset, found))) return found;
+    }
+  }
+
+  *#bytesBetween(fromOffset: number, toOffset: number): FileReads<number> {
+    return (yield* this.#positionOf(toOffset)) - (yield* this.#positionOf(fromOffset));
+  }
+
+  /** Bytes of the log before the batch with `offset`. */
+  *#positionOf(offset: number): FileReads<number> {
+    const place = offset < this.#log.logEndOffset ? yield* this.#reader.locate(offset) : undefined;
+    if (place === undefined) return this.#segments.sizeBytes;
+    let before = 0;
+    for (const segment of this.#segments.all) {
+      if (segment === place.segment) break;
+      before += segment.sizeBytes;
+    }
+    return before + place.position;
+  }
+
+  #failed(error: unknown): ReadResult["errorCode"] {
+    if (this.#log.isOffline) return ErrorCode.KAFKA_STORAGE_ERROR;
+    if (error instanceof DiskError) {
+      this.#log.directory.survives(error);
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
+    if (!(error instanceof MoldauError)) throw error;
+    // A client asks for the damaged place again and again.
+    if (error.message !== this.#reportedDamage) {
+      this.#environment.logger.error(`cannot read ${this.#log.name}: ${error.message}`);
+    }
+    this.#reportedDamage = error.message;
+    return ErrorCode.CORRUPT_MESSAGE;
+  }
+}
