@@ -8,16 +8,19 @@ const lines = new WeakMap<Clock, (() => void)[]>();
  * gets a turn, so that short requests do not wait for all the long ones.
  */
 export function nextTurn(clock: Clock): Promise<void> {
+  return new Promise((resolve) => inNextTurn(clock, resolve));
+}
+
+/** Like {@link nextTurn}, with a callback. */
+export function inNextTurn(clock: Clock, work: () => void): void {
   let line = lines.get(clock);
   if (line === undefined) {
     line = [];
     lines.set(clock, line);
   }
   const waiting = line;
-  return new Promise((resolve) => {
-    waiting.push(resolve);
-    if (waiting.length === 1) clock.defer(() => takeTurn(clock, waiting));
-  });
+  waiting.push(work);
+  if (waiting.length === 1) clock.defer(() => takeTurn(clock, waiting));
 }
 
 function takeTurn(clock: Clock, line: (() => void)[]): void {

@@ -1,6 +1,6 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
-import { nextTurn } from "../../platform/next-turn.ts";
+import { inNextTurn } from "../../platform/next-turn.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
 import type { RecordBatchView } from "../../records/record-batch.ts";
@@ -52,7 +52,7 @@ export class ShardLoader<R> {
   /** An empty log, such as that of a new topic, is loaded before this returns. */
   start(): void {
     if (this.#nextOffset >= 0 && this.#isAtEnd) this.#end();
-    else this.#options.clock.defer(() => void this.#load());
+    else this.#stepSoon(() => this.#read());
   }
 
   cancel(): void {
@@ -64,27 +64,31 @@ export class ShardLoader<R> {
     return this.#nextOffset >= log.logEndOffset(partition);
   }
 
-  async #load(): Promise<void> {
-    const { log, partition, clock, timeline, maxBytes, onEnd } = this.#options;
-    try {
-      for (let isDone = false; !isDone;) {
-        const read = await log.read(
-          partition,
-          this.#nextOffset,
-          Math.min(maxBytes, PIECE_BYTES_MAX),
-        );
-        await nextTurn(clock);
-        if (this.#isCancelled) return;
-        if (this.#nextOffset < 0)
-          throw new CoordinatorLoadError("this broker has no replica of the partition");
-        timeline.tracking = false;
-        isDone = this.#replayPiece(read);
+  /** `step` returns whether the end of the log is reached. */
+  #stepSoon(step: () => boolean): void {
+    const { clock, timeline, onEnd } = this.#options;
+    inNextTurn(clock, () => {
+      if (this.#isCancelled) return;
+      timeline.tracking = false;
+      try {
+        if (!step()) return;
+      } catch (thrown) {
+        onEnd({ kind: "failed", error: messageOf(thrown) });
+        return;
       }
-    } catch (thrown) {
-      if (!this.#isCancelled) onEnd({ kind: "failed", error: messageOf(thrown) });
-      return;
-    }
-    this.#end();
+      this.#end();
+    });
+  }
+
+  #read(): boolean {
+    const { log, partition, maxBytes } = this.#options;
+    if (this.#nextOffset < 0)
+      throw new CoordinatorLoadError("this broker has no replica of the partition");
+    if (this.#isAtEnd) return true;
+    const read = log.read(partition, this.#nextOffset, Math.min(maxBytes, PIECE_BYTES_MAX));
+    if (!(read instanceof Promise)) return this.#replayPiece(read);
+    void read.then((piece) => this.#stepSoon(() => this.#replayPiece(piece)));
+    return false;
   }
 
   #end(): void {
@@ -105,7 +109,9 @@ export class ShardLoader<R> {
       isFound = true;
     }
     // Compaction may have removed the last batches; their offsets remain.
-    return !isFound || this.#isAtEnd;
+    if (!isFound || this.#isAtEnd) return true;
+    this.#stepSoon(() => this.#read());
+    return false;
   }
 
   #replayRecords(batch: AnyBatchView): void {
