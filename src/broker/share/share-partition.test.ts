@@ -149,7 +149,7 @@ test("a log that cannot be read gives its error, and locks nothing", (t) => {
 
 test("with read_committed nothing is delivered while the aborted transactions cannot be read", (t) => {
   const scene = new Scene(t, { log: ABORTED, isCommittedOnly: true });
-  const lookup = t.mock.method(scene.partition.log, "abortedTransactions", () => undefined);
+  scene.host.disk.open(scene.partition.log.segments[0]!.transactionIndex.path, "write").truncate(0);
   assert.equal(scene.acquire("a"), "KAFKA_STORAGE_ERROR");
   lookup.mock.restore();
   assert.equal(scene.acquire("a"), "2-3, 6-7");

@@ -128,7 +128,14 @@ export class LogQueries {
     let result = yield* this.#reader.read(fromOffset, options);
     if (options.withAborted === true) {
       // In the same work as the records, because compaction drops the entries together with them.
-      result = { ...result, aborted: yield* this.#aborted(fromOffset, result.nextOffset) };
+      try {
+        result = { ...result, aborted: yield* this.#aborted(fromOffset, result.nextOffset) };
+      } catch (error) {
+        result.release?.();
+        this.#failed(error);
+        // The records are sound, so the client should try again.
+        return emptyRead(ErrorCode.KAFKA_STORAGE_ERROR, fromOffset);
+      }
     }
     // DeleteRecords may have moved the start of the log meanwhile.
     const after = this.#withoutRecords(fromOffset, options);
