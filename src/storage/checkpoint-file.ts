@@ -57,6 +57,8 @@ export class OffsetCheckpoint {
    * or not.
    */
   #mentioned: readonly ReadonlyMap<string, number>[] = [];
+  /** Before the first write a power failure may restore an older file than the one that was read. */
+  #hasWritten = false;
   /** Counts the blocking writes. */
   #generation = 0;
 
@@ -95,6 +97,14 @@ export class OffsetCheckpoint {
     );
   }
 
+  /** Whether the file may have a greater offset for the partition after a crash. */
+  mayExceed(name: string, offset: number): boolean {
+    if (!this.#hasWritten) return true;
+    return [...this.#mentioned, this.#waiting].some(
+      (offsets) => (offsets?.get(name) ?? 0) > offset,
+    );
+  }
+
   /** Replaces the content unless it is the same. Resolves when it is on the disk. */
   async write(offsets: ReadonlyMap<string, number>): Promise<void> {
     this.#waiting = offsets;
@@ -112,6 +122,7 @@ export class OffsetCheckpoint {
     if (text === this.#written) return;
     this.#written = undefined;
     writeFileAtomically(this.#disk, this.path, Buffer.from(text));
+    this.#hasWritten = true;
     this.#written = text;
     this.#mentioned = [offsets];
   }
@@ -148,6 +159,7 @@ export class OffsetCheckpoint {
     this.#written = undefined;
     this.#disk.rename(temporary, this.path);
     await this.#disk.syncDirectoryAsync(parentOf(this.path));
+    this.#hasWritten = true;
     if (generation === this.#generation) this.#written = text;
   }
 }

@@ -16,6 +16,14 @@ export interface UnflushedLog {
   flush(options: { readonly complete: boolean }): Promise<void>;
 }
 
+/** A log with its offsets after a truncation. */
+export interface TruncatedLog {
+  readonly name: string;
+  readonly directory: LogDirectory;
+  readonly logStartOffset: number;
+  readonly safeRecoveryPoint: number;
+}
+
 /** What all logs of a node share. */
 export interface LogEnvironment {
   readonly disk: Disk;
@@ -39,6 +47,6 @@ export interface LogEnvironment {
   readonly syncDirectory: (directory: LogDirectory) => Promise<void>;
   /** The log has `bytes` more that are not flushed. */
   onUnflushed(log: UnflushedLog, bytes: number): void;
-  /** A log in the directory is being truncated, and its recovery point has moved back. */
-  onTruncated(directory: LogDirectory): void;
+  /** The log is being truncated, and its recovery point has moved back. */
+  onTruncated(log: TruncatedLog): void;
 }

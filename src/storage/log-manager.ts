@@ -29,7 +29,7 @@ import {
   type OpenedDirectories,
 } from "./directories/log-directories.ts";
 import type { LogDirectory } from "./directories/log-directory.ts";
-import type { LogEnvironment } from "./log-environment.ts";
+import type { LogEnvironment, TruncatedLog } from "./log-environment.ts";
 import { OpenFiles } from "./segments/log-file.ts";
 import { createLog, loadLog } from "./log-loader.ts";
 import {
@@ -136,9 +136,10 @@ export class LogManager {
       unlinkLater: (directory, paths, delayMs) => this.#removeLater(directory, paths, delayMs),
       syncDirectory: (directory) => this.#syncDirectory(directory),
       onUnflushed: (log, bytes) => this.#backgroundFlush.appended(log, bytes),
-      onTruncated: (directory) => {
-        this.#cleaner.onTruncated(directory);
-        this.#checkpointNow(directory);
+      onTruncated: (truncated) => {
+        const log = this.#logs.get(truncated.name);
+        this.#cleaner.onTruncated(truncated.directory, log === undefined ? [] : [log]);
+        this.#checkpointNow(truncated);
       },
     };
     this.#cleaner = new LogCleaner(this.#environment, settings.cleaner, () => this.#logs.values());
@@ -697,14 +698,18 @@ export class LogManager {
   }
 
   /**
-   * Writes the checkpoints at once when a log is truncated. After a crash no recovery point or log
-   * start may be above its end.
+   * Writes the checkpoints at once if they are ahead of a truncated log. After a crash no recovery
+   * point or log start may be above its end.
    */
-  #checkpointNow(directory: LogDirectory): void {
+  #checkpointNow({ name, directory, logStartOffset, safeRecoveryPoint }: TruncatedLog): void {
     if (!directory.isLoaded) return;
     const write = (): void => {
-      directory.logStartOffsets.writeNow(this.#offsets(directory, "logStartOffsets"));
-      directory.recoveryPoints.writeNow(this.#offsets(directory, "recoveryPoints"));
+      if (directory.logStartOffsets.mayExceed(name, logStartOffset)) {
+        directory.logStartOffsets.writeNow(this.#offsets(directory, "logStartOffsets"));
+      }
+      if (directory.recoveryPoints.mayExceed(name, safeRecoveryPoint)) {
+        directory.recoveryPoints.writeNow(this.#offsets(directory, "recoveryPoints"));
+      }
     };
     this.#onDisk(directory, () => {
       try {

@@ -750,7 +750,7 @@ export class Log implements TopicPartition {
   #beforeTruncation(): void {
     this.#isTouched = true;
     this.#lastAppendOffset = -1;
-    this.#environment.onTruncated(this.directory);
+    this.#environment.onTruncated(this);
   }
 }
 

@@ -53,7 +53,7 @@ export class LogCleaner {
     const offsets = directory.readCheckpoint(directory.cleanerOffsets) ?? [];
     for (const [name, offset] of offsets) this.#cleanedTo.set(name, offset);
     // Recovery may have truncated logs.
-    this.onTruncated(directory);
+    this.onTruncated(directory, this.#logs());
   }
 
   /**
@@ -61,12 +61,12 @@ export class LogCleaner {
    * for newer ones that are gone. The checkpoint moves back, or the records that follow would count as compacted, and a
    * tombstone among them would expire without removing the older records of its key.
    */
-  onTruncated(directory: LogDirectory): void {
+  onTruncated(directory: LogDirectory, logs: Iterable<Log>): void {
     for (const due of this.#underWay.values()) {
       if (due.log.logEndOffset < due.range.endOffset) due.isTruncated = true;
     }
     let isChanged = false;
-    for (const { name, logEndOffset } of this.#logs()) {
+    for (const { name, logEndOffset } of logs) {
       if ((this.#cleanedTo.get(name) ?? 0) <= logEndOffset) continue;
       this.#cleanedTo.set(name, logEndOffset);
       isChanged = true;
