@@ -112,8 +112,6 @@ export interface Disk {
   space(path: string): { readonly freeBytes: number; readonly totalBytes: number };
   /** Limit of open files and connections of this process; Infinity if unknown. */
   openFilesMax(): number;
-  /** Bytes that this process has read from devices, which do not include those from the page cache. */
-  deviceReadBytes(): number;
 }
 
 /**

@@ -38,6 +38,7 @@ import { OwnVoterEntry } from "./voters/own-voter-entry.ts";
 import { defaultTimeouts, type RaftTimeouts } from "./raft-options.ts";
 import { Raft } from "./raft.ts";
 import type { Elected } from "./ready.ts";
+import { repeatFetch } from "./log/repeated-fetch.ts";
 import { Replicator } from "./log/replicator.ts";
 import { BATCH_BYTES_MAX, type Snapshot } from "./log/snapshot.ts";
 import { SnapshotCleaner, type SnapshotRetention } from "./log/snapshot-cleaner.ts";
@@ -85,6 +86,8 @@ export interface RaftDriverOptions<T> {
 
 /** How long a leader that stops waits until the other voters know. */
 const HAND_OVER_MAX_MS = 1000;
+/** How often a voter that waits for its disk fetches within the fetch timeout. */
+const FETCHES_PER_TIMEOUT = 4;
 
 /**
  * One replica of the metadata log: joins the consensus with the log on disk, the clock and the other
@@ -617,11 +620,23 @@ export class RaftDriver<T> implements AnsweringReplica {
     sender.send(request).then(
       (answer) => {
         this.#events.run(() => {
-          if (!this.#isOver) return this.#thenPump(this.#replicator.take(request, answer));
+          if (this.#isOver) return;
+          const syncing = this.#replicator.take(request, answer);
+          return this.#thenPump(
+            syncing === undefined ? undefined : this.#repeating(request, syncing),
+          );
         });
       },
       (error: unknown) => this.#fail(error),
     );
+  }
+
+  /** The leader hears from this voter until the fetched records are on disk. */
+  #repeating(fetch: OutboundRequest, syncing: Promise<void>): Promise<void> {
+    const { peers, timeouts = defaultTimeouts } = this.#options;
+    if (peers === undefined || !this.#raft.isVoter) return syncing;
+    const intervalMs = timeouts.fetchTimeoutMs / FETCHES_PER_TIMEOUT;
+    return syncing.finally(repeatFetch(this.#clock, intervalMs, () => peers.send(fetch)));
   }
 
   #thenPump(done: void | Promise<void>): void | Promise<void> {

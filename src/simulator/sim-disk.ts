@@ -11,6 +11,7 @@ import type { WorldClock } from "./sim-clock.ts";
 import { DiskFaults, type DiskOperation } from "./sim-faults.ts";
 import { PAGE_BYTES, type SyncInFlight } from "./sim-file.ts";
 import { SimProcessDisk } from "./sim-process-disk.ts";
+import type { SimProcessLife } from "./sim-process-life.ts";
 import type { SimRandom } from "./sim-random.ts";
 import type { SimTrace } from "./sim-trace.ts";
 import {
@@ -26,6 +27,8 @@ import {
 export interface DiskDelays {
   readonly syncMs: readonly [min: number, max: number];
   readonly readMs: readonly [min: number, max: number];
+  /** Synchronous syncs, and synchronous reads beyond the page cache, block the process for as long. */
+  readonly blocks?: boolean;
 }
 
 export interface SimDiskOptions {
@@ -41,6 +44,9 @@ export interface SimDiskOptions {
 
 const DELAYS: DiskDelays = { syncMs: [0.1, 12], readMs: [0.05, 4] };
 export const CAPACITY_BYTES = 2 ** 40;
+/** The page cache has this much of the end of a file, for this long after its last write. */
+const CACHED_BYTES = 16 * 1024 * 1024;
+export const CACHED_MS = 30_000;
 
 /** The state that a disk shares with its open files. */
 class Machine {
@@ -52,6 +58,7 @@ class Machine {
   readonly names = new NameJournal();
   /** Counts the processes of the disk. Handles of earlier ones are invalid. */
   process = 0;
+  life: SimProcessLife | undefined;
   capacityBytes: number;
   usedBytes = 0;
   openFilesMax: number;
@@ -69,6 +76,17 @@ class Machine {
 
   delayMs([min, max]: readonly [number, number]): number {
     return min + this.random.fraction() * (max - min);
+  }
+
+  block(kind: "syncMs" | "readMs"): void {
+    if (this.delays.blocks === true) this.life?.block(this.clock, this.delayMs(this.delays[kind]));
+  }
+
+  /** Tells a process that an asynchronous call is done, unless it has ended. */
+  complete(process: number, done: () => void): void {
+    if (process !== this.process) return;
+    if (this.life === undefined) done();
+    else this.life.call(done);
   }
 
   set interruption(plan: { readonly after: number; readonly interrupt: () => void } | undefined) {
@@ -138,7 +156,10 @@ class SimDiskFile implements DiskFile {
     this.#checkOpen("read");
     this.#machine.enter("read", this.path);
     this.#machine.checkFault("read", this.path);
-    return this.#node.content.read(target, targetOffset, length, position);
+    const { content, modifiedMs } = this.#node;
+    const isOld = this.#machine.clock.nowMs() - modifiedMs > CACHED_MS;
+    if (isOld || content.sizeBytes - position > CACHED_BYTES) this.#machine.block("readMs");
+    return content.read(target, targetOffset, length, position);
   }
 
   readAsync(
@@ -239,9 +260,10 @@ class SimDiskFile implements DiskFile {
         // The device completes the sync even if the process has ended.
         if (kind === undefined) node.content.completeSync(sync);
         else node.content.failSync(sync);
-        if (this.#process !== machine.process) return;
-        if (kind === undefined) resolve();
-        else reject(this.#fail(kind, "fdatasync", "planned"));
+        machine.complete(this.#process, () => {
+          if (kind === undefined) resolve();
+          else reject(this.#fail(kind, "fdatasync", "planned"));
+        });
       });
     });
   }
@@ -251,6 +273,7 @@ class SimDiskFile implements DiskFile {
     this.#machine.enter("fdatasync", this.path);
     const { content } = this.#node;
     const kind = this.#machine.faults.take("sync", this.path);
+    this.#machine.block("syncMs");
     const sync = content.beginSync();
     if (kind === undefined) {
       content.completeSync(sync);
@@ -272,7 +295,7 @@ class SimDiskFile implements DiskFile {
   /** Calls back when the device is done, unless the process has ended. */
   #later(label: string, delayMs: number, done: () => void): void {
     this.#machine.clock.schedule(delayMs, label, () => {
-      if (this.#process === this.#machine.process) done();
+      this.#machine.complete(this.#process, done);
     });
   }
 
@@ -337,11 +360,6 @@ export class SimDisk implements Disk {
     return this.#machine.openFilesMax;
   }
 
-  /** Everything is in the page cache. */
-  deviceReadBytes(): number {
-    return 0;
-  }
-
   /** Durations of calls from now on. */
   get delays(): DiskDelays {
     return this.#machine.delays;
@@ -352,8 +370,9 @@ export class SimDisk implements Disk {
   }
 
   /** The disk for the current process. It refuses every call after the process has ended. */
-  forProcess(): SimProcessDisk {
+  forProcess(life?: SimProcessLife): SimProcessDisk {
     const machine = this.#machine;
+    machine.life = life;
     const { process } = machine;
     return new SimProcessDisk(this, {
       isAlive: () => process === machine.process,
@@ -377,6 +396,7 @@ export class SimDisk implements Disk {
   /** The process ends. Its written data stay, synced or not. */
   killProcess(): void {
     this.#machine.process++;
+    this.#machine.life = undefined;
     this.#machine.openFiles = 0;
     this.#machine.trace?.note("disk process killed");
     this.#recount();
@@ -540,7 +560,7 @@ export class SimDisk implements Disk {
         if (process !== machine.process) return;
         try {
           this.remove(path);
-          resolve();
+          machine.complete(process, resolve);
         } catch (thrown) {
           reject(thrown);
         }
@@ -564,6 +584,11 @@ export class SimDisk implements Disk {
   }
 
   syncDirectory(path: string): void {
+    this.#machine.block("syncMs");
+    this.#syncNames(path);
+  }
+
+  #syncNames(path: string): void {
     this.#checkOpenFiles("open", path);
     const directory = this.#directoryAt(path, "fsync");
     this.#machine.checkFault("sync", path);
@@ -578,8 +603,8 @@ export class SimDisk implements Disk {
       machine.clock.schedule(machine.delayMs(machine.delays.syncMs), "disk sync", () => {
         if (process !== machine.process) return;
         try {
-          this.syncDirectory(path);
-          resolve();
+          this.#syncNames(path);
+          machine.complete(process, resolve);
         } catch (thrown) {
           reject(thrown);
         }

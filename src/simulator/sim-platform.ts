@@ -99,7 +99,7 @@ export class SimHost {
     const life = new SimProcessLife(onUncaught);
     this.#process = new SimProcess(life, world.network.processOn(this.name, life), {
       clock: new SimProcessClock(world.clock, life, () => this.#wallShiftMs),
-      disk: this.disk.forProcess(),
+      disk: this.disk.forProcess(life),
       random: new SimRandom(world.seed, stream),
     });
     return this.#process;

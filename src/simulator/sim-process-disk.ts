@@ -113,10 +113,6 @@ export class SimProcessDisk implements Disk {
     return this.#disk.openFilesMax();
   }
 
-  deviceReadBytes(): number {
-    return this.#disk.deviceReadBytes();
-  }
-
   #look(operation: string, path: string): void {
     if (this.#user.isAlive()) return;
     throw new DiskError("failed", operation, path, new Error("the process has ended"));

@@ -1,3 +1,5 @@
+import type { Clock } from "../platform/clock.ts";
+
 /** Receives an uncaught error of a process, which would end it on a real machine. */
 export type UncaughtListener = (thrown: unknown) => void;
 
@@ -11,6 +13,10 @@ export class SimProcessLife {
   readonly ended: Promise<"ended">;
   #resolveEnded: (() => void) | undefined;
   #isAlive = true;
+  /** The calls that wait while the event loop is blocked. */
+  readonly #held: (() => void)[] = [];
+  #blockedUntilMs = -Infinity;
+  #isBlocked = false;
 
   constructor(onUncaught?: UncaughtListener) {
     this.#onUncaught = onUncaught;
@@ -28,8 +34,32 @@ export class SimProcessLife {
     this.#resolveEnded?.();
   }
 
-  /** Runs code of the process, if it is alive. */
+  /** A synchronous call takes this long. The simulator cannot stop a call stack, so the time passes after the present turn. */
+  block(clock: Clock, durationMs: number): void {
+    this.#blockedUntilMs = Math.max(this.#blockedUntilMs, clock.monotonicMs()) + durationMs;
+    if (this.#isBlocked) return;
+    this.#isBlocked = true;
+    const resume = (): void => {
+      const untilMs = this.#blockedUntilMs;
+      clock.setTimer(Math.max(0, untilMs - clock.monotonicMs()), () => {
+        if (untilMs === this.#blockedUntilMs) {
+          const next = this.#held.shift();
+          if (next === undefined) this.#isBlocked = false;
+          else this.#run(next);
+        }
+        if (this.#isBlocked) resume();
+      });
+    };
+    resume();
+  }
+
+  /** Runs code of the process, if it is alive, and as soon as it is not blocked. */
   call(run: () => void): void {
+    if (this.#isBlocked) this.#held.push(run);
+    else this.#run(run);
+  }
+
+  #run(run: () => void): void {
     if (!this.#isAlive) return;
     try {
       run();

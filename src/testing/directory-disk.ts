@@ -165,10 +165,6 @@ class FailingDisk implements Disk {
   openFilesMax(): number {
     return nodeDisk.openFilesMax();
   }
-
-  deviceReadBytes(): number {
-    return nodeDisk.deviceReadBytes();
-  }
 }
 
 class FailingFile implements DiskFile {

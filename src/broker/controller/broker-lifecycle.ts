@@ -240,7 +240,10 @@ export class BrokerLifecycle {
     const { heartbeats } = this.#options;
     if (heartbeats === undefined || this.#isStopped) return;
     this.#timer?.cancel();
-    const timer = heartbeats.clock.setTimer(delayMs ?? heartbeats.intervalMs, () => {
+    this.#timer = heartbeats.clock.setTimer(delayMs ?? heartbeats.intervalMs, () => {
+      // The answer waits for a commit, which on slow disks can take longer than the session.
+      this.#scheduleHeartbeat();
+      const timer = this.#timer;
       const scheduleNext = (isTooEarly: boolean): void => {
         if (this.#timer !== timer) return;
         this.#scheduleHeartbeat(isTooEarly && this.#quickRetries-- > 0 ? RETRY_MS : undefined);
@@ -256,7 +259,6 @@ export class BrokerLifecycle {
         () => scheduleNext(false),
       );
     });
-    this.#timer = timer;
   }
 
   async #pause(): Promise<void> {

@@ -11,6 +11,7 @@ import {
   type FileStatus,
 } from "../disk.ts";
 import { DirectorySyncs } from "./directory-syncs.ts";
+import { readThreads, syncThreads } from "./disk-threads.ts";
 import { windowsDisk } from "./windows-disk.ts";
 
 const isWindows = process.platform === "win32";
@@ -20,9 +21,6 @@ const openFlags = {
   write: fs.constants.O_RDWR | fs.constants.O_CREAT,
   create: fs.constants.O_RDWR | fs.constants.O_CREAT | fs.constants.O_EXCL,
 } as const;
-
-/** The unit of `ru_inblock`. */
-const RUSAGE_BLOCK_BYTES = 512;
 
 const kindOfCode: Readonly<Record<string, DiskErrorKind>> = {
   ENOENT: "not-found",
@@ -101,12 +99,15 @@ class NodeDiskFile implements DiskFile {
     length: number,
     position: number,
   ): Promise<number> {
-    return new Promise((resolve, reject) => {
-      fs.read(this.#fd, target, targetOffset, length, position, (error, count) => {
-        if (error === null) resolve(count);
-        else reject(diskError("read", this.path, error));
-      });
-    });
+    return readThreads.run(
+      () =>
+        new Promise<number>((resolve, reject) => {
+          fs.read(this.#fd, target, targetOffset, length, position, (error, count) => {
+            if (error === null) resolve(count);
+            else reject(diskError("read", this.path, error));
+          });
+        }),
+    );
   }
 
   write(bytes: Uint8Array, offset: number, length: number, position: number): void {
@@ -125,12 +126,15 @@ class NodeDiskFile implements DiskFile {
   }
 
   datasync(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      fs.fdatasync(this.#fd, (error) => {
-        if (error === null) resolve();
-        else reject(syncError(this.path, error));
-      });
-    });
+    return syncThreads.run(
+      () =>
+        new Promise<void>((resolve, reject) => {
+          fs.fdatasync(this.#fd, (error) => {
+            if (error === null) resolve();
+            else reject(syncError(this.path, error));
+          });
+        }),
+    );
   }
 
   datasyncNow(): void {
@@ -265,21 +269,24 @@ const posixDisk: Disk = {
     }
   },
   syncDirectoryAsync: (path) =>
-    new Promise((resolve, reject) => {
-      fs.open(path, "r", (openError, fd) => {
-        if (openError !== null) {
-          reject(diskError("open", path, openError));
-          return;
-        }
-        fs.fsync(fd, (error) => {
-          fs.close(fd, () => {
-            if (error === null) directorySyncs.worked();
-            if (error === null || !directorySyncs.isFailure(path, codeOf(error))) resolve();
-            else reject(syncError(path, error));
+    syncThreads.run(
+      () =>
+        new Promise<void>((resolve, reject) => {
+          fs.open(path, "r", (openError, fd) => {
+            if (openError !== null) {
+              reject(diskError("open", path, openError));
+              return;
+            }
+            fs.fsync(fd, (error) => {
+              fs.close(fd, () => {
+                if (error === null) directorySyncs.worked();
+                if (error === null || !directorySyncs.isFailure(path, codeOf(error))) resolve();
+                else reject(syncError(path, error));
+              });
+            });
           });
-        });
-      });
-    }),
+        }),
+    ),
   setModified: (path, modifiedMs) =>
     guarded("utimes", path, () => fs.utimesSync(path, modifiedMs / 1000, modifiedMs / 1000)),
   setPermissions: (path, mode) => guarded("chmod", path, () => fs.chmodSync(path, mode)),
@@ -291,7 +298,6 @@ const posixDisk: Disk = {
     const stats = guarded("statfs", path, () => fs.statfsSync(path));
     return { freeBytes: stats.bavail * stats.bsize, totalBytes: stats.blocks * stats.bsize };
   },
-  deviceReadBytes: () => process.resourceUsage().fsRead * RUSAGE_BLOCK_BYTES,
   openFilesMax() {
     try {
       const limits = fs.readFileSync("/proc/self/limits", "utf8");

@@ -160,7 +160,7 @@ export class MetadataDirectory {
     }
     this.#disk.setPermissions(temporary, READ_ONLY);
     this.#disk.rename(temporary, target);
-    this.#disk.syncDirectory(this.path);
+    await this.#disk.syncDirectoryAsync(this.path);
   }
 
   /** Bytes of a finished snapshot for a follower, or `undefined` if this node has no such snapshot. */

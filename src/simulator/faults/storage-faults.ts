@@ -98,7 +98,7 @@ export class StorageFaults {
     const { host } = this.#keeper.node.address;
     const before = disk.delays;
     const excuse = this.#scene.excuses.begin({ name: "slow disk", explains: [LATE_ANSWER], host });
-    disk.delays = { syncMs: SLOW_SYNC_MS, readMs: SLOW_READ_MS };
+    disk.delays = { syncMs: SLOW_SYNC_MS, readMs: SLOW_READ_MS, blocks: true };
     await this.#scene.sleep(this.#random.between(500, 10_000));
     disk.delays = before;
     this.#scene.excuses.end(excuse);

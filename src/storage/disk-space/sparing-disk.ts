@@ -87,10 +87,6 @@ export class SparingDisk implements Disk {
     return this.#disk.openFilesMax();
   }
 
-  deviceReadBytes(): number {
-    return this.#disk.deviceReadBytes();
-  }
-
   #sparing<T>(run: () => T): T {
     try {
       return run();
