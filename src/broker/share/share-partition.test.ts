@@ -2,10 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { batchesIn } from "../../records/record-batch.ts";
+import { RECENT_MS } from "../../storage/reading/recent-records.ts";
 import {
   acquiredNow,
   LOCK_MS,
   Scene,
+  textOfAcquired,
   wanted,
   type SceneOptions,
 } from "./share-partition.fixture.ts";
@@ -149,9 +151,10 @@ test("a log that cannot be read gives its error, and locks nothing", (t) => {
 
 test("with read_committed nothing is delivered while the aborted transactions cannot be read", (t) => {
   const scene = new Scene(t, { log: ABORTED, isCommittedOnly: true });
-  scene.host.disk.open(scene.partition.log.segments[0]!.transactionIndex.path, "write").truncate(0);
+  const { path } = scene.partition.log.segments[0]!.transactionIndex;
+  scene.host.disk.flipBits(path, 0, 1);
   assert.equal(scene.acquire("a"), "KAFKA_STORAGE_ERROR");
-  lookup.mock.restore();
+  scene.host.disk.flipBits(path, 0, 1);
   assert.equal(scene.acquire("a"), "2-3, 6-7");
 });
 
@@ -491,4 +494,36 @@ test("at the limit of locks a fetch gets the released records, and no new ones",
 test("at the limit of locks a fetch gets past available records that compaction has removed", (t) => {
   const scene = new Scene(t, { log: "5-9", stored: "0-4 available", locksMax: 5 });
   assert.equal(scene.acquire("a"), "5-9");
+});
+
+test("members that wait for the disk together get different records, and one that has left gets none", async (t) => {
+  const { shared, world } = new Scene(t, { log: THREE });
+  await world.clock.advance(2 * RECENT_MS);
+  const members = new Set(["a", "b", "c"]);
+  const fetches = Array.from(members, async (memberId) =>
+    shared.acquire({
+      ...wanted,
+      memberId,
+      maxRecords: 5,
+      isStillWanted: () => members.has(memberId),
+    }),
+  );
+  members.delete("a");
+  const acquired = await world.clock.wait(Promise.all(fetches));
+  assert.deepEqual(acquired.map(textOfAcquired).sort(), ["", "0-4", "5-9"]);
+  for (const { records, ranges } of acquired) {
+    assert.deepEqual(
+      Array.from(batchesIn(records), ({ baseOffset }) => baseOffset),
+      ranges.map(({ firstOffset }) => firstOffset),
+    );
+  }
+});
+
+test("many aborted records are skipped in several turns", async (t) => {
+  const log = "0-2999 of 7, 3000 abort 7, 3001-3002";
+  const { shared, clock } = new Scene(t, { log, isCommittedOnly: true });
+  const acquired = shared.acquire({ ...wanted, maxBytes: 1000 });
+  assert.ok(acquired instanceof Promise);
+  clock.advance();
+  assert.equal(textOfAcquired(await acquired), "3001-3002");
 });
