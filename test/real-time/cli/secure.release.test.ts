@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { markedBlock } from "../../../scripts/marked-blocks.ts";
 import { reservePort } from "../ports.fixture.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { moldauOnMachine, startBroker, type BrokerProcess } from "./process.fixture.ts";
@@ -23,9 +24,7 @@ test("three nodes that start in copies of their folders are a cluster", async ()
   const args = ["secure", "--data", cluster];
   const made = await moldauOnMachine([
     ...args,
-    "shop",
-    "--nodes",
-    hosts.join(),
+    ...markedBlock("secure-machines").replace("one,two,three", hosts.join()).split(" ").slice(2),
     "-p",
     String(port),
   ]);
