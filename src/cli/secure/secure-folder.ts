@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import type { Credential } from "../../security/certificates.ts";
 
 /** Readable by the owner only. */
@@ -46,13 +46,14 @@ export class SecureFolder {
     return join(this.path, SETTINGS);
   }
 
+  /** This path and the next have slashes on Windows too, because a backslash is an escape in a properties file. */
   get authority(): string {
-    return join(this.path, AUTHORITY);
+    return join(this.path, AUTHORITY).replaceAll(sep, "/");
   }
 
   /** Certificate and key of the nodes. */
   get node(): string {
-    return join(this.path, NODE);
+    return join(this.path, NODE).replaceAll(sep, "/");
   }
 
   get exists(): boolean {
