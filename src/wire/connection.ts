@@ -495,6 +495,11 @@ export class BrokerConnection {
     for (const resolve of waiters) resolve();
   }
 
+  /** The caller has no more use for the bytes of any earlier response, so later responses may overwrite them. */
+  releaseResponses(): void {
+    this.#receiver.release();
+  }
+
   #onFrame(bytes: Buffer, start: number, end: number): boolean {
     const correlationId = bytes.readInt32BE(start);
     const exchange = this.#waiting.shift();

@@ -104,3 +104,50 @@ test("a frame that fits where it is received is not copied", () => {
   receiver.receiveBuffer().fill(9);
   assert.deepEqual([kept[0]![999], kept[1]![1_999]], [1, 2]);
 });
+
+/** Receives frames of these sizes, and releases all after those that say so. Returns how many buffers they were in. */
+function receiveAndRelease(
+  frames: readonly (readonly [number, boolean])[],
+  pieceBytes: number,
+): number {
+  const buffers = new Set<ArrayBufferLike>();
+  const views: Buffer[] = [];
+  const bodies: Buffer[] = [];
+  const receiver = new FrameReceiver({
+    frame(bytes, start, end) {
+      buffers.add(bytes.buffer);
+      views.push(bytes.subarray(start, end));
+      return true;
+    },
+    badFrame: () => assert.fail("no frame is bad"),
+    closed: () => undefined,
+  });
+  for (const [index, [size, releases]] of frames.entries()) {
+    bodies.push(Buffer.alloc(size, index + 1));
+    feed(receiver, frameOf(bodies.at(-1)!), [pieceBytes]);
+    // Node asks for the next buffer right after each read.
+    receiver.receiveBuffer();
+    assert.ok(bodies.every((body, i) => body.equals(views[i]!)));
+    if (!releases) continue;
+    views.length = 0;
+    bodies.length = 0;
+    receiver.release();
+  }
+  return buffers.size;
+}
+
+test("frames do not change until they are released", () => {
+  const frames = fc.array(fc.tuple(fc.integer({ min: 4, max: 150_000 }), fc.boolean()));
+  const pieceBytes = fc.integer({ min: 1000, max: 90_000 });
+  fc.assert(fc.property(frames, pieceBytes, (all, bytes) => void receiveAndRelease(all, bytes)));
+});
+
+test("frames that are released one by one need no new memory after the first ones", () => {
+  const sizes = [50, 40_000, 64_000, 200_000, 70_000];
+  const buffersFor = (length: number): number =>
+    receiveAndRelease(
+      Array.from({ length }, (_, i) => [sizes[i % sizes.length]!, true]),
+      90_000,
+    );
+  assert.equal(buffersFor(100), buffersFor(20));
+});

@@ -1,4 +1,5 @@
 import type { Receiver } from "../platform/network.ts";
+import { SpareMemory } from "./spare-memory.ts";
 
 /** Size of the memory that a connection receives into. It doubles while reads fill it. */
 const CHUNK_BYTES_MIN = 16 * 1024;
@@ -42,6 +43,8 @@ export class FrameReceiver implements Receiver {
   #large: Buffer | undefined;
   #largeFilled = 0;
   #isStopped = false;
+  /** Set from the first {@link release} on. */
+  #spare: { readonly chunk: SpareMemory; readonly large: SpareMemory } | undefined;
 
   constructor(handler: FrameHandler, frameBytesMax = RESPONSE_BYTES_MAX) {
     this.#handler = handler;
@@ -67,6 +70,14 @@ export class FrameReceiver implements Receiver {
     this.#handler.closed(error);
   }
 
+  /** No view of an earlier frame is in use any more, so later frames may overwrite them. */
+  release(): void {
+    this.#isKept = false;
+    this.#spare ??= { chunk: new SpareMemory(), large: new SpareMemory() };
+    this.#spare.chunk.release();
+    this.#spare.large.release();
+  }
+
   /** Ignores all later bytes. */
   stop(): void {
     this.#isStopped = true;
@@ -76,6 +87,7 @@ export class FrameReceiver implements Receiver {
     this.#largeFilled += length;
     if (this.#largeFilled < large.length) return;
     this.#large = undefined;
+    this.#spare?.large.retire(large);
     this.#handler.frame(large, 0, large.length);
   }
 
@@ -131,7 +143,9 @@ export class FrameReceiver implements Receiver {
   }
 
   #replaceChunk(): void {
-    const next = Buffer.allocUnsafeSlow(this.#chunkBytes);
+    const next =
+      this.#spare?.chunk.take(this.#chunkBytes) ?? Buffer.allocUnsafeSlow(this.#chunkBytes);
+    this.#spare?.chunk.retire(this.#chunk);
     this.#end = this.#chunk.copy(next, 0, this.#start, this.#end);
     this.#start = 0;
     this.#chunk = next;
@@ -139,7 +153,7 @@ export class FrameReceiver implements Receiver {
   }
 
   #beginLarge(size: number, from: number, end: number): void {
-    this.#large = Buffer.allocUnsafeSlow(size);
+    this.#large = this.#spare?.large.take(size) ?? Buffer.allocUnsafeSlow(size);
     this.#largeFilled = this.#chunk.copy(this.#large, 0, from, end);
     this.#start = end;
     this.#end = end;
