@@ -56,6 +56,8 @@ export class Log implements TopicPartition {
   readonly topicId: Uuid | undefined;
   readonly directory: LogDirectory;
   readonly folder: string;
+  /** Called when its offsets or settings change, or it is closed. The change may be under way, so the listener only takes note. */
+  onChange: (() => void) | undefined;
   readonly #environment: LogEnvironment;
   readonly #place: SegmentPlace;
   readonly #segments: LogSegments;
@@ -131,6 +133,7 @@ export class Log implements TopicPartition {
     this.#config = config;
     this.#place.config = config;
     this.#validator = new AppendValidator(config);
+    this.onChange?.();
   }
 
   /** The first offset that can be read. */
@@ -201,6 +204,7 @@ export class Log implements TopicPartition {
     });
     this.#highWatermark = offset;
     this.#producers.state.onHighWatermark(offset);
+    this.onChange?.();
   }
 
   /** Begins a leader epoch at the log end, before its first append. */
@@ -426,6 +430,7 @@ export class Log implements TopicPartition {
     this.#highWatermark = Math.max(this.#highWatermark, offset);
     this.#epochs.truncateFromStart(offset);
     this.#producers.state.onLogStart(offset);
+    this.onChange?.();
   }
 
   /**
@@ -543,6 +548,7 @@ export class Log implements TopicPartition {
   async close(options: { readonly keepIndexSize?: boolean } = {}): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.onChange?.();
     this.#cancelFlushTimer();
     try {
       if (this.directory.isOffline) return;
@@ -574,6 +580,7 @@ export class Log implements TopicPartition {
   abandon(): void {
     this.#isClosed = true;
     this.#flusher.abandon();
+    this.onChange?.();
     this.#cancelFlushTimer();
     this.#closeFiles();
   }
@@ -627,6 +634,7 @@ export class Log implements TopicPartition {
     this.#lastAppendPosition = position;
     this.#queries.appended(segment, position, batches);
     this.#logEndOffset = facts.lastOffset + 1;
+    this.onChange?.();
     return undefined;
   }
 
@@ -685,6 +693,7 @@ export class Log implements TopicPartition {
    * an unknown state.
    */
   #change(run: () => void): void {
+    this.onChange?.();
     try {
       run();
     } catch (error) {

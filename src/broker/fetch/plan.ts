@@ -8,12 +8,13 @@ import type { Access } from "../../security/authorizer/access.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { Steps } from "../turns/turns.ts";
+import type { SessionRequest } from "./active-partitions.ts";
+import type { FetchPartition } from "./fetch-partition.ts";
 import {
   FINAL_EPOCH,
   INITIAL_EPOCH,
   NO_SESSION,
   fetchPartitionKey,
-  type FetchPartition,
   type FetchSession,
   type FetchSessions,
 } from "./session.ts";
@@ -35,6 +36,8 @@ export interface FetchPlan {
   readonly session: FetchSession | undefined;
   /** The response leaves out the partitions in which nothing has changed. */
   readonly incremental: boolean;
+  /** Set for an incremental fetch. */
+  readonly sessionRequest: SessionRequest | undefined;
   readonly partitions: Map<string, FetchPartition>;
   readonly usesTopicIds: boolean;
   readonly maxBytes: number;
@@ -74,44 +77,69 @@ export function* planFetch(
   const { sessionId, sessionEpoch } = request;
   const nowMs = clock.monotonicMs();
   const follower = followerOf(request);
+  // Replication takes a right to the cluster, and gives one to every topic.
+  const mayReplicate =
+    follower !== undefined && access?.toCluster(AclOperation.CLUSTER_ACTION) !== false;
   const readsFromFollowers = follower === undefined && apiVersion >= RACK_VERSION;
   const isRackAware = replicaSelectorOf(config.get("replica.selector.class")) === "rack-aware";
-  const plan = {
+  const rack = readsFromFollowers && isRackAware ? request.rackId : undefined;
+  let session: FetchSession | undefined;
+  let incremental = false;
+  if (sessionEpoch === FINAL_EPOCH || sessionEpoch === INITIAL_EPOCH) {
+    if (sessionId !== NO_SESSION) fetchSessions.remove(sessionId);
+    if (sessionEpoch === INITIAL_EPOCH) {
+      // The precedence of followers takes the right to replicate.
+      session = fetchSessions.create(usesTopicIds, wanted, nowMs, { isFollower: mayReplicate });
+    }
+  } else {
+    const found = fetchSessions.find(sessionId, sessionEpoch, usesTopicIds);
+    if (found.kind === "error") return found.errorCode;
+    const forgotten = forgottenKeys(request, usesTopicIds);
+    incremental = fetchSessions.update(found.session, wanted, forgotten, nowMs);
+    if (incremental) session = found.session;
+  }
+  const partitions = session?.partitions ?? wanted;
+  const mayRead = mayReplicate ? undefined : readRightsOf(access, follower, partitions);
+  const sessionRequest = incremental
+    ? { atMs: nowMs, terms: () => termsOf(apiVersion, follower, rack, metadata), mayRead }
+    : undefined;
+  if (sessionRequest !== undefined) session?.active.begin(sessionRequest);
+  return {
+    session,
+    incremental,
+    sessionRequest,
+    partitions,
     usesTopicIds,
     maxBytes: Math.min(request.maxBytes, config.get("fetch.max.bytes"), STEP_BYTES_MAX),
     isolationLevel: request.isolationLevel,
     follower,
     readsFromFollowers,
-    rack: readsFromFollowers && isRackAware ? request.rackId : undefined,
+    rack,
+    mayRead,
   };
-  if (sessionEpoch === FINAL_EPOCH || sessionEpoch === INITIAL_EPOCH) {
-    if (sessionId !== NO_SESSION) fetchSessions.remove(sessionId);
-    const session =
-      sessionEpoch === FINAL_EPOCH ? undefined : fetchSessions.create(usesTopicIds, wanted, nowMs);
-    const mayRead = readRightsOf(access, follower, wanted);
-    return { ...plan, mayRead, session, incremental: false, partitions: wanted };
-  }
-  const found = fetchSessions.find(sessionId, sessionEpoch, usesTopicIds);
-  if (found.kind === "error") return found.errorCode;
-  const { session } = found;
-  const { partitions } = session;
-  const isKept = fetchSessions.update(session, wanted, forgottenKeys(request, usesTopicIds), nowMs);
-  const mayRead = readRightsOf(access, follower, isKept ? partitions : wanted);
-  return isKept
-    ? { ...plan, mayRead, session, incremental: true, partitions }
-    : { ...plan, mayRead, session: undefined, incremental: false, partitions: wanted };
 }
 
-/** Replication takes a right to the cluster, and gives one to every topic. */
+/** Besides the client's rights, these decide how a partition answers a fetch at its log end. */
+function termsOf(
+  apiVersion: number,
+  follower: Follower | undefined,
+  rack: string | undefined,
+  { image }: MetadataView,
+): string {
+  if (follower === undefined) return `consumer ${apiVersion} ${rack ?? ""}`;
+  const { brokerId, brokerEpoch } = follower;
+  const registeredEpoch = image.brokers.get(brokerId)?.epoch ?? -1;
+  return `follower ${apiVersion} ${brokerId} ${brokerEpoch} ${registeredEpoch}`;
+}
+
+/** The rights of a client that does not replicate, or may not. */
 function readRightsOf(
   access: Access | undefined,
   follower: Follower | undefined,
   partitions: ReadonlyMap<string, FetchPartition>,
 ): FetchPlan["mayRead"] {
   if (access === undefined) return undefined;
-  if (follower !== undefined) {
-    return access.toCluster(AclOperation.CLUSTER_ACTION) ? undefined : () => false;
-  }
+  if (follower !== undefined) return () => false;
   const { READ } = AclOperation;
   const names = [...partitions.values()].map(({ topic }) => topic).filter((name) => name !== "");
   const known = new Set(names);
@@ -137,6 +165,8 @@ function* requestedPartitions(
     for (const wanted of topic.partitions) {
       const key = fetchPartitionKey(usesTopicIds ? topic.topicId : name, wanted.partition);
       partitions.set(key, {
+        key,
+        order: 0,
         topic: name,
         topicId: topic.topicId,
         partition: wanted.partition,

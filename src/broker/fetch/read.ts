@@ -11,7 +11,7 @@ import { awaited, type Steps } from "../turns/turns.ts";
 import { preferredReadReplica } from "./preferred-replica.ts";
 import type { FetchMemory } from "./memory.ts";
 import { STEP_PARTITIONS, type FetchPlan, type Follower } from "./plan.ts";
-import type { FetchPartition } from "./session.ts";
+import type { FetchPartition } from "./fetch-partition.ts";
 import type { FetchSource } from "./wait.ts";
 
 export type TopicAnswer = NonNullable<FetchResponseInput["responses"]>[number];
@@ -71,7 +71,7 @@ interface Parts {
   readonly leaderQuota: ReplicationQuota;
 }
 
-/** Reads the partitions of a plan in their order. The caller sends the records or releases them. */
+/** Reads the active partitions of a plan in their order. The caller sends the records or releases them. */
 export function* readAll(
   plan: FetchPlan,
   apiVersion: number,
@@ -92,8 +92,13 @@ export function* readAll(
     lacksMemory: false,
     ...options,
   };
+  const active = plan.session?.active;
+  if (reading.isRepeated && plan.sessionRequest !== undefined) {
+    active?.checkIdle(plan.sessionRequest);
+  }
+  if (active?.hasIdle === true) reading.waitFor.push(active);
   try {
-    for (const [key, wanted] of plan.partitions) {
+    for (const wanted of active?.list() ?? plan.partitions.values()) {
       let read = readPartition(plan, apiVersion, wanted, reading, broker);
       while ("answerWith" in read) {
         read =
@@ -105,7 +110,7 @@ export function* readAll(
       const errorCode = answer.errorCode ?? ErrorCode.NONE;
       const failed = errorCode !== ErrorCode.NONE && !isWithoutPartition(errorCode);
       if (failed || answer.divergingEpoch !== undefined) reading.failed = true;
-      reading.answers.set(key, answer);
+      reading.answers.set(wanted.key, answer);
       if (reading.answers.size % STEP_PARTITIONS === 0) yield;
     }
   } catch (error) {
@@ -146,7 +151,9 @@ function* waitForDisk(
  * Other events run between the steps of a long fetch, and a follower's offset in one partition can end a write of a
  * coordinator, which then writes to another one.
  */
-export function grownBytes(plan: FetchPlan, { seen }: Reading): number {
+export function grownBytes(plan: FetchPlan, { seen, answers }: Reading): number {
+  // An idle partition has changed meanwhile.
+  if (plan.session !== undefined && plan.session.active.size > answers.size) return Infinity;
   let bytes = 0;
   for (const { partition, endOffset, leaderEpoch } of seen) {
     if (partition.leaderEpoch !== leaderEpoch) return Infinity;
@@ -279,6 +286,7 @@ function readRecords(
     const { fetchOffset, logStartOffset } = wanted;
     partition.followerFetched(brokerId, fetchOffset, brokerEpoch, logStartOffset);
   }
+  if (!reading.isRepeated) noteRead(plan, wanted, partition);
   const upToOffset = endFor(plan, partition);
   const seen = { partition, leaderEpoch: partition.leaderEpoch, endOffset: upToOffset };
   reading.seen.push(seen);
@@ -320,6 +328,13 @@ function readRecords(
     return { ...answer, ...records, abortedTransactions: result.aborted ?? [] };
   };
   return read instanceof Promise ? { ...seen, result: read, answerWith } : answerWith(read);
+}
+
+function noteRead(plan: FetchPlan, wanted: FetchPartition, partition: Partition): void {
+  const { session, sessionRequest, follower, rack = "" } = plan;
+  // The preferred replica depends on the progress of the followers and on the state of their brokers.
+  if (sessionRequest === undefined || (rack !== "" && partition.isLeader)) return;
+  session?.active.noteRead(sessionRequest, wanted, partition, follower?.brokerId);
 }
 
 /** The offset up to which the records can be read. */

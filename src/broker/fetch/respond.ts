@@ -5,12 +5,17 @@ import type { Observer } from "../observer/observer.ts";
 import type { ClientQuotas } from "../quotas/client-quotas.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { Steps } from "../turns/turns.ts";
+import type { FetchPartition } from "./fetch-partition.ts";
 import type { FetchMemory } from "./memory.ts";
 import { STEP_PARTITIONS, type FetchPlan } from "./plan.ts";
 import { releaseRecords, type PartitionAnswer, type Reading, type TopicAnswer } from "./read.ts";
-import { NO_SESSION, type FetchPartition } from "./session.ts";
+import { NO_SESSION, type FetchSessions } from "./session.ts";
+
+/** The observer is told this often that a client still fetches its idle partitions. */
+const OBSERVE_IDLE_MS = 1000;
 
 interface Parts {
+  readonly fetchSessions: FetchSessions;
   readonly metadata: MetadataView;
   readonly fetchMemory: FetchMemory;
   readonly observer: Observer | undefined;
@@ -22,13 +27,14 @@ export function* respond(
   plan: FetchPlan,
   reading: Reading,
   context: RequestContext,
-  { metadata, fetchMemory, observer, quotas }: Parts,
+  { metadata, fetchMemory, fetchSessions, observer, quotas }: Parts,
 ): Steps<FetchResponseInput> {
   const throttleTimeMs = plan.follower === undefined ? quotas.fetched(context, reading.bytes) : 0;
   if (throttleTimeMs > 0) {
     releaseRecords(reading);
     // An empty response changes nothing in the session, and a full fetch is repeated.
     const sessionId = plan.incremental ? (plan.session?.id ?? NO_SESSION) : NO_SESSION;
+    if (!plan.incremental && plan.session !== undefined) fetchSessions.remove(plan.session.id);
     return { errorCode: ErrorCode.NONE, throttleTimeMs, sessionId, responses: [] };
   }
   if (reading.releases.length > 0) {
@@ -69,6 +75,12 @@ function observe(
     else bytes = records?.length ?? 0;
     observer.answered(context, sessionId, { topic, partition, offset }, bytes, isFollower);
   }
+  const { session } = plan;
+  if (session === undefined || session.lastUsedMs - session.observedMs < OBSERVE_IDLE_MS) return;
+  session.observedMs = session.lastUsedMs;
+  for (const { topic, partition, fetchOffset: offset } of session.active.idle()) {
+    observer.answered(context, sessionId, { topic, partition, offset }, 0, isFollower);
+  }
 }
 
 /** Groups the answers by topic. An incremental fetch gets only the partitions that have changed. */
@@ -83,11 +95,13 @@ function* collect(plan: FetchPlan, reading: Reading): Steps<TopicAnswer[]> {
     const wanted = plan.partitions.get(key);
     if (wanted === undefined) continue;
     if (plan.incremental && !hasChanged(wanted, answer)) continue;
+    // The next fetch compares the partition with what this response tells.
+    plan.session?.active.activate(wanted);
     // After an error the next answer without one is a change.
     const isError = answer.errorCode !== ErrorCode.NONE;
     wanted.sentHighWatermark = isError ? -1 : (answer.highWatermark ?? -1);
     wanted.sentLogStartOffset = answer.logStartOffset ?? -1;
-    if (plan.session !== undefined && hasRecords(answer)) plan.session.moveToEnd(key, wanted);
+    if (plan.session !== undefined && hasRecords(answer)) plan.session.moveToEnd(wanted);
     const topicKey = plan.usesTopicIds ? wanted.topicId : wanted.topic;
     let topic = topics.get(topicKey);
     if (topic === undefined) {

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { SimRandom } from "../../simulator/sim-random.ts";
+import type { FetchPartition } from "./fetch-partition.ts";
 import {
   EVICTION_MS,
   FetchSessions,
   SESSION_PARTITIONS_MAX,
   fetchPartitionKey,
   nextSessionEpoch,
-  type FetchPartition,
   type FetchSession,
 } from "./session.ts";
 
@@ -17,7 +17,10 @@ const TOPIC_ID = "HE14e3UeSH6ELAgpE2hYkQ";
 function partitionsOf(count: number): Map<string, FetchPartition> {
   const partitions = new Map<string, FetchPartition>();
   for (let partition = 0; partition < count; partition++) {
-    partitions.set(fetchPartitionKey("t", partition), {
+    const key = fetchPartitionKey("t", partition);
+    partitions.set(key, {
+      key,
+      order: 0,
       topic: "t",
       topicId: TOPIC_ID,
       partition,
@@ -141,4 +144,31 @@ test("a session keeps what the client knows of a partition when its offset chang
   assert.ok(sessions.update(session, moved, [], 1));
   assert.equal(partition.fetchOffset, 5);
   assert.equal(partition.sentHighWatermark, 7);
+});
+
+for (const [bound, slots, size] of [
+  ["slots", 2, 2],
+  ["partitions", 1000, SESSION_PARTITIONS_MAX / 2],
+] as const) {
+  test(`without free ${bound} followers evict consumers, and everyone evicts unused sessions`, () => {
+    const sessions = sessionsWith(slots);
+    const partitions = partitionsOf(size);
+    const open = (isFollower: boolean, nowMs: number): FetchSession | undefined =>
+      sessions.create(true, partitions, nowMs, { isFollower });
+    const [first, consumer, second] = [true, false, true].map((isFollower) => open(isFollower, 0)!);
+    const areKnown = (): boolean[] =>
+      [first, consumer, second].map((one) => isKnown(sessions, one!));
+    assert.deepEqual([open(true, 1), open(false, 1)], [undefined, undefined]);
+    assert.deepEqual(areKnown(), [true, false, true]);
+    use(sessions, first!, EVICTION_MS + 1);
+    create(sessions, 1, EVICTION_MS + 1);
+    assert.deepEqual(areKnown(), [true, false, false]);
+  });
+}
+
+test("a consumer does not evict a follower in use, however old and small its session is", () => {
+  const sessions = sessionsWith(1);
+  const follower = sessions.create(true, partitionsOf(1), 0, { isFollower: true })!;
+  use(sessions, follower, EVICTION_MS + 1);
+  assert.equal(sessions.create(true, partitionsOf(9), EVICTION_MS + 1), undefined);
 });

@@ -1,6 +1,7 @@
 import type { Random } from "../../platform/random.ts";
-import type { Uuid } from "../../core/uuid.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
+import { ActivePartitions } from "./active-partitions.ts";
+import type { FetchPartition } from "./fetch-partition.ts";
 
 /** `SessionId` of a fetch without a session. */
 export const NO_SESSION = 0;
@@ -10,32 +11,20 @@ export const INITIAL_EPOCH = 0;
 export const FINAL_EPOCH = -1;
 /** A session that was unused for this long may be evicted for any new one (KIP-227). */
 export const EVICTION_MS = 120_000;
-/** Partitions of all sessions together. A fetch that would exceed it gets no session. */
+/** Partitions of all sessions together. Sessions are evicted to stay within it. */
 export const SESSION_PARTITIONS_MAX = 250_000;
 const SESSION_ID_BOUND = 2 ** 31 - 1;
-
-/** A partition that a fetch reads. A session keeps it from one fetch to the next. */
-export interface FetchPartition {
-  /** Empty while the topic id is unknown. */
-  topic: string;
-  readonly topicId: Uuid;
-  readonly partition: number;
-  fetchOffset: number;
-  currentLeaderEpoch: number;
-  lastFetchedEpoch: number;
-  logStartOffset: number;
-  partitionMaxBytes: number;
-  /** What the client knows: an incremental response leaves out partitions that have not changed. */
-  sentHighWatermark: number;
-  sentLogStartOffset: number;
-}
 
 /** The partitions of one client's incremental fetches (KIP-227). */
 export class FetchSession {
   readonly id: number;
   readonly usesTopicIds: boolean;
-  /** In the order in which they are read. Those that returned records move to the end. */
+  readonly isFollower: boolean;
   readonly partitions: Map<string, FetchPartition>;
+  readonly active = new ActivePartitions();
+  /** When the observer was last told of the idle partitions. */
+  observedMs = -Infinity;
+  #nextOrder = 0;
   epoch: number;
   lastUsedMs: number;
   readonly createdMs: number;
@@ -45,19 +34,41 @@ export class FetchSession {
     usesTopicIds: boolean,
     partitions: Map<string, FetchPartition>,
     nowMs: number,
+    isFollower: boolean,
   ) {
+    this.isFollower = isFollower;
     this.id = id;
     this.usesTopicIds = usesTopicIds;
     this.partitions = partitions;
     this.epoch = 1;
     this.lastUsedMs = nowMs;
     this.createdMs = nowMs;
+    for (const partition of partitions.values()) {
+      this.moveToEnd(partition);
+      this.active.activate(partition);
+    }
+  }
+
+  /** Adds a partition, or takes over what the client now asks of it. */
+  put(wanted: FetchPartition): void {
+    const known = this.partitions.get(wanted.key);
+    if (known === undefined) {
+      this.partitions.set(wanted.key, wanted);
+      this.moveToEnd(wanted);
+    } else takeOver(known, wanted);
+    this.active.activate(known ?? wanted);
+  }
+
+  forget(key: string): void {
+    const known = this.partitions.get(key);
+    if (known === undefined) return;
+    this.partitions.delete(key);
+    this.active.remove(known);
   }
 
   /** Moves a partition behind the others, so that all are read under a small `MaxBytes`. */
-  moveToEnd(key: string, partition: FetchPartition): void {
-    this.partitions.delete(key);
-    this.partitions.set(key, partition);
+  moveToEnd(partition: FetchPartition): void {
+    partition.order = this.#nextOrder++;
   }
 }
 
@@ -98,22 +109,22 @@ export class FetchSessions {
   }
 
   /**
-   * A new session, which owns `partitions` from now on. `undefined` when no slot is free and no
-   * session may be evicted.
+   * A new session, which owns `partitions` from now on. `undefined` when the cache is full and too few
+   * sessions may be evicted.
    */
   create(
     usesTopicIds: boolean,
     partitions: Map<string, FetchPartition>,
     nowMs: number,
+    { isFollower } = { isFollower: false },
   ): FetchSession | undefined {
     const { size } = partitions;
-    if (this.#partitionCount + size > SESSION_PARTITIONS_MAX) return undefined;
-    if (this.#sessions.size >= this.#slots && !this.#evict(size, nowMs)) return undefined;
+    if (!this.#makeSpace(size, isFollower, nowMs)) return undefined;
     let id: number;
     do {
       id = this.#random.below(SESSION_ID_BOUND - 1) + 1;
     } while (this.#sessions.has(id));
-    const session = new FetchSession(id, usesTopicIds, partitions, nowMs);
+    const session = new FetchSession(id, usesTopicIds, partitions, nowMs, isFollower);
     this.#sessions.set(id, session);
     this.#partitionCount += size;
     return session;
@@ -144,16 +155,14 @@ export class FetchSessions {
     forgotten: Iterable<string>,
     nowMs: number,
   ): boolean {
-    const { partitions } = session;
-    this.remove(session.id);
-    for (const [key, partition] of wanted) {
-      const known = partitions.get(key);
-      if (known === undefined) partitions.set(key, partition);
-      else takeOver(known, partition);
+    this.#takeOut(session);
+    for (const partition of wanted.values()) session.put(partition);
+    for (const key of forgotten) session.forget(key);
+    const { size } = session.partitions;
+    if (size === 0 || !this.#makeSpace(size, session.isFollower, nowMs)) {
+      session.active.close();
+      return false;
     }
-    for (const key of forgotten) partitions.delete(key);
-    const { size } = partitions;
-    if (size === 0 || this.#partitionCount + size > SESSION_PARTITIONS_MAX) return false;
     session.epoch = nextSessionEpoch(session.epoch);
     session.lastUsedMs = nowMs;
     this.#sessions.set(session.id, session);
@@ -164,32 +173,49 @@ export class FetchSessions {
   remove(id: number): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
-    this.#sessions.delete(id);
-    this.#partitionCount -= session.partitions.size;
+    this.#takeOut(session);
+    session.active.close();
+  }
+
+  #takeOut(session: FetchSession): void {
+    if (this.#sessions.delete(session.id)) this.#partitionCount -= session.partitions.size;
+  }
+
+  /** Evicts sessions until one with `size` partitions fits. If it cannot fit, none is evicted. */
+  #makeSpace(size: number, isFollower: boolean, nowMs: number): boolean {
+    let slotsMissing = this.#sessions.size + 1 - this.#slots;
+    let partitionsMissing = this.#partitionCount + size - SESSION_PARTITIONS_MAX;
+    if (slotsMissing <= 0 && partitionsMissing <= 0) return true;
+    const evicted: number[] = [];
+    for (const session of this.#evictableBy(size, isFollower, nowMs)) {
+      evicted.push(session.id);
+      slotsMissing--;
+      partitionsMissing -= session.partitions.size;
+      if (slotsMissing > 0 || partitionsMissing > 0) continue;
+      for (const id of evicted) this.remove(id);
+      return true;
+    }
+    return false;
   }
 
   /**
-   * Evicts a session for a new one with `size` partitions: the one that was unused for longest, if
-   * that is over two minutes, else the smallest of those that are two minutes old and smaller than
-   * the new one (KIP-227).
+   * The sessions that a new one may evict, in that order (KIP-227). Those that were unused for two minutes come first. Of the
+   * others a follower may evict every consumer, and a consumer no follower. A session of the same kind must be two minutes old
+   * and smaller than the new one.
    */
-  #evict(size: number, nowMs: number): boolean {
-    const { value: oldest } = this.#sessions.values().next();
-    if (oldest === undefined) return false;
-    if (nowMs - oldest.lastUsedMs > EVICTION_MS) {
-      this.remove(oldest.id);
-      return true;
-    }
-    let smallest: FetchSession | undefined;
+  *#evictableBy(size: number, isFollower: boolean, nowMs: number): Generator<FetchSession> {
+    const inUse: FetchSession[] = [];
     for (const session of this.#sessions.values()) {
-      if (session.lastUsedMs - session.createdMs <= EVICTION_MS) continue;
-      if (smallest === undefined || session.partitions.size < smallest.partitions.size) {
-        smallest = session;
-      }
+      const isOldAndSmaller =
+        session.lastUsedMs - session.createdMs > EVICTION_MS && session.partitions.size < size;
+      if (nowMs - session.lastUsedMs > EVICTION_MS) yield session;
+      else if (session.isFollower === isFollower ? isOldAndSmaller : isFollower)
+        inUse.push(session);
     }
-    if (smallest === undefined || smallest.partitions.size >= size) return false;
-    this.remove(smallest.id);
-    return true;
+    yield* inUse.sort(
+      (a, b) =>
+        Number(a.isFollower) - Number(b.isFollower) || a.partitions.size - b.partitions.size,
+    );
   }
 }
 

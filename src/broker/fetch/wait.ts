@@ -11,7 +11,7 @@ export interface FetchSource {
  * deadline, or until one of its partitions is gone. The partitions wake it; nothing polls.
  */
 export class PendingFetch {
-  readonly #partitions: readonly FetchSource[];
+  readonly #partitions: FetchSource[];
   readonly #queue: ReadyFetches;
   readonly #finish: () => void;
   #bytesMissing: number;
@@ -25,7 +25,7 @@ export class PendingFetch {
     readonly bytesMissing: number;
     readonly finish: () => void;
   }) {
-    this.#partitions = options.partitions;
+    this.#partitions = [...options.partitions];
     this.#queue = options.queue;
     this.#bytesMissing = options.bytesMissing;
     this.#finish = options.finish;
@@ -35,6 +35,12 @@ export class PendingFetch {
   park(timer: Timer): void {
     this.#timer = timer;
     for (const partition of this.#partitions) partition.addWaiting(this);
+  }
+
+  /** Adds a source while the fetch waits. */
+  waitAlsoFor(source: FetchSource): void {
+    this.#partitions.push(source);
+    source.addWaiting(this);
   }
 
   /** One of its partitions has `bytes` more to read. */

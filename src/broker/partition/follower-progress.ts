@@ -1,3 +1,5 @@
+import type { RepeatedFetch } from "./partition-watcher.ts";
+
 /** The log end of a follower that has not fetched in this leader epoch: it is not known. */
 export const NOT_REPLICATED = -1;
 /** The broker epoch of a follower that does not send it. */
@@ -16,10 +18,12 @@ export interface FollowerFetch {
 }
 
 interface Follower extends FollowerFetch {
+  atMs: number;
   /** When the follower last had all that the leader had. */
-  readonly caughtUpMs: number;
+  caughtUpMs: number;
   /** When it last got further, or had nothing to fetch. */
   readonly movedMs: number;
+  repeated: RepeatedFetch | undefined;
 }
 
 /** What a leader knows of its followers in one leader epoch. */
@@ -37,6 +41,7 @@ export class FollowerProgress {
         startOffset: Infinity,
         caughtUpMs: nowMs,
         movedMs: nowMs,
+        repeated: undefined,
       });
     }
   }
@@ -44,6 +49,8 @@ export class FollowerProgress {
   /** Returns for how many milliseconds the follower has asked for the same records. */
   fetched(brokerId: number, fetch: FollowerFetch): number {
     const before = this.#followers.get(brokerId);
+    // This may be a late fetch on a former connection, so the session has to report its offset again.
+    before?.repeated?.changed();
     let caughtUpMs = before?.caughtUpMs ?? -Infinity;
     if (fetch.endOffset >= fetch.leaderEndOffset) caughtUpMs = fetch.atMs;
     // While the leader appends all the time, a follower has what there was at its fetch before.
@@ -53,13 +60,39 @@ export class FollowerProgress {
     const isRepeated =
       before?.endOffset === fetch.endOffset && before.endOffset < before.leaderEndOffset;
     const movedMs = isRepeated ? before.movedMs : fetch.atMs;
-    this.#followers.set(brokerId, { ...fetch, caughtUpMs, movedMs });
-    return fetch.atMs - movedMs;
+    const { endOffset, leaderEndOffset, atMs, brokerEpoch, startOffset } = fetch;
+    this.#followers.set(brokerId, {
+      endOffset,
+      leaderEndOffset,
+      atMs,
+      brokerEpoch,
+      startOffset,
+      caughtUpMs,
+      movedMs,
+      repeated: undefined,
+    });
+    return atMs - movedMs;
+  }
+
+  /** The follower's last fetch, which was at the log end, is repeated from now on, or no longer. */
+  setRepeated(brokerId: number, repeated: RepeatedFetch | undefined): void {
+    const follower = this.#withTimes(brokerId);
+    if (follower !== undefined) follower.repeated = repeated;
+  }
+
+  /** A follower whose times include the repetitions of its last fetch. */
+  #withTimes(brokerId: number): Follower | undefined {
+    const follower = this.#followers.get(brokerId);
+    if (follower?.repeated !== undefined) {
+      follower.atMs = Math.max(follower.atMs, follower.repeated.atMs);
+      follower.caughtUpMs = follower.atMs;
+    }
+    return follower;
   }
 
   /** How far a follower is behind, for the log. */
   describeLag(brokerId: number, leaderEndOffset: number, nowMs: number): string {
-    const follower = this.#followers.get(brokerId);
+    const follower = this.#withTimes(brokerId);
     if (follower === undefined || follower.endOffset === NOT_REPLICATED) {
       return `broker ${brokerId} has not fetched from this leader`;
     }
@@ -91,7 +124,7 @@ export class FollowerProgress {
 
   /** Whether a follower has fetched since `sinceMs`, or the leader epoch has begun since. */
   hasFetchedSince(brokerId: number, sinceMs: number): boolean {
-    return (this.#followers.get(brokerId)?.atMs ?? -Infinity) >= sinceMs;
+    return (this.#withTimes(brokerId)?.atMs ?? -Infinity) >= sinceMs;
   }
 
   brokerEpochOf(brokerId: number): number {
@@ -100,7 +133,7 @@ export class FollowerProgress {
 
   /** Whether a follower has the whole log, or had it at some time since `sinceMs`. */
   isCaughtUp(brokerId: number, leaderEndOffset: number, sinceMs: number): boolean {
-    const follower = this.#followers.get(brokerId);
+    const follower = this.#withTimes(brokerId);
     if (follower === undefined) return false;
     return follower.endOffset === leaderEndOffset || follower.caughtUpMs >= sinceMs;
   }

@@ -16,6 +16,7 @@ export function deleteOnAllReplicas(
   const isDone = (): boolean => partition.lowWatermark >= offset;
   if (isDone()) return ErrorCode.NONE;
   // The answers to their fetches tell the followers where the log starts.
+  partition.tellWatchers();
   partition.followerFetches.end();
   return new Promise((resolve) => {
     const end = (errorCode: ErrorCode): void => {

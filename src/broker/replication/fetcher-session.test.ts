@@ -12,8 +12,8 @@ import { FetcherSession, keyOf } from "./fetcher-session.ts";
 
 const MAX_BYTES = 1000;
 
-function byKey(...partitions: Partition[]): Map<string, Partition> {
-  return new Map(partitions.map((partition) => [keyOf(partition), partition]));
+function byKey(...partitions: Partition[]): Map<string, { partition: Partition }> {
+  return new Map(partitions.map((partition) => [keyOf(partition), { partition }]));
 }
 
 test("the first fetch asks for a session, and names the ends of all logs by topic", () => {
@@ -74,7 +74,8 @@ test("a partition that is left out is forgotten once, and named when it returns"
   const partition = new ReplicaHost().replica(following, { partition: 4 });
   const session = new FetcherSession(MAX_BYTES);
   const fetches = [byKey(partition), byKey(), byKey(), byKey(partition)].map((partitions) => {
-    const { sessionEpoch, topics, forgottenTopicsData } = session.next(partitions);
+    const leftOut = partitions.size === 0 ? [keyOf(partition)] : [];
+    const { sessionEpoch, topics, forgottenTopicsData } = session.next(partitions, leftOut);
     session.answered(9);
     return [sessionEpoch, topics?.length, forgottenTopicsData];
   });

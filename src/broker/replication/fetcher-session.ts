@@ -2,6 +2,7 @@ import type { Uuid } from "../../core/uuid.ts";
 import { UNDEFINED_EPOCH } from "../../protocol/constants.ts";
 import type { FetchRequestInput } from "../../protocol/messages/fetch.ts";
 import {
+  FINAL_EPOCH,
   INITIAL_EPOCH,
   NO_SESSION,
   fetchPartitionKey,
@@ -12,7 +13,7 @@ import { lastRecordEpoch } from "./follower-log.ts";
 
 type RequestedTopic = NonNullable<FetchRequestInput["topics"]>[number];
 type RequestedPartition = NonNullable<RequestedTopic["partitions"]>[number];
-type SessionFields = Pick<
+export type SessionFields = Pick<
   FetchRequestInput,
   "sessionId" | "sessionEpoch" | "topics" | "forgottenTopicsData"
 >;
@@ -34,10 +35,16 @@ export class FetcherSession {
     this.#partitionMaxBytes = partitionMaxBytes;
   }
 
-  /** The fields of the next fetch, which reads these partitions from their log ends on. */
-  next(partitions: ReadonlyMap<string, Partition>): SessionFields {
+  /**
+   * The fields of the next fetch, which reads these partitions from their log ends on. It also reads those of earlier fetches in
+   * the session, unless their keys are in `leftOut`.
+   */
+  next(
+    partitions: ReadonlyMap<string, { readonly partition: Partition }>,
+    leftOut: readonly string[] = [],
+  ): SessionFields {
     const topics = new Map<Uuid, RequestedPartition[]>();
-    for (const [key, partition] of partitions) {
+    for (const [key, { partition }] of partitions) {
       const request = this.#requestFor(partition);
       const before = this.#sent.get(key)?.request;
       if (before !== undefined && isSame(before, request)) continue;
@@ -45,10 +52,11 @@ export class FetcherSession {
       add(topics, partition.topicId, request);
     }
     const forgotten = new Map<Uuid, number[]>();
-    for (const [key, { topicId, request }] of this.#sent) {
-      if (partitions.has(key)) continue;
+    for (const key of leftOut) {
+      const sent = this.#sent.get(key);
+      if (sent === undefined) continue;
       this.#sent.delete(key);
-      add(forgotten, topicId, request.partition ?? 0);
+      add(forgotten, sent.topicId, sent.request.partition ?? 0);
     }
     return {
       sessionId: this.#id,
@@ -62,17 +70,18 @@ export class FetcherSession {
 
   /** The leader has answered in this session; {@link NO_SESSION} if it keeps none. */
   answered(sessionId: number): void {
-    if (sessionId === NO_SESSION) {
-      this.reset();
-      return;
-    }
-    this.#epoch = nextSessionEpoch(this.#epoch);
     this.#id = sessionId;
+    if (sessionId === NO_SESSION) this.reset();
+    else this.#epoch = nextSessionEpoch(this.#epoch);
   }
 
-  /** Begins a new session with the next fetch. */
+  /** The fields of a fetch that only closes the session; `undefined` without a session. */
+  closing(): SessionFields | undefined {
+    return this.#id === NO_SESSION ? undefined : { sessionId: this.#id, sessionEpoch: FINAL_EPOCH };
+  }
+
+  /** Begins a new session with the next fetch. That fetch names the old session, so that the leader closes it. */
   reset(): void {
-    this.#id = NO_SESSION;
     this.#epoch = INITIAL_EPOCH;
     this.#sent.clear();
   }

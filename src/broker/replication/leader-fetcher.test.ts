@@ -257,7 +257,7 @@ for (const [behaviour, start, end, fetchOffset, pauseMs] of [
 for (const [event, response, expected] of [
   ["goes on after an answer", { sessionId: 9 }, [9, 2, []]],
   ["begins anew if the leader has forgotten it", { errorCode: 70, sessionId: 9 }, [0, 0, ["0@0"]]],
-  ["begins anew on a new connection", "close", [0, 0, ["0@0"]]],
+  ["is closed and begins anew on a new connection", "close", [9, 0, ["0@0"]]],
 ] as const) {
   test(`a fetch session ${event}`, async () => {
     const { leader, follow } = await fetcherWith();
@@ -269,6 +269,59 @@ for (const [event, response, expected] of [
   });
 }
 
+/** Partitions 0 and 1 in session 9, and a fetch that names neither. */
+async function idleSession() {
+  const parts = await fetcherWith();
+  const first = parts.follow({ records: UNCHANGED, highWatermark: 3 });
+  const second = parts.follow({ partition: 1 });
+  await (await parts.leader.next()).respond({ sessionId: 9 });
+  return { ...parts, first, second, waiting: await parts.leader.next() };
+}
+
+type IdleChange = (session: Awaited<ReturnType<typeof idleSession>>) => PartitionAnswer | void;
+const idleChanges: readonly [string, IdleChange, named: string[], forgotten: number[]][] = [
+  ["is named when it gets records", () => recordsFrom(3, 5), ["0@4"], []],
+  [
+    "is named when its log start moves",
+    ({ first }) => first.log.advanceLogStartOffset(1),
+    ["0@3"],
+    [],
+  ],
+  ["is forgotten after an error", () => notLeader, [], [0]],
+  ["is forgotten when its log is closed", ({ first }) => first.log.abandon(), [], [0]],
+  ["is forgotten when it is removed", ({ fetcher, first }) => fetcher.remove(first), [], [0]],
+];
+for (const [behaviour, change, named, forgotten] of idleChanges) {
+  test(`an idle partition ${behaviour}`, async () => {
+    const session = await idleSession();
+    const answer = change(session);
+    const responses = answer === undefined ? [] : [{ topicId: TOPIC_ID, partitions: [answer] }];
+    await session.waiting.respond({ sessionId: 9, responses });
+    const { wanted, request } = await session.leader.next();
+    const leftOut = request.forgottenTopicsData.flatMap(({ partitions }) => partitions);
+    assert.deepEqual([wanted, leftOut], [named, forgotten]);
+  });
+}
+
+for (const state of ["full", "offline"]) {
+  test(`idle partitions are not fetched once their directory is ${state}`, async () => {
+    const { host, leader, waiting } = await idleSession();
+    leader.server.serve(listOffsetsRequest, listOffsetsResponse, () => ({}));
+    if (state === "full") host.directory("/a").isFull = true;
+    else host.directory("/a").fail(new Error("broken"));
+    await waiting.respond({ sessionId: 9 });
+    assert.equal(await leader.poll(), undefined);
+  });
+}
+
+test("a fetcher closes its session after its last partition", async () => {
+  const { leader, fetcher, first, second, waiting } = await idleSession();
+  for (const partition of [first, second]) fetcher.remove(partition);
+  await waiting.respond({ sessionId: 9 });
+  const { request, wanted } = await leader.next();
+  assert.deepEqual([request.sessionId, request.sessionEpoch, wanted], [9, -1, []]);
+});
+
 test("a connection that the leader closes during a pause is replaced, with a new session", async () => {
   const { host, leader, follow } = await fetcherWith();
   follow();
@@ -276,7 +329,7 @@ test("a connection that the leader closes during a pause is replaced, with a new
   await (await leader.next()).respond({ sessionId: 9, responses });
   leader.server.connections[0]!.destroy();
   const { request, wanted, atMs } = await leader.next();
-  assert.deepEqual([request.sessionId, wanted, atMs, host.lines], [0, ["0@0"], 20, []]);
+  assert.deepEqual([request.sessionEpoch, wanted, atMs, host.lines], [0, ["0@0"], 20, []]);
 });
 
 test("failed connections are reported once in a row, and tried again after growing pauses", async () => {

@@ -15,11 +15,12 @@ import type { ConnectionSecurity } from "../../wire/authentication.ts";
 import { backoffMs } from "../../wire/backoff.ts";
 import { BrokerConnection } from "../../wire/connection.ts";
 import { WireError } from "../../wire/wire-error.ts";
-import { fetchPartitionKey } from "../fetch/session.ts";
+import { NO_SESSION, fetchPartitionKey } from "../fetch/session.ts";
 import type { Partition } from "../partition/partition.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
 import type { ReplicationQuota } from "../partition/replication-quota.ts";
-import { FetcherSession, keyOf } from "./fetcher-session.ts";
+import { FetcherSession, type SessionFields } from "./fetcher-session.ts";
+import { FollowedPartitions, type Followed } from "./followed-partitions.ts";
 import {
   appendFetched,
   moveIntoRange,
@@ -75,18 +76,6 @@ export interface FetcherOptions {
   readonly addressOf: (brokerId: number) => BrokerAddress | undefined;
 }
 
-/** A partition in one leader epoch. */
-interface Followed {
-  readonly partition: Partition;
-  readonly leaderEpoch: number;
-  /** In a row. */
-  failures: number;
-  /** Infinite when only new metadata can help. */
-  retryAtMs: number;
-  /** The last warning about it; the same one is not logged again until a fetch has succeeded. */
-  warning?: string | undefined;
-}
-
 /**
  * Copies partitions from one leader, with one fetch at a time. A fetch begins at the log ends, and so tells the leader what
  * this broker has.
@@ -96,7 +85,7 @@ export class LeaderFetcher {
   readonly leaderBrokerEpoch: number;
   readonly #leader: number;
   readonly #options: FetcherOptions;
-  readonly #followed = new Map<string, Followed>();
+  readonly #followed = new FollowedPartitions();
   readonly #session: FetcherSession;
   /** The lines about the partitions of one answer. */
   readonly #lines: SummedLines;
@@ -105,7 +94,7 @@ export class LeaderFetcher {
   #isRunning = false;
   #isClosed = false;
   #wake: (() => void) | undefined;
-  /** The partitions of the fetch that the leader has not answered yet. */
+  /** The active partitions of the fetch that the leader has not answered yet. */
   #asked: ReadonlyMap<string, Followed> | undefined;
   /** That fetch is given up, because it keeps new partitions waiting. */
   #isInterrupted = false;
@@ -122,11 +111,7 @@ export class LeaderFetcher {
 
   /** Follows a partition in its present leader epoch. */
   add(partition: Partition): void {
-    const key = keyOf(partition);
-    const known = this.#followed.get(key);
-    const { leaderEpoch } = partition;
-    if (known?.partition === partition && known.leaderEpoch === leaderEpoch) return;
-    this.#followed.set(key, { partition, leaderEpoch, failures: 0, retryAtMs: 0 });
+    if (!this.#followed.add(partition)) return;
     this.#wake?.();
     if (this.#isRunning) {
       this.#interruptSoon();
@@ -138,8 +123,7 @@ export class LeaderFetcher {
   }
 
   remove(partition: Partition): void {
-    const key = keyOf(partition);
-    if (this.#followed.get(key)?.partition === partition) this.#followed.delete(key);
+    this.#followed.remove(partition);
   }
 
   close(): void {
@@ -172,22 +156,39 @@ export class LeaderFetcher {
     while (!this.#isClosed && this.#followed.size > 0) {
       await this.#flushAppended();
       await this.#pauseFull();
+      // A new connection begins a new session, whose first fetch names the idle partitions too.
+      if (this.#connection?.isOpen === false) this.#disconnect();
       const due = this.#due();
       this.#removeUnflushed(due);
       const hasThrottled = this.#removeThrottled(due);
-      if (due.size === 0) {
+      if (due.size === 0 && !this.#followed.hasIdle) {
         await this.#pause(hasThrottled ? THROTTLED_PAUSE_MS : this.#nextRetryMs());
       } else await this.#fetch(due);
       this.#lines.end();
+      if (this.#followed.size === 0) await this.#closeSession();
     }
     this.#isRunning = false;
     this.#disconnect();
   }
 
+  /** Frees the session's place at the leader. If this fails, the leader evicts the session when it needs the place. */
+  async #closeSession(): Promise<void> {
+    const fields = this.#session.closing();
+    if (fields === undefined || this.#connection?.isOpen !== true) return;
+    this.#resetSession();
+    try {
+      await this.#request(this.#connection, fields, 0);
+      this.#session.answered(NO_SESSION);
+    } catch (thrown) {
+      if (!(thrown instanceof WireError)) throw thrown;
+      this.#disconnect();
+    }
+  }
+
   #due({ areFull } = { areFull: false }): Map<string, Followed> {
     const nowMs = this.#options.clock.monotonicMs();
     const due = new Map<string, Followed>();
-    for (const [key, followed] of this.#followed) {
+    for (const [key, followed] of this.#followed.active()) {
       if (followed.retryAtMs > nowMs || followed.partition.isOffline) continue;
       if (followed.partition.log.directory.isFull === areFull) due.set(key, followed);
     }
@@ -227,13 +228,17 @@ export class LeaderFetcher {
 
   /** Leaves out replicas that have used up the quota, unless they are in sync. Returns whether there are any. */
   #removeThrottled(due: Map<string, Followed>): boolean {
-    const { quota, nodeId } = this.#options;
-    if (!quota.isExceeded) return false;
+    if (!this.#options.quota.isExceeded) return false;
     const { size } = due;
     for (const [key, { partition }] of due) {
-      if (quota.isThrottled(partition) && !partition.state.isr.includes(nodeId)) due.delete(key);
+      if (this.#obeysQuota(partition)) due.delete(key);
     }
     return due.size < size;
+  }
+
+  #obeysQuota(partition: Partition): boolean {
+    const { quota, nodeId } = this.#options;
+    return quota.isThrottled(partition) && !partition.state.isr.includes(nodeId);
   }
 
   async #flushAppended(): Promise<void> {
@@ -251,7 +256,7 @@ export class LeaderFetcher {
     const { clock, config } = this.#options;
     const nowMs = clock.monotonicMs();
     let waitMs = config.get("replica.fetch.wait.max.ms");
-    for (const [key, { retryAtMs, partition }] of this.#followed) {
+    for (const [key, { retryAtMs, partition }] of this.#followed.active()) {
       if (due.has(key) || partition.isOffline) continue;
       // One that is due already is throttled.
       waitMs = Math.min(waitMs, retryAtMs <= nowMs ? THROTTLED_PAUSE_MS : retryAtMs - nowMs);
@@ -261,7 +266,7 @@ export class LeaderFetcher {
 
   #nextRetryMs(): number {
     let next = Infinity;
-    for (const { retryAtMs, partition } of this.#followed.values()) {
+    for (const { retryAtMs, partition } of this.#followed.active().values()) {
       if (!partition.isOffline) next = Math.min(next, retryAtMs);
     }
     return Math.max(0, next - this.#options.clock.monotonicMs());
@@ -279,35 +284,33 @@ export class LeaderFetcher {
   }
 
   async #fetch(due: Map<string, Followed>): Promise<void> {
-    const { config, clock, nodeId, brokerEpochOf } = this.#options;
     try {
       const connection = await this.#connect();
       // Another fetcher may have had a partition meanwhile, and may have appended records that are not flushed.
       for (const [key, followed] of due) if (this.#followed.get(key) !== followed) due.delete(key);
-      if (due.size === 0) return;
-      const partitions = new Map(Array.from(due, ([key, { partition }]) => [key, partition]));
-      this.#asked = due;
-      const response = await connection.request(
-        fetchCall,
-        {
-          replicaState: { replicaId: nodeId, replicaEpoch: brokerEpochOf(nodeId) },
-          maxWaitMs: this.#maxWaitMs(due),
-          minBytes: config.get("replica.fetch.min.bytes"),
-          maxBytes: config.get("replica.fetch.response.max.bytes"),
-          ...this.#session.next(partitions),
-        },
-        { timeoutMs: config.get("replica.socket.timeout.ms") },
+      if (due.size === 0 && !this.#followed.hasIdle) return;
+      const maxWaitMs = this.#maxWaitMs(due);
+      // The settings may have changed while the connection was made.
+      const leftOut = this.#followed.ask(
+        due,
+        (partition) => this.#obeysQuota(partition) || mustFlush(partition),
       );
+      this.#asked = due;
+      const response = await this.#request(connection, this.#session.next(due, leftOut), maxWaitMs);
       this.#asked = undefined;
       this.#failures = 0;
       if (response.errorCode !== ErrorCode.NONE) {
         // The leader has forgotten the session, or was restarted.
-        this.#session.reset();
+        if (response.errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND) {
+          this.#session.answered(NO_SESSION);
+        }
+        this.#resetSession();
         return;
       }
       this.#session.answered(response.sessionId);
-      await inTurns(clock, this.#take(response, due));
-      await this.#resetOffsets(connection, response, due);
+      if (response.sessionId === NO_SESSION) this.#resetSession();
+      await inTurns(this.#options.clock, this.#take(response));
+      await this.#resetOffsets(connection, response);
     } catch (thrown) {
       if (!(thrown instanceof WireError)) throw thrown;
       this.#asked = undefined;
@@ -323,9 +326,30 @@ export class LeaderFetcher {
     }
   }
 
+  #request(
+    connection: BrokerConnection,
+    fields: SessionFields,
+    maxWaitMs: number,
+  ): Promise<FetchResponse> {
+    const { config, nodeId, brokerEpochOf } = this.#options;
+    // The records of the last fetch are written.
+    connection.releaseResponses();
+    return connection.request(
+      fetchCall,
+      {
+        replicaState: { replicaId: nodeId, replicaEpoch: brokerEpochOf(nodeId) },
+        maxWaitMs,
+        minBytes: config.get("replica.fetch.min.bytes"),
+        maxBytes: config.get("replica.fetch.response.max.bytes"),
+        ...fields,
+      },
+      { timeoutMs: config.get("replica.socket.timeout.ms") },
+    );
+  }
+
   async #connect(): Promise<BrokerConnection> {
     if (this.#connection?.isOpen === true) return this.#connection;
-    this.#session.reset();
+    this.#resetSession();
     const { network, clock, nodeId, config, addressOf, security } = this.#options;
     const address = addressOf(this.#leader);
     if (address === undefined) {
@@ -346,36 +370,38 @@ export class LeaderFetcher {
   #disconnect(): void {
     this.#connection?.close();
     this.#connection = undefined;
+    this.#resetSession();
+  }
+
+  #resetSession(): void {
     this.#session.reset();
+    this.#followed.activateAll();
   }
 
   /**
    * Takes over the answers for partitions that are still followed in the epoch of the fetch. The late answer of a former leader
    * could cut records that the next one has committed.
    */
-  *#take(response: FetchResponse, due: ReadonlyMap<string, Followed>): Steps<void> {
+  *#take(response: FetchResponse): Steps<void> {
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
-        const followed = this.#current(topicId, answer, due);
+        const followed = this.#current(topicId, answer);
         if (followed !== undefined) this.#takePartition(followed, answer);
         yield;
       }
     }
   }
 
-  #current(
-    topicId: string,
-    { partitionIndex }: FetchedPartition,
-    due: ReadonlyMap<string, Followed>,
-  ): Followed | undefined {
-    const key = fetchPartitionKey(topicId, partitionIndex);
-    const followed = due.get(key);
-    return followed !== undefined && this.#followed.get(key) === followed ? followed : undefined;
+  #current(topicId: string, { partitionIndex }: FetchedPartition): Followed | undefined {
+    const followed = this.#followed.get(fetchPartitionKey(topicId, partitionIndex));
+    return followed?.isAsked === true ? followed : undefined;
   }
 
   #takePartition(followed: Followed, answer: FetchedPartition): void {
     const { partition } = followed;
     const { errorCode, divergingEpoch, records } = answer;
+    // An error postpones the partition without a change of its log.
+    followed.changed();
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return;
     if (errorCode !== ErrorCode.NONE) {
       // With a fenced epoch the leader has newer metadata than this broker, which will get them too.
@@ -422,20 +448,16 @@ export class LeaderFetcher {
   }
 
   /** Asks for the first and last offset of partitions whose logs end outside of the leader's. */
-  async #resetOffsets(
-    connection: BrokerConnection,
-    response: FetchResponse,
-    due: ReadonlyMap<string, Followed>,
-  ): Promise<void> {
+  async #resetOffsets(connection: BrokerConnection, response: FetchResponse): Promise<void> {
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
         if (answer.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) continue;
-        const followed = this.#current(topicId, answer, due);
+        const followed = this.#current(topicId, answer);
         if (followed === undefined) continue;
         const { name } = followed.partition.log;
         const end = (await this.#leaderOffsets(connection, [followed], LATEST)).get(name);
         const start = (await this.#leaderOffsets(connection, [followed], EARLIEST)).get(name);
-        if (this.#current(topicId, answer, due) === undefined) continue;
+        if (this.#current(topicId, answer) === undefined) continue;
         const { logEndOffset } = followed.partition.log;
         if (start === undefined || end === undefined) this.#postpone(followed);
         else if (!moveIntoRange(followed.partition.log, { start, end })) this.#postpone(followed);

@@ -1,0 +1,156 @@
+import type { LogDirectory } from "../../storage/directories/log-directory.ts";
+import type { RepeatedFetch } from "../partition/partition-watcher.ts";
+import type { Partition } from "../partition/partition.ts";
+import type { FetchPartition } from "./fetch-partition.ts";
+import type { FetchSource, PendingFetch } from "./wait.ts";
+
+/** A request of a session, as far as it concerns the partitions that it does not name. */
+export interface SessionRequest {
+  readonly atMs: number;
+  /** While its result stays the same, a partition that has not changed gives the same answer. */
+  readonly terms: () => string;
+  /** `undefined` if the client may read all topics. */
+  readonly mayRead: ((topic: string) => boolean) | undefined;
+}
+
+class Watch implements RepeatedFetch {
+  readonly #owner: ActivePartitions;
+  readonly wanted: FetchPartition;
+  readonly partition: Partition;
+  readonly followerId: number | undefined;
+
+  constructor(
+    owner: ActivePartitions,
+    wanted: FetchPartition,
+    partition: Partition,
+    followerId: number | undefined,
+  ) {
+    this.#owner = owner;
+    this.wanted = wanted;
+    this.partition = partition;
+    this.followerId = followerId;
+  }
+
+  get atMs(): number {
+    return this.#owner.requestedMs;
+  }
+
+  changed(): void {
+    this.#owner.activate(this.wanted);
+  }
+}
+
+/**
+ * The partitions of a session that a fetch has to read. The others are idle: a fetch has found nothing to tell about them, and
+ * nothing has changed since. Partitions become idle only when a request begins.
+ */
+export class ActivePartitions implements FetchSource {
+  readonly #active = new Set<FetchPartition>();
+  /** The idle partitions, and those that become idle with the next request. */
+  readonly #watches = new Map<FetchPartition, Watch>();
+  readonly #directories = new Set<LogDirectory>();
+  readonly #waiting = new Set<PendingFetch>();
+  /** The newest request; `undefined` before the first incremental one, and after the end of the session. */
+  #request: SessionRequest | undefined;
+  #terms: string | undefined;
+
+  get size(): number {
+    return this.#active.size;
+  }
+
+  get hasIdle(): boolean {
+    return this.#watches.size > 0;
+  }
+
+  get requestedMs(): number {
+    return this.#request?.atMs ?? -Infinity;
+  }
+
+  /** In the order in which they are read. */
+  list(): FetchPartition[] {
+    return [...this.#active].sort((a, b) => a.order - b.order);
+  }
+
+  *idle(): IterableIterator<FetchPartition> {
+    for (const wanted of this.#watches.keys()) if (!this.#active.has(wanted)) yield wanted;
+  }
+
+  /**
+   * A request counts as a fetch of each idle partition. So the partitions that could refuse it become active first: a refused
+   * follower must neither stay in sync nor renew the lease of a coordinator.
+   */
+  begin(request: SessionRequest): void {
+    const { mayRead } = request;
+    this.checkIdle(request);
+    if (mayRead !== undefined) {
+      for (const wanted of this.#watches.keys()) if (!mayRead(wanted.topic)) this.activate(wanted);
+    }
+    for (const wanted of this.#active) if (this.#watches.has(wanted)) this.#active.delete(wanted);
+    this.#request = request;
+  }
+
+  /** Makes all partitions active after a change that none of them reports. */
+  checkIdle(request: SessionRequest): void {
+    const terms = request.terms();
+    if (terms !== this.#terms) this.#activateAll();
+    this.#terms = terms;
+    for (const { isOffline } of this.#directories) if (isOffline) this.#activateAll();
+  }
+
+  /** `request` has just read a partition without an error. If it had nothing to tell, later requests leave it out. */
+  noteRead(
+    request: SessionRequest,
+    wanted: FetchPartition,
+    partition: Partition,
+    followerId: number | undefined,
+  ): void {
+    const { log } = partition;
+    const isUpToDate =
+      wanted.fetchOffset === log.logEndOffset &&
+      wanted.sentHighWatermark === log.highWatermark &&
+      wanted.sentLogStartOffset === log.logStartOffset;
+    if (!isUpToDate || request !== this.#request || this.#watches.has(wanted)) return;
+    if (followerId !== undefined && !partition.isSettledFor(followerId)) return;
+    const watch = new Watch(this, wanted, partition, followerId);
+    this.#watches.set(wanted, watch);
+    this.#directories.add(log.directory);
+    partition.watch(watch);
+    if (followerId !== undefined) partition.setRepeatedFetch(followerId, watch);
+  }
+
+  activate(wanted: FetchPartition): void {
+    this.#active.add(wanted);
+    const watch = this.#watches.get(wanted);
+    if (watch === undefined) return;
+    const { partition, followerId } = watch;
+    this.#watches.delete(wanted);
+    partition.unwatch(watch);
+    if (followerId !== undefined) partition.setRepeatedFetch(followerId, undefined);
+    const source = followerId === undefined ? partition : partition.followerFetches;
+    for (const fetch of this.#waiting) fetch.waitAlsoFor(source);
+  }
+
+  remove(wanted: FetchPartition): void {
+    this.activate(wanted);
+    this.#active.delete(wanted);
+  }
+
+  /** The session has ended. A fetch that still waits is woken by its partitions. */
+  close(): void {
+    this.#activateAll();
+    this.#request = undefined;
+  }
+
+  addWaiting(fetch: PendingFetch): void {
+    this.#waiting.add(fetch);
+  }
+
+  removeWaiting(fetch: PendingFetch): void {
+    this.#waiting.delete(fetch);
+  }
+
+  #activateAll(): void {
+    for (const wanted of this.#watches.keys()) this.activate(wanted);
+    this.#directories.clear();
+  }
+}

@@ -1,0 +1,168 @@
+import assert from "node:assert/strict";
+import { stateWith } from "../../controller/cluster-state.fixture.ts";
+import { ZERO_UUID } from "../../core/uuid.ts";
+import { registerBroker } from "../../metadata/image-writer.ts";
+import { METADATA_VERSION_LATEST } from "../../metadata/features.ts";
+import type { FetchRequest, FetchResponseInput } from "../../protocol/messages/fetch.ts";
+import type { Access } from "../../security/authorizer/access.ts";
+import { SimRandom } from "../../simulator/sim-random.ts";
+import { TOPIC_ID } from "../../storage/storage.fixture.ts";
+import { fetch } from "../handlers/fetch.ts";
+import type { BrokerParts } from "../handlers/route.ts";
+import { MetadataView } from "../metadata/metadata-view.ts";
+import { Observer } from "../observer/observer.ts";
+import type { Partition } from "../partition/partition.ts";
+import { NODE } from "../partition/replica-host.fixture.ts";
+import { ManagedReplicas, topicRecords } from "../partition/replica-manager.fixture.ts";
+import { ReplicationQuota } from "../partition/replication-quota.ts";
+import { ClientQuotas } from "../quotas/client-quotas.ts";
+import { settled } from "../request/answer.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import { FetchMemory } from "./memory.ts";
+import { FetchSessions } from "./session.ts";
+import { ReadyFetches } from "./wait.ts";
+
+export const CONSUMER = -1;
+export const WAIT_MS = 100;
+const VERSION = 17;
+
+/** Broker 1 with its handler of fetches. It leads the partitions of `orders`, and brokers 2 and 3 follow. */
+export class SessionLeader extends ManagedReplicas {
+  readonly sessions = new FetchSessions(4, new SimRandom(1));
+  readonly observer = new Observer(this.clock);
+  partitions: Partition[] = [];
+  isAllowed = true;
+  readonly #parts = this.#makeParts();
+
+  static async start(partitions: number): Promise<SessionLeader> {
+    const leader = new SessionLeader([
+      "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector",
+    ]);
+    leader.image = stateWith({ brokers: { 2: { rack: "near" } } }).image;
+    await leader.apply(...topicRecords(partitions, { replicas: [NODE, 2, 3] }));
+    leader.partitions = [...leader.replicas.partitions()];
+    return leader;
+  }
+
+  registerAgain(brokerId: number): void {
+    const broker = this.image.brokers.get(brokerId)!;
+    this.beginToApply(
+      registerBroker({ ...broker, epoch: broker.epoch + 1 }, METADATA_VERSION_LATEST),
+    );
+  }
+
+  features(): never {
+    return assert.fail("no features are needed");
+  }
+
+  #makeParts(): Partial<BrokerParts> {
+    const { clock, config, replicas } = this;
+    const metadata = new MetadataView(this);
+    return {
+      clock,
+      config,
+      replicas,
+      metadata,
+      observer: this.observer,
+      fetchSessions: this.sessions,
+      fetchMemory: new FetchMemory({ clock }),
+      leaderQuota: new ReplicationQuota({ nodeId: NODE, config, clock, role: "leader" }),
+      quotas: new ClientQuotas({ config, clock, metadata }),
+      readyFetches: new ReadyFetches((run) => clock.defer(run)),
+    };
+  }
+
+  handle(request: Partial<FetchRequest>): {
+    context: RequestContext;
+    response: Promise<FetchResponseInput>;
+  } {
+    const access: Partial<Access> = {
+      toCluster: () => this.isAllowed,
+      topicsFor: (_, names) => new Set(this.isAllowed ? names : []),
+    };
+    const context = {
+      apiVersion: VERSION,
+      clientId: "client",
+      clientAddress: "host",
+      access,
+    } as RequestContext;
+    const answer = fetch.handle(request, context, this.#parts as BrokerParts);
+    return { context, response: Promise.resolve(settled(answer) as FetchResponseInput) };
+  }
+}
+
+/** A follower or consumer with one fetch at a time. */
+export class SessionClient {
+  /** Each with its time. */
+  readonly responses: string[] = [];
+  readonly leftOut = new Set<number>();
+  readonly settings = { minBytes: 1, maxBytes: 10_000, isolationLevel: 0, rackId: "" };
+  brokerEpoch: number;
+  sessionId = 0;
+  sessionEpoch = 0;
+  /** The context of the fetch that is under way. */
+  waiting: RequestContext | undefined;
+  readonly #leader: SessionLeader;
+  readonly #id: number;
+  readonly #namesAll: boolean;
+  readonly #positions: {
+    fetchOffset: number;
+    logStartOffset: number;
+    currentLeaderEpoch: number;
+  }[] = [];
+  readonly #sent = new Map<number, string>();
+
+  /** With `namesAll` each request names every partition, so that the leader reads all of them. */
+  constructor(leader: SessionLeader, id: number, { namesAll } = { namesAll: false }) {
+    this.#leader = leader;
+    this.#id = id;
+    this.#namesAll = namesAll;
+    this.brokerEpoch = id * 100;
+    this.catchUp();
+  }
+
+  catchUp(): void {
+    for (const { partition, log, leaderEpoch } of this.#leader.partitions) {
+      const { logEndOffset: fetchOffset, logStartOffset } = log;
+      this.#positions[partition] = { fetchOffset, logStartOffset, currentLeaderEpoch: leaderEpoch };
+    }
+  }
+
+  fetch(): void {
+    if (this.waiting !== undefined) return;
+    const { sessionId, sessionEpoch, leftOut } = this;
+    if (sessionEpoch === 0 || this.#namesAll) this.#sent.clear();
+    for (const partition of leftOut) this.#sent.delete(partition);
+    const partitions = this.#positions.flatMap((position, partition) => {
+      const text = JSON.stringify(position);
+      if (leftOut.has(partition) || this.#sent.get(partition) === text) return [];
+      this.#sent.set(partition, text);
+      return {
+        ...position,
+        partition,
+        lastFetchedEpoch: -1,
+        partitionMaxBytes: 1000,
+        replicaDirectoryId: ZERO_UUID,
+        highWatermark: -1n,
+      };
+    });
+    const { context, response } = this.#leader.handle({
+      ...this.settings,
+      sessionId,
+      sessionEpoch,
+      maxWaitMs: WAIT_MS,
+      replicaId: CONSUMER,
+      replicaState: { replicaId: this.#id, replicaEpoch: this.brokerEpoch },
+      topics: [{ topic: "", topicId: TOPIC_ID, partitions }],
+      forgottenTopicsData: [{ topic: "", topicId: TOPIC_ID, partitions: [...leftOut] }],
+    });
+    this.waiting = context;
+    void response.then((value) => {
+      this.responses.push(`${this.#leader.clock.monotonicMs()} ${JSON.stringify(value)}`);
+      context.onSent?.();
+      this.sessionId = value.sessionId ?? 0;
+      this.sessionEpoch = this.sessionId === 0 ? 0 : sessionEpoch + 1;
+      this.waiting = undefined;
+    });
+  }
+}

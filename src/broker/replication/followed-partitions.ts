@@ -1,0 +1,119 @@
+import type { LogDirectory } from "../../storage/directories/log-directory.ts";
+import type { PartitionWatcher } from "../partition/partition-watcher.ts";
+import type { Partition } from "../partition/partition.ts";
+import { keyOf } from "./fetcher-session.ts";
+
+/** A partition in one leader epoch. */
+export class Followed implements PartitionWatcher {
+  readonly key: string;
+  readonly partition: Partition;
+  readonly leaderEpoch: number;
+  /** In a row. */
+  failures = 0;
+  /** Infinite when only new metadata can help. */
+  retryAtMs = 0;
+  /** The last warning about it; the same one is not logged again until a fetch has succeeded. */
+  warning: string | undefined;
+  /** Whether the last fetch reads it, by its name or through the session. */
+  isAsked = false;
+  readonly #active: Map<string, Followed>;
+
+  constructor(partition: Partition, active: Map<string, Followed>) {
+    this.key = keyOf(partition);
+    this.partition = partition;
+    this.leaderEpoch = partition.leaderEpoch;
+    this.#active = active;
+  }
+
+  changed(): void {
+    this.partition.unwatch(this);
+    this.#active.set(this.key, this);
+  }
+}
+
+/**
+ * The partitions that a broker copies from one leader. A fetcher looks only at the active ones. The others are idle: the
+ * leader's session has them as they are.
+ */
+export class FollowedPartitions {
+  readonly #all = new Map<string, Followed>();
+  readonly #active = new Map<string, Followed>();
+  /** Keys that were removed since the last fetch. */
+  readonly #removed = new Set<string>();
+  /** The directories of the idle partitions. */
+  readonly #directories = new Set<LogDirectory>();
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  get hasIdle(): boolean {
+    return this.#all.size > this.#active.size;
+  }
+
+  get(key: string): Followed | undefined {
+    return this.#all.get(key);
+  }
+
+  /** They include all replicas in directories that are full or offline, because those must leave the session. */
+  active(): ReadonlyMap<string, Followed> {
+    for (const { isFull, isOffline } of this.#directories) {
+      if (isFull || isOffline) this.activateAll();
+    }
+    return this.#active;
+  }
+
+  /** Returns false if the partition is followed in its present leader epoch already. */
+  add(partition: Partition): boolean {
+    const known = this.#all.get(keyOf(partition));
+    if (known?.partition === partition && known.leaderEpoch === partition.leaderEpoch) return false;
+    known?.partition.unwatch(known);
+    const followed = new Followed(partition, this.#active);
+    this.#all.set(followed.key, followed);
+    this.#active.set(followed.key, followed);
+    return true;
+  }
+
+  remove(partition: Partition): void {
+    const key = keyOf(partition);
+    const known = this.#all.get(key);
+    if (known?.partition !== partition) return;
+    partition.unwatch(known);
+    this.#all.delete(key);
+    this.#active.delete(key);
+    this.#removed.add(key);
+  }
+
+  clear(): void {
+    for (const { partition } of this.#all.values()) this.remove(partition);
+  }
+
+  /**
+   * A fetch reads `due` and the idle partitions. Those of `due` become idle, unless they have to stay active. Returns the keys
+   * that the session must not have any more.
+   */
+  ask(
+    due: ReadonlyMap<string, Followed>,
+    staysActive: (partition: Partition) => boolean,
+  ): string[] {
+    const leftOut = [...this.#removed].filter((key) => !due.has(key));
+    this.#removed.clear();
+    for (const followed of this.#active.values()) {
+      const { key, partition } = followed;
+      followed.isAsked = due.has(key);
+      if (!followed.isAsked) leftOut.push(key);
+      else if (!staysActive(partition)) {
+        this.#active.delete(key);
+        this.#directories.add(partition.log.directory);
+        partition.watch(followed);
+      }
+    }
+    return leftOut;
+  }
+
+  activateAll(): void {
+    this.#active.clear();
+    this.#directories.clear();
+    for (const followed of this.#all.values()) followed.changed();
+  }
+}
