@@ -40,7 +40,7 @@ export interface FileStatus {
 }
 
 /**
- * An open file. Reads and writes are synchronous: they use the page cache, where a system call is faster than
+ * An open file. `read` and `write` are synchronous: they use the page cache, where a system call is faster than
  * a thread pool. Syncing is asynchronous.
  */
 export interface DiskFile {

@@ -8,6 +8,7 @@ import type { Clock } from "../../platform/clock.ts";
 import type { Partition } from "./partition.ts";
 import type { ReplicaManager } from "./replica-manager.ts";
 import { ACKS_ALL } from "./waiting-appends.ts";
+import type { ReadResult } from "../../storage/reading/log-reader.ts";
 
 /** The partitions of an internal topic, for its coordinator. */
 export class InternalTopicLog implements CoordinatorLog {
@@ -38,19 +39,20 @@ export class InternalTopicLog implements CoordinatorLog {
     return { kind: "appended", baseOffset: result.firstOffset, lastOffset: result.lastOffset };
   }
 
-  read(partition: number, fromOffset: number, maxBytes: number): CoordinatorReadResult {
+  read(
+    partition: number,
+    fromOffset: number,
+    maxBytes: number,
+  ): CoordinatorReadResult | Promise<CoordinatorReadResult> {
     const replica = this.#partition(partition);
     if (replica === undefined) return { kind: "failed", error: ErrorCode.NOT_LEADER_OR_FOLLOWER };
     if (fromOffset >= replica.log.logEndOffset) return { kind: "batches", bytes: Buffer.alloc(0) };
-    const result = replica.log.read(fromOffset, {
+    const result = replica.log.fetch(fromOffset, {
       maxBytes,
       upToOffset: replica.log.logEndOffset,
       minOneBatch: true,
     });
-    if (result.errorCode !== ErrorCode.NONE) return { kind: "failed", error: result.errorCode };
-    const bytes = Buffer.concat(result.chunks);
-    result.release?.();
-    return { kind: "batches", bytes };
+    return result instanceof Promise ? result.then(copied) : copied(result);
   }
 
   logStartOffset(partition: number): number {
@@ -83,4 +85,11 @@ export class InternalTopicLog implements CoordinatorLog {
   #partition(partition: number): Partition | undefined {
     return this.#replicas.partitionOf(this.#topic, partition);
   }
+}
+
+function copied(result: ReadResult): CoordinatorReadResult {
+  if (result.errorCode !== ErrorCode.NONE) return { kind: "failed", error: result.errorCode };
+  const bytes = Buffer.concat(result.chunks);
+  result.release?.();
+  return { kind: "batches", bytes };
 }

@@ -32,14 +32,19 @@ export class DamageCheck {
   }
 
   stalled(log: Log, brokerId: number, offset: number): void {
-    const { clock, logger, fetchBytes } = this.#options;
+    const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     if (nowMs - this.#checkedAtMs < CHECK_PAUSE_MS) return;
     const checked = this.#checked.get(log) ?? new Map<number, number>();
     if (checked.get(brokerId) === offset) return;
     this.#checked.set(log, checked.set(brokerId, offset));
     this.#checkedAtMs = nowMs;
-    const damaged = firstDamagedOffset(log, offset, fetchBytes);
+    void this.#check(log, brokerId, offset);
+  }
+
+  async #check(log: Log, brokerId: number, offset: number): Promise<void> {
+    const { logger, fetchBytes } = this.#options;
+    const damaged = await firstDamagedOffset(log, offset, fetchBytes);
     if (damaged === undefined) return;
     logger.error(
       `${log.name} in ${log.directory.path} has a damaged batch at offset ${damaged}, which broker ${brokerId} cannot copy. ` +
@@ -48,8 +53,12 @@ export class DamageCheck {
   }
 }
 
-function firstDamagedOffset(log: Log, from: number, maxBytes: number): number | undefined {
-  const read = log.read(from, { maxBytes, upToOffset: log.logEndOffset, minOneBatch: true });
+async function firstDamagedOffset(
+  log: Log,
+  from: number,
+  maxBytes: number,
+): Promise<number | undefined> {
+  const read = await log.fetch(from, { maxBytes, upToOffset: log.logEndOffset, minOneBatch: true });
   // The log reports why it cannot be read.
   if (read.errorCode !== ErrorCode.NONE) return undefined;
   const batches = Buffer.concat(read.chunks);

@@ -6,6 +6,18 @@ import { appendFetched, lastRecordEpoch, moveIntoRange, truncateToLeader } from 
 /** Copied at a time; takes a few milliseconds. */
 const PART_BYTES = 1024 * 1024;
 
+/** Brings the next part into the page cache, so that {@link copyPart} compares, reads and appends without a wait in between. */
+export async function loadPart(log: Log, copy: Log): Promise<void> {
+  const from = Math.max(copy.logEndOffset, log.logStartOffset);
+  if (log.isRecent(from)) return;
+  const read = await log.fetch(from, {
+    maxBytes: PART_BYTES,
+    upToOffset: log.logEndOffset,
+    minOneBatch: true,
+  });
+  read.release?.();
+}
+
 /**
  * Copies the next part of a log into another one, as a follower copies its leader. Returns the number of bytes, 0 when the
  * copy has everything.

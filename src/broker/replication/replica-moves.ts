@@ -7,7 +7,7 @@ import type { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Partition } from "../partition/partition.ts";
-import { copyPart } from "./log-copy.ts";
+import { copyPart, loadPart } from "./log-copy.ts";
 
 /** A throttled move reads its limit again after this time. */
 const THROTTLE_STEP_MS = 250;
@@ -158,6 +158,8 @@ export class ReplicaMoves {
     const { clock } = this.#options;
     let isFlushed = false;
     while (!this.#hasEnded(partition, move)) {
+      await loadPart(partition.log, future);
+      if (this.#hasEnded(partition, move)) return;
       const bytes = copyPart(partition.log, future, clock.nowMs());
       if (bytes === 0 && isFlushed) return;
       if (bytes === 0) {

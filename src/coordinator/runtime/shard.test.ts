@@ -4,6 +4,7 @@ import { MetadataDelta } from "../../metadata/delta.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { MemoryLog } from "./memory-log.fixture.ts";
 import { Registers } from "./register-machine.fixture.ts";
+import type { CoordinatorLog } from "./coordinator-log.ts";
 
 const ORDERS_ID = "OOOOOOOOOOOOOOOOOOOOOA";
 const PRODUCER = { producerId: 7, producerEpoch: 3 };
@@ -167,4 +168,18 @@ test("a timer runs again when its records were not appended, whatever the reason
     registers.clock.advance(500);
     assert.deepEqual(registers.committed, { session: "expired" });
   }
+});
+
+test("a shard loads after its reads have waited for the disk", async (t) => {
+  const before = new Registers().elect();
+  before.set("a", "1");
+  before.clock.advance();
+  const log: CoordinatorLog = before.log;
+  const read = Promise.resolve(log.read(0, 0, 1000));
+  t.mock.method(log, "read", () => read);
+  const registers = new Registers(before.log).elect(2);
+  assert.equal(registers.runtime.availability(0), ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  await read;
+  registers.clock.advance();
+  assert.deepEqual(registers.committed, { a: "1" });
 });
