@@ -116,7 +116,7 @@ async function holding(groupId: string) {
   const key = { groupId, topicId, partition: 0 };
   await initialize(node, key);
   const shared = await sharedOf(node, key);
-  shared.acquire(wanted);
+  await shared.acquire(wanted);
   return { key, shared, member: { groupId, memberId: "a", mayRead: () => true } };
 }
 

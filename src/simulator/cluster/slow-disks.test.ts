@@ -78,7 +78,7 @@ for (const which of ["the active controller", "all nodes"]) {
 }
 
 test("a leader commits nothing while the disks of its followers hang, and resigns in the end", () =>
-  SimulatedCluster.run({ ...NODES, roles: "controller" }, async (cluster) => {
+  SimulatedCluster.run(NODES, async (cluster) => {
     const node = await cluster.elected();
     await cluster.pause(2000);
     const hangMs = SYNC_WAIT_MS_MAX + 10_000;
@@ -88,10 +88,12 @@ test("a leader commits nothing while the disks of its followers hang, and resign
       { ...FAST, syncMs: [hangMs, hangMs] },
     );
     await cluster.pause(100);
-    const { highWatermark } = node.quorum;
+    const committed = (): number => node.broker.metadata.image.provenance.offset;
+    const before = committed();
+    assert.ok(before > 0);
     await cluster.pause(SYNC_WAIT_MS_MAX - 1000);
     assert.ok(node.quorum.isLeader);
-    assert.equal(node.quorum.highWatermark, highWatermark);
+    assert.equal(committed(), before);
     await cluster.pause(8000);
     assert.ok(!node.quorum.isLeader);
     setDelays(cluster, NODES.voters, FAST);
