@@ -1,8 +1,18 @@
+import type { RecordScan } from "./scan-records.ts";
+
+/** What the records of a compressed batch are like. It depends on the bytes of the batch alone. */
+export interface ScannedBatch extends RecordScan {
+  /** Size of the decompressed records. */
+  readonly recordBytes: number;
+}
+
 /** The batches that a produce request may hold, whatever its topic. */
 export interface AllowedBatches {
   /** From version 7 of Produce on (KIP-110). */
   readonly zstd: boolean;
   readonly transactional: boolean;
+  /** Set for one batch if another thread has read its records, so that they need not be decompressed again. */
+  readonly scanned?: ScannedBatch;
 }
 
 /** The rules of a topic for produced batches. */

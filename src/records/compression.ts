@@ -68,12 +68,14 @@ export function compress(codec: CompressionCodec, bytes: Buffer, level?: number)
 
 /**
  * Decompresses up to `capBytes`. Throws {@link CompressionError} if the result is larger, or if the bytes
- * are damaged or incomplete. With `none` it returns `bytes`.
+ * are damaged or incomplete. With `none` it returns `bytes`. The result may be a part of `memory`, which
+ * saves an allocation.
  */
 export function decompress(
   codec: CompressionCodec,
   bytes: Buffer,
   capBytes = DECOMPRESSED_BYTES_MAX,
+  memory?: Buffer,
 ): Buffer {
   switch (codec) {
     case "none":
@@ -81,11 +83,11 @@ export function decompress(
     case "gzip":
       return inflate("gzip", zlib.gunzipSync, bytes, capBytes);
     case "snappy":
-      return decompressSnappy(bytes, capBytes);
+      return decompressSnappy(bytes, capBytes, memory);
     case "lz4":
-      return decompressLz4Frame(bytes, capBytes);
+      return decompressLz4Frame(bytes, capBytes, false, memory);
     case "zstd":
-      return decompressZstd(bytes, capBytes);
+      return decompressZstd(bytes, capBytes, memory);
   }
 }
 

@@ -1,7 +1,7 @@
 import { CompressionError } from "./errors.ts";
 
 /** Size of zlib's output buffers, enough for most batches. */
-const ZLIB_CHUNK_BYTES = 64 * 1024;
+export const ZLIB_CHUNK_BYTES = 64 * 1024;
 
 type Inflate = (bytes: Buffer, options: { maxOutputLength: number; chunkSize: number }) => Buffer;
 

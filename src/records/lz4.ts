@@ -1,5 +1,5 @@
 import { CompressionError } from "./errors.ts";
-import { CappedOutput } from "./output.ts";
+import { CappedOutput, copyWords, OVERRUN_BYTES, viewOf, WORD_BYTES } from "./output.ts";
 import { xxHash32 } from "./xxhash32.ts";
 
 /**
@@ -20,6 +20,8 @@ const FLAGS_RESERVED = 0x03;
 const BLOCK_SIZE_RESERVED = 0x8f;
 const UNCOMPRESSED_BLOCK = 0x8000_0000;
 const MATCH_LENGTH_MIN = 4;
+/** A length from here on takes more than one byte after the token. */
+const LONG_LENGTH = 15 + 255;
 
 /**
  * Decompresses one frame, up to `capBytes`, and ignores bytes after it. `skipHeaderChecksum` is for format
@@ -29,10 +31,11 @@ export function decompressLz4Frame(
   bytes: Buffer,
   capBytes: number,
   skipHeaderChecksum = false,
+  memory?: Buffer,
 ): Buffer {
   const { flags, blockBytesMax, blocksAt } = readFrameHeader(bytes, skipHeaderChecksum);
   let at = blocksAt;
-  const output = new CappedOutput("lz4", Math.min(bytes.length * 4, capBytes), capBytes);
+  const output = new CappedOutput("lz4", Math.min(bytes.length * 4, capBytes), capBytes, memory);
   for (;;) {
     const block = readBlockHeader(bytes, at, flags, blockBytesMax);
     if (block === undefined) return output.finish();
@@ -154,7 +157,10 @@ function decompressBlock(
   until: number,
 ): number {
   let at = start;
+  const source = viewOf(bytes);
+  const outputEnd = Math.min(until, base + blockBytesMax);
   while (output.length < until) {
+    at = copyShortSequences(source, at, end, output, base, outputEnd);
     const token = bytes[at++]!;
     let literals = token >>> 4;
     if (literals === 15) {
@@ -193,6 +199,46 @@ function decompressBlock(
     if (at === end) throw damaged("a block that ends with a match");
   }
   if (output.length - base > blockBytesMax) throw damaged("a block larger than the frame allows");
+  return at;
+}
+
+/**
+ * Decompresses the usual sequences quickly: short and valid ones, away from the ends of block and output. Returns the
+ * position of the first other sequence, about which {@link decompressBlock} decides.
+ */
+function copyShortSequences(
+  source: DataView,
+  start: number,
+  end: number,
+  output: CappedOutput,
+  base: number,
+  outputEnd: number,
+): number {
+  const target = output.view;
+  const atMax = (end - OVERRUN_BYTES) | 0;
+  const toMax = (Math.min(outputEnd, output.bytes.length) - OVERRUN_BYTES) | 0;
+  let at = start | 0;
+  let to = output.length | 0;
+  while (at < atMax) {
+    const token = source.getUint8(at);
+    let literalsAt = at + 1;
+    let literals = token >>> 4;
+    if (literals === 15) literals += source.getUint8(literalsAt++);
+    let next = literalsAt + literals + 2;
+    if (literals === LONG_LENGTH || next >= atMax) break;
+    const distance = source.getUint16(next - 2, true);
+    let count = token & 0x0f;
+    if (count === 15) count += source.getUint8(next++);
+    if (count === LONG_LENGTH) break;
+    count += MATCH_LENGTH_MIN;
+    const matchAt = to + literals;
+    if (distance < WORD_BYTES || matchAt - distance < base || matchAt + count > toMax) break;
+    copyWords(source, literalsAt, target, to, literals);
+    copyWords(target, matchAt - distance, target, matchAt, count);
+    to = matchAt + count;
+    at = next;
+  }
+  output.length = to;
   return at;
 }
 

@@ -3,15 +3,23 @@ import { CompressionError } from "./errors.ts";
 /** Output of a decompressor: a buffer that grows by doubling, up to a limit. */
 export class CappedOutput {
   bytes: Buffer;
+  /** The same memory as `bytes`. */
+  view: DataView;
   length = 0;
   readonly #capBytes: number;
   readonly #codec: string;
 
-  /** `expectedBytes` are allocated at once, so they must not come from untrusted bytes alone. */
-  constructor(codec: string, expectedBytes: number, capBytes: number) {
+  /**
+   * The output begins in `memory`. Without it `expectedBytes` are allocated at once, so they must not come from
+   * untrusted bytes alone.
+   */
+  constructor(codec: string, expectedBytes: number, capBytes: number, memory?: Buffer) {
     this.#codec = codec;
     this.#capBytes = capBytes;
-    this.bytes = Buffer.allocUnsafe(Math.min(Math.max(expectedBytes, 64), capBytes));
+    this.bytes =
+      memory?.subarray(0, capBytes) ??
+      Buffer.allocUnsafe(Math.min(Math.max(expectedBytes, 64), capBytes));
+    this.view = viewOf(this.bytes);
   }
 
   /** Grows for `count` more bytes, or throws {@link CompressionError} `too-large`. */
@@ -29,6 +37,7 @@ export class CappedOutput {
     );
     this.bytes.copy(grown, 0, 0, this.length);
     this.bytes = grown;
+    this.view = viewOf(grown);
   }
 
   /** Appends `source[start, end)`. */
@@ -68,6 +77,34 @@ export class CappedOutput {
   finish(): Buffer {
     return this.bytes.subarray(0, this.length);
   }
+}
+
+export function viewOf(bytes: Buffer): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** {@link copyWords} reads and writes up to this many bytes more than it is asked to. */
+export const OVERRUN_BYTES = 16;
+/** Within one buffer, the source of {@link copyWords} must be at least this far before its target. */
+export const WORD_BYTES = 4;
+
+/** Copies a few bytes. Most copies take one round of the loop, so that the processor predicts its end. */
+export function copyWords(
+  source: DataView,
+  from: number,
+  target: DataView,
+  to: number,
+  count: number,
+): void {
+  const end = (to + count) | 0;
+  do {
+    target.setInt32(to, source.getInt32(from, true), true);
+    target.setInt32((to + 4) | 0, source.getInt32((from + 4) | 0, true), true);
+    target.setInt32((to + 8) | 0, source.getInt32((from + 8) | 0, true), true);
+    target.setInt32((to + 12) | 0, source.getInt32((from + 12) | 0, true), true);
+    from = (from + 16) | 0;
+    to = (to + 16) | 0;
+  } while (to < end);
 }
 
 /** Above this many bytes `copyWithin` is faster than a loop. */

@@ -1,6 +1,6 @@
 import { nativeModule } from "../core/native-module.ts";
 import { CompressionError } from "./errors.ts";
-import { CappedOutput } from "./output.ts";
+import { CappedOutput, copyWords, OVERRUN_BYTES, viewOf, WORD_BYTES } from "./output.ts";
 import { portableSnappyBlock } from "./portable-compression.ts";
 
 /**
@@ -11,6 +11,8 @@ import { portableSnappyBlock } from "./portable-compression.ts";
 const XERIAL_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00]);
 const XERIAL_HEADER_BYTES = 16;
 const XERIAL_VERSION = 1;
+/** The most that an element gives whose length is in its tag. */
+const SHORT_ELEMENT_BYTES_MAX = 64;
 /** Size of a block before compression; xerial's default. */
 export const XERIAL_BLOCK_BYTES = 32 * 1024;
 
@@ -41,14 +43,18 @@ export function xerialBlock(bytes: Buffer): readonly [Buffer, Buffer] {
 }
 
 /** Decompresses xerial's format or one raw block, up to `capBytes`. */
-export function decompressSnappy(bytes: Buffer, capBytes: number): Buffer {
-  const output = new CappedOutput("snappy", Math.min(bytes.length * 4, capBytes), capBytes);
+export function decompressSnappy(bytes: Buffer, capBytes: number, memory?: Buffer): Buffer {
+  const output = new CappedOutput("snappy", Math.min(bytes.length * 4, capBytes), capBytes, memory);
+  const source = viewOf(bytes);
   for (const block of blocksOf(bytes)) {
     const expected = readBlockLength(block);
     output.reserve(expected);
     const base = output.length;
     const { end } = block;
-    for (let { at } = block; at < end;) at = decompressElement(bytes, at, end, output, base);
+    for (let { at } = block; at < end;) {
+      at = copyShortElements(source, at, end, output, base);
+      at = decompressElement(bytes, at, end, output, base);
+    }
     if (output.length - base !== expected) throw otherLength();
   }
   return output.finish();
@@ -121,6 +127,46 @@ function readBlockLength(block: Block): number {
   // greater length is wrong, and no memory is allocated for it.
   if (expected > (block.end - block.at) * 32) throw damaged("a block claims more than it can hold");
   return expected;
+}
+
+/**
+ * Decompresses the usual elements quickly: short and valid ones, away from the ends of block and output. Returns the
+ * position of the first other element, about which {@link decompressElement} decides.
+ */
+function copyShortElements(
+  source: DataView,
+  start: number,
+  end: number,
+  output: CappedOutput,
+  base: number,
+): number {
+  const target = output.view;
+  const atMax = end - SHORT_ELEMENT_BYTES_MAX - OVERRUN_BYTES;
+  const toMax = output.bytes.length - SHORT_ELEMENT_BYTES_MAX - OVERRUN_BYTES;
+  let at = start;
+  let to = output.length;
+  while (at < atMax && to < toMax) {
+    const tag = source.getUint8(at);
+    const kind = tag & 3;
+    let count = (tag >>> 2) + 1;
+    if (kind === 0) {
+      if (count > 60) break;
+      copyWords(source, at + 1, target, to, count);
+      at += 1 + count;
+    } else {
+      let distance = source.getUint16(at + 1, true);
+      if (kind === 1) {
+        count = ((tag >>> 2) & 7) + 4;
+        distance = ((tag & 0xe0) << 3) | (distance & 0xff);
+      }
+      if (kind === 3 || distance < WORD_BYTES || to - distance < base) break;
+      copyWords(target, to - distance, target, to, count);
+      at += 1 + kind;
+    }
+    to += count;
+  }
+  output.length = to;
+  return at;
 }
 
 function decompressElement(

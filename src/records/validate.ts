@@ -2,7 +2,7 @@ import { assert } from "../core/assert.ts";
 import { UnsafeIntegerError } from "../core/bytes.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { codecId, codecOfId, decompress, type CompressionCodec } from "./compression.ts";
-import type { AllowedBatches, BatchRules } from "./batch-rules.ts";
+import type { AllowedBatches, BatchRules, ScannedBatch } from "./batch-rules.ts";
 import { decompressInParts } from "./decompress-parts.ts";
 import { CompressionError } from "./errors.ts";
 import {
@@ -65,6 +65,9 @@ export interface InvalidBatch {
 const EVERYTHING: AllowedBatches = { zstd: true, transactional: true };
 const NO_RECORD_ERRORS: readonly RecordError[] = [];
 
+/** Batches are decompressed into this memory, because nothing refers to their records after the check. */
+let stepMemory: Buffer | undefined;
+
 /**
  * Checks in one pass what a producer sends to a partition: exactly one valid batch of format v2 in
  * `bytes[start, end)` that the topic accepts (the checks of Kafka's `ProduceRequest`,
@@ -106,6 +109,7 @@ export function validateInOneStep(
       checkRequest(bytes, start, end, allowed) ??
       checkBytes(bytes, start, rules) ??
       checkHeader(bytes, start) ??
+      acceptScanned(bytes, start, rules, nowMs, allowed.scanned) ??
       checkRecords(bytes, start, rules, nowMs, stepBytesMax)
     );
   } catch (thrown) {
@@ -238,6 +242,44 @@ function checkHeader(bytes: Buffer, at: number): InvalidBatch | undefined {
   return undefined;
 }
 
+/**
+ * The costly part of the check of a compressed batch, which needs no rules and can run on another thread. Returns
+ * `undefined` if the batch cannot be decompressed into `memory`.
+ */
+export function scanBatch(batch: Buffer, memory: Buffer): ScannedBatch | undefined {
+  const size = completeBatchSizeAt(batch, 0, batch.length);
+  if (size < BATCH_HEADER_BYTES) return undefined;
+  try {
+    const codec = codecOfId(attributesAt(batch, 0) & BatchAttribute.codecMask);
+    const body = batch.subarray(BATCH_HEADER_BYTES, size);
+    if (takesLong(codec, body, memory.length)) return undefined;
+    const records = decompress(codec, body, memory.length, memory);
+    const recordBytes = records.length;
+    return { ...scanRecords(records, 0, recordBytes, recordCountAt(batch, 0)), recordBytes };
+  } catch (thrown) {
+    if (thrown instanceof CompressionError || thrown instanceof UnsafeIntegerError)
+      return undefined;
+    throw thrown;
+  }
+}
+
+/** Accepts a batch if its scan leaves no doubt. Refusals are left to {@link checkRecords}, which names the records. */
+function acceptScanned(
+  bytes: Buffer,
+  at: number,
+  rules: BatchRules,
+  nowMs: number,
+  scanned: ScannedBatch | undefined,
+): ValidBatch | undefined {
+  if (scanned === undefined || scanned.recordBytes > rules.decompressedBytesMax) return undefined;
+  let needsRecords = false;
+  const result = judgeRecords(bytes, at, rules, nowMs, scanned, scanned.recordBytes, () => {
+    needsRecords = true;
+    return new RecordErrors(bytes, at, rules, nowMs);
+  });
+  return result.ok && !needsRecords ? result : undefined;
+}
+
 /** Checks the records, after decompressing them; "large" if that would take too long for one step. */
 function checkRecords(
   bytes: Buffer,
@@ -256,7 +298,8 @@ function checkRecords(
       const codec = codecOfId(codecNumber);
       const body = bytes.subarray(from, to);
       if (stepBytesMax < Infinity && takesLong(codec, body, stepBytesMax)) return "large";
-      records = decompress(codec, body, capBytes);
+      stepMemory ??= Buffer.allocUnsafeSlow(STEP_BYTES_MAX);
+      records = decompress(codec, body, capBytes, stepMemory);
       from = 0;
       to = records.length;
     } catch (thrown) {

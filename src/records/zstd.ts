@@ -1,6 +1,7 @@
 import { zstdDecompressSync } from "node:zlib";
 import { CompressionError } from "./errors.ts";
 import { inflate } from "./inflate.ts";
+import { decodeInto } from "./zstd-decoder.ts";
 
 /**
  * Zstandard data may have several frames (RFC 8878, 3.1), but Node's decoder stops after the first. So this
@@ -15,11 +16,14 @@ const RLE_BLOCK = 1;
 const RESERVED_BLOCK = 3;
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4] as const;
 const CONTENT_SIZE_BYTES = [0, 2, 4, 8] as const;
+/** The kept decoder holds on to a window of at most this size. Levels up to 19 need no more. */
+const KEPT_WINDOW_BYTES_MAX = 8 * 1024 * 1024;
 
 /** Decompresses all frames to at most `capBytes`. */
-export function decompressZstd(bytes: Buffer, capBytes: number): Buffer {
+export function decompressZstd(bytes: Buffer, capBytes: number, memory?: Buffer): Buffer {
   if (frameEnd(bytes, 0) === bytes.length) {
-    return inflate("zstd", zstdDecompressSync, bytes, capBytes);
+    const output = memory && decompressUsualFrame(bytes, memory.subarray(0, capBytes));
+    return output ?? inflate("zstd", zstdDecompressSync, bytes, capBytes);
   }
   const parts: Buffer[] = [];
   let left = capBytes;
@@ -29,6 +33,30 @@ export function decompressZstd(bytes: Buffer, capBytes: number): Buffer {
     parts.push(part);
   }
   return Buffer.concat(parts);
+}
+
+/**
+ * Decompresses one whole frame with the kept decoder, or returns `undefined`. That decoder may have a larger buffer
+ * from an earlier frame, and would then accept what a consumer's decoder refuses. So its result counts only if it
+ * fits into the frame's own window, and has the size that the frame names.
+ */
+function decompressUsualFrame(frame: Buffer, memory: Buffer): Buffer | undefined {
+  const descriptor = frame[4]!;
+  const sizeFlag = descriptor >>> 6;
+  if (frame.readUInt32LE(0) !== FRAME_MAGIC || (descriptor & 3) !== 0 || sizeFlag === 3)
+    return undefined;
+  const isSingleSegment = (descriptor & SINGLE_SEGMENT) !== 0;
+  const sizeAt = isSingleSegment ? 5 : 6;
+  let contentBytes: number | undefined;
+  if (sizeFlag === 2) contentBytes = frame.readUInt32LE(sizeAt);
+  else if (sizeFlag === 1) contentBytes = frame.readUInt16LE(sizeAt) + 256;
+  else if (isSingleSegment) contentBytes = frame[sizeAt];
+  const windowBytes = isSingleSegment ? contentBytes! : 2 ** (10 + (frame[5]! >>> 3));
+  if (windowBytes > KEPT_WINDOW_BYTES_MAX || (contentBytes ?? 0) > memory.length) return undefined;
+  const length = decodeInto(frame, memory);
+  if (length === undefined || length > windowBytes || length !== (contentBytes ?? length))
+    return undefined;
+  return memory.subarray(0, length);
 }
 
 /** The frames with data. Throws {@link CompressionError} at an incomplete one. */
