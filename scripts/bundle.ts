@@ -11,8 +11,11 @@ const entry = join(cli, "bin.ts");
 /** Modules that every command loads, and those that start a broker. */
 const everyCommand = [join(cli, "main.ts"), join(cli, "command-line", "parse.ts")];
 const startCommand = join(cli, "commands", "start.ts");
-/** The program of the schema registry's threads, which is a file of its own. */
-const schemaThread = join(root, "src", "registry", "work", "schema-thread.ts");
+/** The programs of threads, each of which is a file of its own. */
+const threadPrograms = [
+  join(root, "src", "broker", "produce", "scan-thread.ts"),
+  join(root, "src", "registry", "work", "schema-thread.ts"),
+];
 /** The oldest Node that runs the package. */
 export const TARGET = "node22.15";
 
@@ -89,7 +92,7 @@ export async function bundleCommandLine({ folder, isMinified }: BundleOptions): 
     plugins: [readGraph, asciiOnly],
   } satisfies InputOptions;
   const bundle = await rolldown({ ...common, input: { bin: entry } });
-  const thread = await rolldown({ ...common, input: schemaThread });
+  const threads = await Promise.all(threadPrograms.map((input) => rolldown({ ...common, input })));
   const minify = isMinified ? { compress: true, mangle: false, codegen: true } : false;
   try {
     await bundle.write({
@@ -100,9 +103,11 @@ export async function bundleCommandLine({ folder, isMinified }: BundleOptions): 
         groups: [{ debugName: "start", name: (id) => (files ??= filesOfStart(graph)).get(id) }],
       },
     });
-    await thread.write({ dir: folder, format: "esm", minify, codeSplitting: false });
+    for (const thread of threads) {
+      await thread.write({ dir: folder, format: "esm", minify, codeSplitting: false });
+    }
   } finally {
-    await Promise.all([bundle.close(), thread.close()]);
+    await Promise.all([bundle, ...threads].map((one) => one.close()));
   }
   return [...graph.keys()].filter((id) => id.startsWith(root));
 }

@@ -39,6 +39,7 @@ import {
 import { BrokerReplication } from "./replication/broker-replication.ts";
 import { ReplicaMoves } from "./replication/replica-moves.ts";
 import { ReplicationQuota } from "./partition/replication-quota.ts";
+import { ScanThreads, type ScanThreadsOptions } from "./produce/scan-threads.ts";
 import { ClientQuotas } from "./quotas/client-quotas.ts";
 import { shareCoordinatorSettingsOf } from "./share/share-coordinator-settings.ts";
 import { ShareGroups } from "./share/share-groups.ts";
@@ -58,7 +59,7 @@ export const METRICS_REQUEST_MS_MAX = 1000;
 /** Large batches that are checked at a time: they share the threads that also write files. */
 const LARGE_BATCHES_MAX = 2;
 
-export interface BrokerOptions {
+export interface BrokerOptions extends ScanThreadsOptions {
   readonly nodeId: number;
   readonly clusterId: string;
   readonly config: BrokerConfig;
@@ -108,6 +109,7 @@ export class Broker implements BrokerParts {
   readonly replicas: ReplicaManager;
   readonly replicaMoves: ReplicaMoves;
   readonly largeBatches = new TaskLimit(LARGE_BATCHES_MAX);
+  readonly scanThreads: ScanThreads;
   readonly fetchSessions: FetchSessions;
   readonly fetchMemory: FetchMemory;
   readonly leaderQuota: ReplicationQuota;
@@ -161,6 +163,7 @@ export class Broker implements BrokerParts {
     this.clientTelemetry = new ClientTelemetry(this, options.random);
     this.fetchMemory = new FetchMemory({ clock });
     this.readyFetches = new ReadyFetches((run) => clock.defer(run));
+    this.scanThreads = new ScanThreads(options);
     this.producerIds = new ProducerIds(() => this.#allocateProducerIds());
     this.topicCreator = new TopicCreator(this);
     this.settingsWithoutEffect = new SettingsWithoutEffect(logger);
@@ -225,6 +228,7 @@ export class Broker implements BrokerParts {
     this.transactions.close();
     for (const peers of this.#peers) peers.close();
     this.groups.close();
+    this.scanThreads.close();
     this.fetchMemory.close();
     this.#replication.close();
     this.#directories.close();

@@ -1,4 +1,5 @@
 import type { Clock } from "./clock.ts";
+import type { ComputeThreads } from "./compute-threads.ts";
 import type { Disk } from "./disk.ts";
 import type { Http } from "./http.ts";
 import type { Network } from "./network.ts";
@@ -12,4 +13,6 @@ export interface Platform {
   readonly random: Random;
   /** For identity providers. Without it there are none. */
   readonly http?: Http;
+  /** Without them the event loop does their work. */
+  readonly computeThreads?: ComputeThreads;
 }

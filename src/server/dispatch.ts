@@ -178,7 +178,10 @@ function serve(
       // The handler may set another callback while it waits.
       exchange.onClosed = () => context.onClosed?.();
     } else if (answered instanceof Promise) {
-      if (context.holdsNext) exchange.holdNext();
+      if (context.holdsNext) {
+        exchange.holdNext();
+        context.releaseNext = () => exchange.releaseNext();
+      }
       exchange.onClosed = () => context.onClosed?.();
       answered.then(
         (value: unknown) => answer(served, value),

@@ -555,6 +555,7 @@ class Node implements RunningNode {
       clock: platform.clock,
       random: platform.random,
       network: platform.network,
+      computeThreads: platform.computeThreads,
       security: security.brokers,
       logger: logger.child({ module: "broker" }),
       logManager: this.#logManager,

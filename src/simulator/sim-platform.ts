@@ -2,6 +2,7 @@ import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Platform } from "../platform/platform.ts";
 import { SimClock, SimProcessClock } from "./sim-clock.ts";
+import { SimComputeThreads } from "./sim-compute-threads.ts";
 import { SimDisk, type DiskDelays } from "./sim-disk.ts";
 import { SimNetwork, type NetworkConditions, type SimProcessNetwork } from "./sim-network.ts";
 import { SimProcessLife, type UncaughtListener } from "./sim-process-life.ts";
@@ -97,8 +98,10 @@ export class SimHost {
     const stream = `process ${this.name} ${this.#started++}`;
     world.trace.note("process started", this.name);
     const life = new SimProcessLife(onUncaught);
+    const clock = new SimProcessClock(world.clock, life, () => this.#wallShiftMs);
     this.#process = new SimProcess(life, world.network.processOn(this.name, life), {
-      clock: new SimProcessClock(world.clock, life, () => this.#wallShiftMs),
+      clock,
+      computeThreads: new SimComputeThreads(clock, new SimRandom(world.seed, `${stream} threads`)),
       disk: this.disk.forProcess(life),
       random: new SimRandom(world.seed, stream),
     });
@@ -140,7 +143,12 @@ export class SimProcess {
   constructor(
     life: SimProcessLife,
     network: SimProcessNetwork,
-    parts: { readonly clock: Clock; readonly disk: Disk; readonly random: SimRandom },
+    parts: {
+      readonly clock: Clock;
+      readonly disk: Disk;
+      readonly random: SimRandom;
+      readonly computeThreads?: SimComputeThreads;
+    },
   ) {
     this.life = life;
     this.#network = network;

@@ -8,7 +8,7 @@ import {
   type ProduceRequest,
   type ProduceResponseInput,
 } from "../../protocol/messages/produce.ts";
-import type { AllowedBatches } from "../../records/batch-rules.ts";
+import type { AllowedBatches, ScannedBatch } from "../../records/batch-rules.ts";
 import {
   baseSequenceAt,
   BATCH_HEADER_BYTES,
@@ -28,6 +28,7 @@ import {
   type TopicAnswer,
 } from "../produce/partition-answer.ts";
 import { RequestRecords } from "../produce/request-records.ts";
+import { scanCostMs } from "../produce/scan-threads.ts";
 import { PendingResponse, settled, type Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { inTurns, type Steps } from "../turns/turns.ts";
@@ -41,7 +42,9 @@ type Parts = Uses<
   | "largeBatches"
   | "metadata"
   | "observer"
+  | "quotas"
   | "replicas"
+  | "scanThreads"
   | "transactionPeers"
   | "transactions"
 >;
@@ -76,8 +79,8 @@ interface LargeAppend {
  *
  * With acks=0 there is no response; an error closes the connection, so that the client notices it.
  * Requests that take long, for many partitions or a batch that decompresses to much, are served in turns
- * with others. Those behind them on their connection wait, so that a producer's batches are appended in
- * the order in which it sent them.
+ * with others, and large compressed batches are read on other threads first. The requests behind them on their
+ * connection wait for their appends, so that a producer's batches are appended in the order in which it sent them.
  */
 function handle(
   request: ProduceRequest,
@@ -93,10 +96,23 @@ function handle(
     if (!mayWrite) return acks === ACKS_NONE ? "close" : refuseTransactional(request);
   }
   const appends = new Appends(request, context, broker);
-  const steps = hasOneBatch(request) ? appends.appendFirst() : appends.steps();
+  const steps =
+    appends.withThreads() ?? (hasOneBatch(request) ? appends.appendFirst() : appends.steps());
   if (steps === undefined) return appends.finish();
   const done = inTurns(broker.clock, steps, () => appends.keepRecords());
-  return done instanceof Promise ? done.then(() => settled(appends.finish())) : appends.finish();
+  if (!(done instanceof Promise)) return appends.finish();
+  return done.then(
+    () => {
+      const answer = appends.finish();
+      if (answer instanceof PendingResponse) context.releaseNext?.();
+      return settled(answer);
+    },
+    (error: unknown) => {
+      // Steps whose wait has failed still hold their memory.
+      steps.return(undefined);
+      throw error;
+    },
+  );
 }
 
 /** Whether a request needs no steps unless its batch is large, like most of them. */
@@ -116,6 +132,8 @@ class Appends {
   readonly #context: RequestContext;
   readonly #request: ProduceRequest;
   readonly #records: RequestRecords;
+  /** What other threads have found in the batches, by `byteOffset`. */
+  #scans: ReadonlyMap<number, ScannedBatch> | undefined;
   readonly #allowed: AllowedBatches;
   readonly #responses: TopicAnswer[] = [];
   readonly #waits: UnacknowledgedAppend[] = [];
@@ -150,6 +168,44 @@ class Appends {
         else if (!(yield* this.#appendLarge(answer, i, j, partitionResponses))) return;
       }
     }
+  }
+
+  /** The steps of a request whose batches other threads decompress; `undefined` if they do not take it. */
+  withThreads(): Steps<void> | undefined {
+    const { scanThreads } = this.#broker;
+    const costMs = this.#records.scanCostMs;
+    if (!scanThreads.isWorthwhile(costMs)) return undefined;
+    const memory = scanThreads.reserve({ sizeBytes: this.#records.sizeBytes, costMs });
+    if (memory === undefined) return undefined;
+    this.#broker.quotas.handled(this.#context, costMs);
+    return this.#scanAndAppend(memory);
+  }
+
+  /** Every decision comes after the wait, so none rests on a leader, a setting or a transaction of before. */
+  *#scanAndAppend(memory: Buffer): Steps<void> {
+    const { scanThreads } = this.#broker;
+    this.#records.keep(memory);
+    try {
+      const batches: Buffer[] = [];
+      for (const [i, { partitionData }] of this.#request.topicData.entries()) {
+        for (const [j, { index }] of partitionData.entries()) {
+          const batch = this.#records.of(i, j);
+          if (batch === undefined || scanCostMs(batch) === 0) continue;
+          // A client that may not write to the partition causes no work.
+          if (this.#findPartition(i, index) instanceof Partition) batches.push(batch);
+          yield;
+        }
+      }
+      yield scanThreads.scan(batches).then((scans) => (this.#scans = scans));
+      yield* this.steps();
+    } finally {
+      scanThreads.release(memory);
+    }
+  }
+
+  #allowedFor(batch: Buffer): AllowedBatches {
+    const scanned = this.#scans?.get(batch.byteOffset);
+    return scanned === undefined ? this.#allowed : { ...this.#allowed, scanned };
   }
 
   /** Appends the first batch. The steps that it returns go on with a large one. */
@@ -283,7 +339,7 @@ class Appends {
     const outside = this.#checkTransaction(partition, records);
     if (outside !== undefined) return outside;
     const nowMs = this.#broker.clock.nowMs();
-    const valid = checked ?? partition.checkBatch(records, nowMs, acks, this.#allowed);
+    const valid = checked ?? partition.checkBatch(records, nowMs, acks, this.#allowedFor(records));
     if (valid instanceof LargeBatch) return { partition, large: valid };
     if (valid.errorCode !== ErrorCode.NONE) return refuseBatch(partition, valid, apiVersion);
     const appended = partition.appendAsLeader(records, {

@@ -29,6 +29,7 @@ import type { ShareStateClient } from "../share/share-state-client.ts";
 import type { ClientTelemetry } from "../telemetry/client-telemetry.ts";
 import type { TransactionPeers } from "../transactions/transaction-peers.ts";
 import type { TurnQueue } from "../turns/turn-queue.ts";
+import type { ScanThreads } from "../produce/scan-threads.ts";
 import type { TaskLimit } from "../turns/task-limit.ts";
 
 /** An API and the versions in which a listener serves it. */
@@ -77,6 +78,7 @@ export interface BrokerParts {
   readonly replicaMoves: ReplicaMoves;
   /** Batches that take long to check; each may need some megabytes meanwhile. */
   readonly largeBatches: TaskLimit;
+  readonly scanThreads: ScanThreads;
   readonly fetchSessions: FetchSessions;
   readonly fetchMemory: FetchMemory;
   /** Of replicas that fetch from this broker. */

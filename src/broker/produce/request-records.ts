@@ -1,4 +1,5 @@
 import type { ProduceRequest } from "../../protocol/messages/produce.ts";
+import { scanCostMs } from "./scan-threads.ts";
 
 type Topics = ProduceRequest["topicData"];
 
@@ -16,9 +17,30 @@ export class RequestRecords {
     this.#topics = topics;
   }
 
-  /** Copies the part of the request that holds records, once. */
-  keep(): void {
+  /** An estimate of the time that it takes to decompress all batches. */
+  get scanCostMs(): number {
+    let costMs = 0;
+    for (const { partitionData } of this.#topics) {
+      for (const { records } of partitionData) costMs += scanCostMs(records);
+    }
+    return costMs;
+  }
+
+  /** The memory that {@link keep} needs. */
+  get sizeBytes(): number {
+    return this.#received().length;
+  }
+
+  /** Copies the part of the request that holds records, once: into `memory`, or else into a new buffer. */
+  keep(memory?: Buffer): void {
     if (this.#copy !== undefined) return;
+    const received = this.#received();
+    // `set` and `copy` are slow with shared memory: they move single bytes unless both sides are aligned alike.
+    this.#copy = memory?.fill(received, 0, received.length) ?? Buffer.from(received);
+    this.#start = received.byteOffset;
+  }
+
+  #received(): Buffer {
     let source: ArrayBufferLike | undefined;
     let start = Infinity;
     let end = 0;
@@ -30,9 +52,7 @@ export class RequestRecords {
         end = Math.max(end, records.byteOffset + records.length);
       }
     }
-    this.#copy =
-      source === undefined ? Buffer.alloc(0) : Buffer.from(Buffer.from(source, start, end - start));
-    this.#start = start;
+    return source === undefined ? Buffer.alloc(0) : Buffer.from(source, start, end - start);
   }
 
   /** What a partition is to append; `undefined` when that is nothing. */

@@ -43,6 +43,8 @@ export interface RequestContext {
    * the response, as in Kafka. It is read when the handler returns.
    */
   holdsNext: boolean;
+  /** Set while later requests are held. It lets them go on before the response. */
+  releaseNext?: () => void;
   /** Set by a handler for a request of another broker, which no quota delays. */
   isExempt: boolean;
 }

@@ -1,4 +1,5 @@
 import type { HostPlatform } from "../host-platform.ts";
+import { nodeComputeThreads } from "./compute-threads.ts";
 import { nodeHttpServer } from "./http-server.ts";
 import { nodeHttp } from "./http.ts";
 import { nodePlatform } from "./platform.ts";
@@ -8,6 +9,7 @@ import { nodeThreads } from "./threads.ts";
 /** {@link nodePlatform} with HTTP servers. It is apart from it so that the client library does not contain them. */
 export const nodeHostPlatform: HostPlatform = {
   ...nodePlatform,
+  computeThreads: nodeComputeThreads,
   http: nodeHttp,
   httpServer: nodeHttpServer,
   processMeter: nodeProcessMeter,

@@ -85,6 +85,15 @@ export class Exchange {
     this.#holdsNext = true;
   }
 
+  /** Later requests need not wait any longer. From now on this one counts like any request that waits. */
+  releaseNext(): void {
+    if (!this.holdsNext || this.connection.isClosed) return;
+    this.#holdsNext = false;
+    this.#letGo();
+    this.park();
+    this.connection.released();
+  }
+
   /** The handler responds later. Until then the request counts as memory for requests. */
   park(): void {
     this.#keptBytes = this.#holdsNext ? this.#frameBytes : this.#frameBytes * DECODED_FACTOR;
@@ -433,6 +442,11 @@ export class ClientConnection implements Receiver, MemoryHolder {
   letGo(frameBytes: number, keptBytes: number): void {
     this.#inFlightBytes -= frameBytes;
     this.#host.buffers.letGo(keptBytes);
+  }
+
+  /** A request no longer holds back those behind it. */
+  released(): void {
+    this.#resumeIfPossible();
   }
 
   /** A request of this connection has its outcome. */
