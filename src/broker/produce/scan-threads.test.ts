@@ -84,6 +84,21 @@ test("the next request waits for the append, but not for the followers", (t) =>
     await Promise.all(sent);
   }));
 
+test("a batch with acks=0 waits for no thread", (t) =>
+  withThread(t, async (node, { log }) => {
+    const client = await node.connect();
+    const topicData = [{ name: "t", partitionData: [{ index: 0, records: batch("lz4") }] }];
+    const sent = client.send(produceRequest, produceResponse, 9, {
+      acks: 0,
+      timeoutMs: 0,
+      topicData,
+    });
+    await node.pause(JOB_MS / 2);
+    assert.equal(log.logEndOffset, 2);
+    client.close();
+    await assert.rejects(sent);
+  }));
+
 test("threads change no refusal", (t) =>
   withThread(t, async (node) => {
     const requests = (["gzip", "snappy", "lz4", "zstd"] as const).map((codec) => {
