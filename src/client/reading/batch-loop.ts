@@ -1,6 +1,6 @@
 import { activeTracing, type ProcessSpan } from "../diagnostics/open-telemetry.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
-import { count, duration } from "../options/kinds.ts";
+import { bytes, count, duration } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import { callerLocation } from "./call-stack.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
@@ -10,6 +10,8 @@ import { RecordTaker, type LoopOwner, type TakenFrom } from "./record-taker.ts";
 export const batchesOptions = declareOptions({
   /** The most records of one batch. Default 500. */
   max: count().or(500),
+  /** A batch ends with the record that brings it to this many bytes, after decompression. Without it, only `max` counts. */
+  maxBytes: bytes(),
   /**
    * How long to wait for more records after the first one of a batch, in milliseconds; 0 takes those that are there.
    * Default 0.
@@ -38,6 +40,8 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   protected isGathering = false;
   protected readonly max: number;
   readonly #withinMs: number;
+  readonly #maxBytes: number;
+  #gatheredBytes = 0;
   #hasBegun = false;
   /** Whether the program has a batch. */
   #hasBatch = false;
@@ -48,10 +52,11 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   #failure: { readonly thrown: unknown } | undefined;
 
   constructor(owner: LoopOwner<P, R>, options: BatchesOptions) {
-    const { max, withinMs } = batchesOptions.read(options);
+    const { max, maxBytes, withinMs } = batchesOptions.read(options);
     this.owner = owner;
     this.taker = new RecordTaker(owner);
     this.max = max;
+    this.#maxBytes = maxBytes ?? Infinity;
     this.#withinMs = withinMs;
   }
 
@@ -139,10 +144,11 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
     for (;;) {
       const first = this.taker.takeNow() ?? (await this.taker.take());
       if (first === undefined) return [];
+      this.#gatheredBytes = 0;
       this.#put(first);
       try {
         const count = this.#putAvailable(1);
-        if (count < this.max && this.#withinMs > 0) await this.#putWithin(count);
+        if (this.#hasSpace(count) && this.#withinMs > 0) await this.#putWithin(count);
       } catch (thrown) {
         this.#failure = { thrown };
       }
@@ -152,14 +158,19 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
     }
   }
 
+  #hasSpace(count: number): boolean {
+    return count < this.max && this.#gatheredBytes < this.#maxBytes;
+  }
+
   #put(record: R): void {
+    if (this.#maxBytes !== Infinity) this.#gatheredBytes += record.sizeBytes;
     this.add(record);
     this.taker.acknowledge(this);
   }
 
   /** Adds records that are available immediately. Takes and returns the number of records in the batch. */
   #putAvailable(count: number): number {
-    for (; count < this.max; count++) {
+    for (; this.#hasSpace(count); count++) {
       const record = this.taker.takeMore();
       if (record === undefined) break;
       this.#put(record);
@@ -170,7 +181,7 @@ export abstract class BatchLoop<P extends TakenFrom, R extends ConsumerRecord>
   async #putWithin(count: number): Promise<void> {
     const { clock } = this.owner.core.cluster.platform;
     const untilMs = clock.monotonicMs() + this.#withinMs;
-    while (count < this.max) {
+    while (this.#hasSpace(count)) {
       const leftMs = untilMs - clock.monotonicMs();
       if (leftMs <= 0) return;
       const record = await this.taker.take(leftMs);

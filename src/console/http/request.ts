@@ -3,6 +3,8 @@ import { MoldauError } from "../../core/errors.ts";
 
 /** Limit of a request's body: enough for a message of 1 MiB, the usual maximum, in Base64. */
 export const BODY_BYTES_MAX = 2 * 1024 * 1024;
+/** Arrays and objects in a body. Parsing cannot be interrupted, and they take most of its time. */
+export const BODY_CONTAINERS_MAX = 100_000;
 
 /** The request is invalid. */
 export class BadRequest extends MoldauError {
@@ -39,7 +41,9 @@ export async function readBody<T extends object>(
 ): Promise<T> {
   let value: unknown;
   try {
-    value = JSON.parse(await bodyText(context));
+    const json = await bodyText(context);
+    checkContainers(json);
+    value = JSON.parse(json);
   } catch (thrown) {
     if (thrown instanceof BadRequest) throw thrown;
     throw new BadRequest("The request body is not valid JSON.");
@@ -53,6 +57,21 @@ export async function readBody<T extends object>(
   }
   // The type is only a claim of the caller. Code that uses a field must handle any JSON value.
   return value as T;
+}
+
+/** Throws {@link BadRequest} beyond {@link BODY_CONTAINERS_MAX}. */
+function checkContainers(json: string): void {
+  let count = 0;
+  let isInString = false;
+  for (let at = 0; at < json.length && count <= BODY_CONTAINERS_MAX; at++) {
+    const character = json[at];
+    if (character === "\\") at++;
+    else if (character === '"') isInString = !isInString;
+    else if (!isInString && (character === "[" || character === "{")) count++;
+  }
+  if (count <= BODY_CONTAINERS_MAX) return;
+  const message = `The request body has more than ${BODY_CONTAINERS_MAX} arrays and objects.`;
+  throw new BadRequest(message, undefined, "TOO_LARGE");
 }
 
 /** Reads the body up to {@link BODY_BYTES_MAX}. */

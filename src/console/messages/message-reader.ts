@@ -6,6 +6,7 @@ import { writeCursor, type Beginning, type Cursor } from "../shared/message-curs
 import type { Masks } from "./masks.ts";
 import { partitionsOfKey } from "./key-partitions.ts";
 import { rowOf, shownBytes, type RawRecord } from "./message-row.ts";
+import { PageRows, type FinishRows } from "./page-rows.ts";
 import { RecordSearch, type MessageSearch } from "./record-search.ts";
 import { Budget, SCAN_BOUNDS, type ScanBounds } from "./scan-budget.ts";
 import { Turns } from "./turns.ts";
@@ -17,9 +18,11 @@ const STEP_SHARE = 0.5;
 const CALL_MAX_MS = 10_000;
 /** Records in a batch from the consumer. */
 const BATCH_MAX = 500;
+const BATCH_BYTES_MAX = 1024 * 1024;
 /** Up to this many records of a partition are fetched in small responses, to read few that are not needed. */
 const FEW_RECORDS = 1000;
 const FEW_FETCH_BYTES = 128 * 1024;
+const PREFETCH_BYTES_MAX = 8 * 1024 * 1024;
 
 /** A request for a page of messages. */
 export interface PageRequest extends MessageSearch {
@@ -41,6 +44,8 @@ export interface PageRequest extends MessageSearch {
   readonly isAnyOrder?: boolean;
   /** Limit for each key, value and header in the response. */
   readonly bytesMax: number;
+  /** Gets each row of the page once, while the row still has its record. */
+  readonly finish?: FinishRows;
   readonly signal: AbortSignal;
 }
 
@@ -64,6 +69,8 @@ interface Scan {
   readonly search?: RecordSearch | undefined;
   /** If it returns false, the rest of that partition is skipped. */
   readonly take: (record: RawRecord) => boolean | void;
+  /** The rows that `take` makes. */
+  readonly rows?: PageRows | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Estimated number of records needed from each partition. */
   readonly needed?: number;
@@ -87,6 +94,7 @@ interface Backwards<T> {
   readonly step: number;
   readonly take: (record: RawRecord) => T | undefined;
   readonly search?: RecordSearch;
+  readonly rows?: PageRows;
   readonly bytesOf: (kept: T) => number;
   readonly isEnough: (found: readonly T[]) => boolean;
   readonly signal?: AbortSignal;
@@ -176,17 +184,19 @@ export class MessageReader {
     key: Buffer,
   ): Promise<{ readonly record: RawRecord | undefined; readonly scanned: number }> {
     const bounds = await this.bounds(topic, partition);
-    const outcome = await this.#backwards<RawRecord>({
+    const outcome = await this.#backwards<number>({
       topic,
       bounds,
       uppers: new Map([[partition, offset]]),
       step: BATCH_MAX,
-      take: (record) => (record.key?.equals(key) === true ? record : undefined),
+      take: (record) => (record.key?.equals(key) === true ? record.offset : undefined),
       bytesOf: () => 0,
       isEnough: (found) => found.length > 0,
     });
     // All are from one partition, in the order of their offsets.
-    return { record: outcome.found.at(-1), scanned: outcome.scanned };
+    const last = outcome.found.at(-1);
+    const record = last === undefined ? undefined : await this.record(topic, partition, last);
+    return { record, scanned: outcome.scanned };
   }
 
   /** The offsets at which a page begins. */
@@ -230,8 +240,9 @@ export class MessageReader {
     }
     const found = new Map<number, MessageRow[]>();
     const { perPartition, inPage } = shareOf(request, ranges.size);
+    const rows = new PageRows(request.finish);
     const take = (record: RawRecord): boolean => {
-      const row = rowOf(record, this.#masks, bytesMax);
+      const row = rows.add(rowOf(record, this.#masks, bytesMax), record);
       budget.heldBytes += shownBytes(row);
       const list = found.get(record.partition);
       if (list === undefined) found.set(record.partition, [row]);
@@ -242,8 +253,10 @@ export class MessageReader {
     const needed = isSearch ? Infinity : perPartition;
     const { topic, signal } = request;
     const search = this.search(request);
-    const { reached } = await this.#scan({ topic, ranges, budget, search, take, signal, needed });
+    const scan = { topic, ranges, budget, search, take, rows, signal, needed };
+    const { reached } = await this.#scan(scan);
     const kept = [...found.values()].flat().sort(byTime).slice(0, inPage);
+    await rows.finish(kept);
     const next = new Map(reached);
     const left = new Set([...found.values()].flat());
     for (const record of kept) left.delete(record);
@@ -286,19 +299,22 @@ export class MessageReader {
       uppers.set(partition, Math.max(start, Math.min(end, before.get(partition) ?? end)));
     }
     const { perPartition, inPage } = shareOf(request, bounds.size);
+    const rows = new PageRows(request.finish);
     const { found, lowers, scanned, isSpent } = await this.#backwards<MessageRow>({
       topic,
       bounds,
       uppers,
       step: perPartition,
-      take: (record) => rowOf(record, this.#masks, bytesMax),
+      take: (record) => rows.add(rowOf(record, this.#masks, bytesMax), record),
+      rows,
       search: this.search(request),
       bytesOf: shownBytes,
-      isEnough: (rows) => rows.length >= perPartition,
+      isEnough: ({ length }) => length >= perPartition,
       signal,
     });
     const sorted = found.sort(byTime);
     const kept = sorted.slice(-inPage);
+    await rows.finish(kept);
     const next = new Map(lowers);
     for (const record of sorted.slice(0, -inPage)) {
       next.set(record.partition, Math.max(next.get(record.partition) ?? 0, record.offset + 1));
@@ -329,6 +345,7 @@ export class MessageReader {
     step: firstStep,
     take,
     search,
+    rows,
     bytesOf,
     isEnough,
     signal,
@@ -360,10 +377,11 @@ export class MessageReader {
         kept.push(one);
       };
       // The smallest step has no limits, so that every request makes progress.
-      const scan = { topic, ranges, search, take: keep, signal };
+      const scan = { topic, ranges, search, take: keep, rows, signal };
       const outcome = await this.#scan(step === 1 ? scan : { ...scan, budget });
       if (!outcome.isComplete) {
         if (scanned > 0 || isAborted()) break;
+        await rows?.finish([]);
         budget.reset();
         step = Math.max(1, Math.floor(step / STEP_GROWTH));
         continue;
@@ -394,6 +412,7 @@ export class MessageReader {
     budget,
     search,
     take,
+    rows,
     signal,
     needed = Math.max(0, ...[...ranges.values()].map(({ from, to }) => to - from)),
   }: Scan): Promise<ScanResult> {
@@ -410,11 +429,12 @@ export class MessageReader {
       until: "end",
       isolation: "read_uncommitted",
       onOutOfRange: "earliest",
+      prefetchMaxBytes: PREFETCH_BYTES_MAX,
       ...(needed > FEW_RECORDS ? {} : { fetchPartitionMaxBytes: FEW_FETCH_BYTES }),
       ...(signal === undefined ? {} : { signal }),
     });
     try {
-      for await (const batch of consumer.batches({ max: BATCH_MAX })) {
+      for await (const batch of consumer.batches({ max: BATCH_MAX, maxBytes: BATCH_BYTES_MAX })) {
         for (const record of batch) {
           const range = open.get(record.partition);
           if (range === undefined) continue;
@@ -435,6 +455,8 @@ export class MessageReader {
           } else if (record.offset + 1 >= range.to) {
             open.delete(record.partition);
           }
+          const grownBytes = rows?.isFull === true ? await rows.finish() : 0;
+          if (budget !== undefined) budget.heldBytes += grownBytes;
         }
         if (open.size === 0) return { reached, scanned, isComplete: true };
         if (budget?.isSpent === true) return { reached, scanned, isComplete: false };

@@ -9,6 +9,7 @@ export type RawRecord = ConsumerRecord;
 /** Approximate size of a row in the response. */
 export function shownBytes({ key, value, headers }: MessageRow): number {
   let bytes = key.text.length + value.text.length;
+  bytes += (key.decoded?.text.length ?? 0) + (value.decoded?.text.length ?? 0);
   for (const header of headers) bytes += header.key.length + header.value.text.length;
   return bytes;
 }
@@ -18,6 +19,11 @@ const records = new WeakMap<MessageRow, RawRecord>();
 /** The record of a row, whose bytes are complete and not masked. */
 export function recordOf(row: MessageRow): RawRecord | undefined {
   return records.get(row);
+}
+
+/** Frees the memory of a row's record. The row cannot be decoded afterwards. */
+export function releaseRecord(row: MessageRow): void {
+  records.delete(row);
 }
 
 /** The API's form of a record, without what `masks` hide. */

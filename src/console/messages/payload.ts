@@ -34,6 +34,11 @@ export function payloadOf(bytes: Buffer | null, bytesMax: number): Payload {
   };
 }
 
+/** A copy of the beginning of a text. A slice would keep the whole text in memory. */
+export function beginningOf(text: string, charactersMax: number): string {
+  return Buffer.from(text.slice(0, charactersMax), "utf16le").toString("utf16le");
+}
+
 /** Moves the end back to the start of a UTF-8 character, so that the cut does not split one. */
 function endOfCharacter(bytes: Buffer, end: number): number {
   let at = end;

@@ -10,6 +10,7 @@ import { schemaHeaderOf } from "../../schemas/wire-format.ts";
 import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import { encodeJson } from "../schemas/topic-schema.ts";
 import type { SchemaChoice } from "../shared/schema-api.ts";
+import { Turns } from "./turns.ts";
 
 const REPEAT_MAX = 1_000_000;
 const RATE_MAX = 100_000;
@@ -20,7 +21,7 @@ const PLACEHOLDERS = /\{\{(i|uuid|now)\}\}/g;
 /** Makes the keys or the values. */
 interface Maker {
   /** The bytes for the message with this index. */
-  readonly make: (index: number) => Buffer | null;
+  readonly make: (index: number) => Buffer | null | Promise<Buffer>;
   /** The header that would name another schema than the one in these bytes. */
   readonly outdatedHeader?: string;
 }
@@ -59,7 +60,8 @@ export async function produce(
   try {
     let progressMs = clock.monotonicMs();
     for (let index = 0; index < count && writer.error === undefined; index++) {
-      const record = { key: keys.make(index), value: values.make(index), headers, ...partition };
+      const [key, value] = [await keys.make(index), await values.make(index)];
+      const record = { key, value, headers, ...partition };
       if (!(await writer.write(record))) break;
       const nowMs = clock.monotonicMs();
       if (onProgress === undefined || nowMs - progressMs < PROGRESS_EVERY_MS) continue;
@@ -93,16 +95,26 @@ async function makerOf(
   if (typeof content !== "string") return { make: () => bytes };
   const encode = await encoderOf(schemas, topic, part, choiceOf(request[`${part}Schema`]));
   const { clock, random } = kafka.cluster.platform;
-  const filled = (index: number): string =>
-    content.replaceAll(PLACEHOLDERS, (_all, name: string) => {
-      if (name === "i") return String(index);
-      return name === "uuid" ? newUuid(random) : new Date(clock.nowMs()).toISOString();
-    });
+  const valueOf = (name: string, index: number): string => {
+    if (name === "i") return String(index);
+    return name === "uuid" ? newUuid(random) : new Date(clock.nowMs()).toISOString();
+  };
+  // Text and names of placeholders alternate.
+  const pieces = content.split(PLACEHOLDERS);
+  const turns = new Turns(clock);
+  const filled = async (index: number): Promise<string> => {
+    let written = "";
+    for (const [at, piece] of pieces.entries()) {
+      written += at % 2 === 0 ? piece : valueOf(piece, index);
+      if (turns.isOverAfter(piece.length)) await turns.next();
+    }
+    return written;
+  };
   const write = encode ?? ((written: string) => Buffer.from(written));
-  const isFixed = request.placeholders === false || content.search(PLACEHOLDERS) < 0;
+  const isFixed = request.placeholders === false || pieces.length === 1;
   const fixed = isFixed ? write(content) : undefined;
   return {
-    make: (index) => fixed ?? write(filled(index)),
+    make: (index) => fixed ?? filled(index).then(write),
     ...(encode === undefined ? {} : { outdatedHeader: schemaHeaderOf(part) }),
   };
 }

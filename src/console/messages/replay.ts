@@ -10,6 +10,7 @@ import { BadRequest, wholeIn } from "../http/request.ts";
 const CALL_MAX_MS = 15_000;
 const PROGRESS_EVERY_MS = 250;
 const BATCH_MAX = 500;
+const BATCH_BYTES_MAX = 1024 * 1024;
 const OFFSET_MAX = Number.MAX_SAFE_INTEGER;
 const PARTITION_MAX = 2 ** 31 - 1;
 
@@ -54,7 +55,7 @@ export async function replay(
   const open = new Set(ranges.keys());
   let progressMs = clock.monotonicMs();
   try {
-    for await (const batch of consumer.batches({ max: BATCH_MAX })) {
+    for await (const batch of consumer.batches({ max: BATCH_MAX, maxBytes: BATCH_BYTES_MAX })) {
       for (const record of batch) {
         const end = ranges.get(record.partition)?.to ?? 0;
         if (record.offset + 1 >= end) open.delete(record.partition);

@@ -20,6 +20,7 @@ const MISSED_ROWS_MAX = 500;
 /** Records that are read to catch up. Older ones are only counted. */
 const MISSED_RECORDS_MAX = 100_000;
 const BATCH_MAX = 10_000;
+const BATCH_BYTES_MAX = 32 * 1024 * 1024;
 const PREFETCH_BYTES_MAX = 8 * 1024 * 1024;
 /** Limit for each key and value. */
 const ROW_BYTES_MAX = 64 * 1024;
@@ -86,7 +87,8 @@ export class Tail {
         signal,
       });
       try {
-        for await (const batch of consumer.batches({ max: BATCH_MAX, withinMs: EVERY_MS })) {
+        const limits = { max: BATCH_MAX, maxBytes: BATCH_BYTES_MAX, withinMs: EVERY_MS };
+        for await (const batch of consumer.batches(limits)) {
           await this.#send(out, batch, { bounds, offsets });
         }
       } finally {

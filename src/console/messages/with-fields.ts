@@ -1,7 +1,7 @@
 import { parseExactJson } from "../../core/exact-json.ts";
 import type { MessageRow, Payload } from "../shared/api.ts";
 import { fieldsOf, fieldText } from "../shared/message-fields.ts";
-import { payloadOf } from "./payload.ts";
+import { beginningOf, payloadOf } from "./payload.ts";
 
 /** Characters of a field in a list. */
 const FIELD_MAX = 400;
@@ -22,7 +22,7 @@ export function withFields(
     value: cut(message.value, bytesMax),
     headers: message.headers.map(({ key, value }) => ({ key, value: cut(value, bytesMax) })),
     fields: fieldsOf(message, columns, parseExactJson).map((field) =>
-      field === undefined ? null : fieldText(field).slice(0, FIELD_MAX),
+      field === undefined ? null : beginningOf(fieldText(field), FIELD_MAX),
     ),
   }));
 }
@@ -37,6 +37,6 @@ function cut(payload: Payload, bytesMax: number): Payload {
     ...payloadOf(whole, bytesMax),
     kind,
     bytes,
-    ...(isLong ? { decoded: { text: decoded.text.slice(0, bytesMax), isCut: true } } : {}),
+    ...(isLong ? { decoded: { text: beginningOf(decoded.text, bytesMax), isCut: true } } : {}),
   };
 }

@@ -14,6 +14,7 @@ import { readBeginning, readCursor, type Cursor } from "../shared/message-cursor
 import { messageLine } from "../shared/message-line.ts";
 import { endsOf, type PageRequest } from "../messages/message-reader.ts";
 import { decoded, decodedRow } from "../messages/decoded-rows.ts";
+import type { FinishRows } from "../messages/page-rows.ts";
 import { Tail } from "../messages/tail.ts";
 import { withFields } from "../messages/with-fields.ts";
 import { csvField } from "../../core/csv.ts";
@@ -46,9 +47,9 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
     const columns = readColumns(context.req.query("columns") ?? "");
     // The fields may be anywhere in a message.
     const readMax = columns.length === 0 ? request.bytesMax : WHOLE_BYTES_MAX;
-    const page = await state.reader.page({ ...request, bytesMax: readMax });
-    const messages = await decoded(state, page.messages, readMax);
-    return context.json({ ...page, messages: withFields(messages, columns, request.bytesMax) });
+    const finish: FinishRows = async (rows) =>
+      withFields(await decoded(state, rows, readMax), columns, request.bytesMax);
+    return context.json(await state.reader.page({ ...request, bytesMax: readMax, finish }));
   });
 
   downloadRoute(app, state, "ndjson");
@@ -107,6 +108,7 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
       until: cursorOf(context.req.query("until")) ?? ends,
       limit: isNewest ? DOWNLOAD_NEWEST : DOWNLOAD_PAGE,
       bytesMax: DOWNLOAD_BYTES_MAX,
+      finish: (rows) => decoded(state, rows, DOWNLOAD_BYTES_MAX),
     };
     const columns = readColumns(context.req.query("columns") ?? "");
     const lineOf = (message: MessageRow): string =>
@@ -275,7 +277,7 @@ async function download(
   let next: PageRequest = request;
   for (;;) {
     const page = await state.reader.page(next);
-    const messages = await decoded(state, page.messages, DOWNLOAD_BYTES_MAX);
+    const { messages } = page;
     for (let from = 0; from < messages.length; from += DOWNLOAD_SLICE) {
       await out.write(
         messages

@@ -5,6 +5,7 @@ import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
 import { HIDDEN, type Masks } from "../messages/masks.ts";
 import { recordOf, type RawRecord } from "../messages/message-row.ts";
+import { beginningOf } from "../messages/payload.ts";
 import type { MessageRow, Payload } from "../shared/api.ts";
 import type { SubjectInfo, SubjectList, TopicSchemas } from "../shared/schema-api.ts";
 import { DecodedTexts } from "./decoded-texts.ts";
@@ -74,7 +75,7 @@ export class ConsoleSchemas {
     try {
       const text = await this.texts.textOf(record, part, bytes);
       const isCut = text.length > charactersMax;
-      const decoded = { text: isCut ? text.slice(0, charactersMax) : text, isCut };
+      const decoded = { text: isCut ? beginningOf(text, charactersMax) : text, isCut };
       const schema = this.texts.schemaOf(record, part, bytes);
       if (typeof schema !== "object") return { ...payload, decoded };
       const { topic } = record;
