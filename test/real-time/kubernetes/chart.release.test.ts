@@ -182,6 +182,15 @@ test("the values for pods reach the StatefulSet", async () => {
   );
 });
 
+test("a list that was emptied with null does not stop the next upgrade", async () => {
+  await helm("install emptied", {
+    auth: { enabled: false, users: null },
+    extraEnv: null,
+    tolerations: null,
+  });
+  await helm("upgrade emptied --reuse-values");
+});
+
 test("the chart passes helm lint, with a PodMonitor", async () => {
   const values = "image.repository=moldau,podMonitor.enabled=true,podMonitor.labels.team=a";
   await host.output(["helm", "lint", "--strict", CHART, "--set", values]);

@@ -102,6 +102,13 @@ async function assertAllInSync(): Promise<void> {
   );
 }
 
+/** Without this, a restarted node catches up so fast that any probe would do. */
+async function blockReplicationOfNewPods(): Promise<void> {
+  const old = (await plane.list("pods")).flatMap(({ status }) => status.podIP ?? []);
+  await shell(`nft 'add table bridge behind; add chain bridge behind pods { type filter hook forward priority 0; };
+    add rule bridge behind pods ip saddr != { ${old.join()} } tcp dport 9094 drop'`);
+}
+
 step(
   "three nodes form a cluster, and take records from inside and outside with TLS and a login",
   async () => {
@@ -145,8 +152,20 @@ step(
     pods.beforeStop = async (name) => {
       stopped.push(name);
       await assertAllInSync();
+      if (name === "kafka-2") await blockReplicationOfNewPods();
     };
-    await whileProducing(() => recipe("restart"));
+    const whileBehind = async (): Promise<void> => {
+      await until(
+        "kafka-2 serves again",
+        () => host.logOf("kafka-2").split("Kafka Server started").length > 2,
+      );
+      const { spec, status } = await plane.get("pods", "kafka-2");
+      const probe = `${status.podIP}:9404${spec.containers[0].readinessProbe?.httpGet.path}`;
+      assert.equal(await shell(`curl -s -o /dev/null -w '%{http_code}' ${probe}`), "503");
+      assert.deepEqual(stopped, ["kafka-2"]);
+      await shell("nft delete table bridge behind");
+    };
+    await whileProducing(() => Promise.all([recipe("restart"), whileBehind()]));
     pods.beforeStop = undefined;
     assert.deepEqual(stopped, ["kafka-2", "kafka-1", "kafka-0"]);
   },

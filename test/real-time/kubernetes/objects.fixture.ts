@@ -41,6 +41,7 @@ export interface Volume {
 }
 
 export interface Pod extends Named {
+  readonly status: { readonly podIP?: string };
   readonly spec: {
     readonly containers: readonly [Container];
     readonly volumes: readonly Volume[];
