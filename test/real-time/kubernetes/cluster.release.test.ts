@@ -244,7 +244,7 @@ step(
   async () => {
     await recipe("one-node");
     await shell("kubectl exec dev-0 -- /etc/moldau/admin produce notes first --create");
-    await shell("helm uninstall dev --cascade foreground --wait");
+    await shell("helm uninstall dev && kubectl delete pod dev-0 --ignore-not-found");
     await recipe("one-node");
     await until("kube-proxy routes the new Service", async () => {
       const { code } = await host.attempt("podman exec kafka-0 nc -z -w 1 dev 9092".split(" "));
