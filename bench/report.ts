@@ -10,7 +10,6 @@ import { root } from "../test/interop/cache.ts";
 /** The first row has the titles; the first cell of each row names the figure. */
 export type Table = readonly (readonly string[])[];
 
-const DOCUMENT = join(root, "docs", "performance.md");
 const END = "<!-- end of figures -->";
 
 /** NaN without values. */
@@ -65,13 +64,14 @@ export function printTable(table: Table): void {
   }
 }
 
-/** Writes a table into its section of `docs/performance.md`. */
-export function saveTable(section: string, table: Table): void {
+/** Writes a table into its section of a page in `docs`. */
+export function saveTable(section: string, table: Table, page = "performance.md"): void {
+  const path = join(root, "docs", page);
   const date = new Date().toISOString().slice(0, 10);
   const conditions = `${machine()}, Node ${process.versions.node}, ${date}.`;
-  const before = readFileSync(DOCUMENT, "utf8");
-  writeFileSync(DOCUMENT, withTable(before, section, table, conditions));
-  console.log(`# saved in docs/performance.md`);
+  const before = readFileSync(path, "utf8");
+  writeFileSync(path, withTable(before, section, table, conditions));
+  console.log(`# saved in docs/${page}`);
 }
 
 /**

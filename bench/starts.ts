@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { root } from "../test/interop/cache.ts";
 import { reservePort } from "../test/real-time/ports.fixture.ts";
 import { cpuSeconds, residentMegabytes } from "./processes.ts";
-import { printConditions, printTable, saveTable, summary } from "./report.ts";
+import { printConditions, printTable, summary } from "./report.ts";
 import { produceOnce, until } from "./broker/start-loads.ts";
 
 const RUNS = 9;
@@ -94,16 +94,13 @@ export async function measureStarts(argv: readonly string[]): Promise<void> {
     allowPositionals: true,
     options: {
       runs: { type: "string", default: String(RUNS) },
-      save: { type: "boolean", default: false },
     },
   });
   const isWay = (name: string): name is Way => Object.hasOwn(ways, name);
   const unknown = positionals.find((name) => !isWay(name));
   const runs = Number(values.runs);
   if (unknown !== undefined || !Number.isInteger(runs) || runs < 1) {
-    console.error(
-      `usage: npm run bench -- starts [--save] [--runs N] [${Object.keys(ways).join("|")}]`,
-    );
+    console.error(`usage: npm run bench -- starts [--runs N] [${Object.keys(ways).join("|")}]`);
     process.exit(2);
   }
   const chosen = Object.keys(ways)
@@ -135,5 +132,4 @@ export async function measureStarts(argv: readonly string[]): Promise<void> {
   ]);
   const titles = ["command", "first record after, ms", "CPU, ms", "processes", "memory, MB"];
   printTable([titles, ...rows]);
-  if (values.save) saveTable("starts", [titles, ...rows]);
 }

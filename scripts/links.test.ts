@@ -54,10 +54,15 @@ test("every link between documents leads to a file and a heading that exist", ()
   assert.deepEqual(dead, []);
 });
 
-test("the package ships the documents that its README names", () => {
+test("the documents in the package link only to files in the package", () => {
   const { files } = JSON.parse(read("package.json")) as { files: string[] };
-  const shipped = new Set(fs.globSync(files, { cwd: root }));
-  const missing = linksOf("README.md").filter(({ path }) => !shipped.has(path));
+  const patterns = files.filter((name) => name !== "dist").flatMap((name) => [name, `${name}/**`]);
+  const shipped = new Set(["README.md", ...fs.globSync(patterns, { cwd: root })]);
+  const missing = [...shipped]
+    .filter((file) => file.endsWith(".md"))
+    .flatMap(linksOf)
+    .filter(({ path }) => !shipped.has(path))
+    .map(({ from, path }) => `${from}: ${path}`);
   assert.deepEqual(missing, []);
 });
 

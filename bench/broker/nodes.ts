@@ -154,10 +154,11 @@ export class Nodes {
     });
   }
 
+  /** Without the folders in which a node keeps the records that it has cut: those outlive their topic. */
   foldersOf(topic: string): string[] {
     return this.brokers.flatMap(({ dataDir }) =>
       readdirSync(dataDir)
-        .filter((name) => name.startsWith(`${topic}-`))
+        .filter((name) => name.startsWith(`${topic}-`) && !name.endsWith("-stray"))
         .map((name) => join(dataDir, name)),
     );
   }

@@ -11,6 +11,17 @@ import { firstLoad, idle, large, liveness, messages, throughput, type Note } fro
 const parts = ["load", "live", "messages", "large", "idle", "throughput"] as const;
 type Part = (typeof parts)[number];
 
+/** The figures that `docs/performance.md` shows, each with its words there. */
+const SAVED: ReadonlyMap<string, string> = new Map([
+  ["first load, console not loaded yet", "open the page for the first time after the start"],
+  ["first load", "open the page with an empty browser cache"],
+  ["first load: size", "data that the browser loads for it"],
+  ["newest messages, of 10 million", "list the newest of 10 million messages"],
+  ["1,000 topics are listed after", "list 1,000 topics with 10,000 partitions"],
+  ["scrape of /metrics with 1,000 topics", "scrape `/metrics` with these topics and 1,000 groups"],
+  ["broker, page open: longest pause", "longest pause of the broker while a page shows them"],
+]);
+
 export async function measureConsole(args: readonly string[]): Promise<void> {
   const { values, positionals } = parseArgs({
     args: [...args],
@@ -44,7 +55,11 @@ export async function measureConsole(args: readonly string[]): Promise<void> {
   if (wants("idle")) await idle(note, quick ? 2 : 8);
   if (wants("throughput")) await throughput(note, quick ? 1 : 3, quick ? 4000 : 16_000);
   const rows = [...samples].map(([name, figure]) => [name, figure.unit, summary(figure.values)]);
-  const table = [["figure", "unit", "value"], ...rows];
-  printTable(table);
-  if (values.save) saveTable("console", table);
+  const titles = ["figure", "unit", "value"];
+  printTable([titles, ...rows]);
+  const saved = rows.flatMap(([name = "", ...cells]) => {
+    const words = SAVED.get(name);
+    return words === undefined ? [] : [[words, ...cells]];
+  });
+  if (values.save) saveTable("console", [titles, ...saved]);
 }
