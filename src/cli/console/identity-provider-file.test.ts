@@ -22,6 +22,7 @@ test("an identity provider needs an issuer and a client id", () => {
     clientId: given.client_id,
     clientSecret: undefined,
     scope: "openid",
+    subjectClaim: undefined,
     parameters: {},
   });
 });
