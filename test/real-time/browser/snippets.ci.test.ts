@@ -415,6 +415,26 @@ test("the examples for an empty cluster run: command line and Node", async () =>
   await runProgram(node, /order-1 \{"total":4\.9\}/);
 });
 
+test("no code is shown before the address of the cluster is known", async () => {
+  await using empty = await startCluster({ network: "tcp" });
+  const { address } = await empty.startConsole();
+  const mayAnswer = Promise.withResolvers<undefined>();
+  await page.route(`${address}/api/cluster`, (route) =>
+    mayAnswer.promise.then(() => route.continue()),
+  );
+  await page.goto(address);
+  await page.getByLabel("Language").waitFor();
+  assert.equal(await page.locator("pre").count(), 0);
+  await page.goto(`${address}/#/groups`);
+  await page.getByText("No groups yet").waitFor();
+  await page.getByRole("button", { name: "As CLI" }).click();
+  await page.getByRole("dialog").waitFor();
+  assert.equal(await page.locator("pre").count(), 0);
+  mayAnswer.resolve(undefined);
+  assert.match(await page.getByLabel("commands", { exact: true }).innerText(), / -b \S+:\d+/);
+  await page.unrouteAll({ behavior: "wait" });
+});
+
 test("code of the pages and dialogs of schemas runs", async () => {
   const dialog = page.getByRole("dialog");
   await openLive("#/schemas");

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import type { GroupRow } from "../../shared/api.ts";
 import { BulkDialog } from "../parts/topics/bulk-dialog.tsx";
 import { SelectionBar, useSelection } from "../parts/common/selection.tsx";
-import { AsCode, Code } from "../parts/code/code.tsx";
+import { AsCode, Code, WithAddress } from "../parts/code/code.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { LongList, ordered, type Column, type Order } from "../parts/common/long-list.tsx";
 import { Card, Page } from "../parts/common/page.tsx";
@@ -134,8 +134,13 @@ export function Groups(): JSX.Element {
               A group is created when its first consumer joins. This one prints new records of a
               topic:
             </p>
-            <Code text={`moldau consume orders --group billing${addressFlag()}`} label="command" />
-            <p>Any Kafka client can do this with a group id and the address {bootstrap()}.</p>
+            <WithAddress>
+              <Code
+                text={`moldau consume orders --group billing${addressFlag()}`}
+                label="command"
+              />
+              <p>Any Kafka client can do this with a group id and the address {bootstrap()}.</p>
+            </WithAddress>
           </div>
         </Card>
       ) : (

@@ -1,8 +1,10 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
+import { cluster } from "../../state/live.ts";
 import { isNarrow } from "../../state/narrow.ts";
 import { Dialog } from "../common/dialog.tsx";
 import { Icon } from "../common/icons.tsx";
+import { Waiting } from "../common/page.tsx";
 import type { Snippets } from "./snippets.ts";
 import { showToast } from "../common/toast.tsx";
 
@@ -37,6 +39,11 @@ export function Code({
   );
 }
 
+/** Holds back code until the address of the cluster is known, because with the default address it could change another cluster. */
+export function WithAddress({ children }: { children: ComponentChildren }): ComponentChildren {
+  return cluster.value === undefined ? <Waiting what="the address of the cluster" /> : children;
+}
+
 /** Buttons that show what the page does as commands and as a TypeScript program. */
 export function AsCode({ of: { cli, typescript } }: { of: Snippets }): JSX.Element {
   const [shown, show] = useState<"cli" | "typescript" | undefined>(undefined);
@@ -64,7 +71,7 @@ export function AsCode({ of: { cli, typescript } }: { of: Snippets }): JSX.Eleme
       </span>
       {shown === undefined ? null : (
         <Dialog title="Show as code" onClose={() => show(undefined)} wide>
-          {shown === "cli" ? parts : parts.reverse()}
+          <WithAddress>{shown === "cli" ? parts : parts.reverse()}</WithAddress>
         </Dialog>
       )}
     </>

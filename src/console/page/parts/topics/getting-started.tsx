@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import type { NewTopic, Produced, ProduceRequest } from "../../../shared/api.ts";
 import { apiPath, call } from "../../state/api.ts";
 import { linkTo, go } from "../../state/router.ts";
-import { Code } from "../code/code.tsx";
+import { Code, WithAddress } from "../code/code.tsx";
 import { Card } from "../common/page.tsx";
 import { addressFlag, bootstrap } from "../code/snippets.ts";
 import { showToast, showProblem } from "../common/toast.tsx";
@@ -67,7 +67,9 @@ export function GettingStarted(): JSX.Element {
           </select>
         }
       >
-        <Code text={snippets[language]} label={`example for ${language}`} />
+        <WithAddress>
+          <Code text={snippets[language]} label={`example for ${language}`} />
+        </WithAddress>
       </Card>
     </div>
   );
