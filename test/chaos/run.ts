@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { printResult, refuseUsage } from "../../scripts/lib.ts";
 import { connect } from "../../src/client/index.ts";
+import type { Kafka } from "../../src/client/kafka.ts";
 import { nodeClock } from "../../src/platform/node/clock.ts";
 import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
 import { SimRandom } from "../../src/simulator/sim-random.ts";
@@ -53,6 +54,7 @@ const invariants = [
   "no process ends by itself",
   "transactions copy each record once, in order, and nothing that was aborted",
   `after a crash of all nodes every replica is in sync within ${WHOLE_MS_MAX} ms`,
+  `after that the groups catch up within ${DRAIN_MS_MAX} ms`,
 ] as const;
 
 const { values } = parseArgs({
@@ -183,6 +185,23 @@ class Chaos {
     await this.#untilWhole();
     this.#recoveriesMs.push(performance.now() - startedMs);
     await this.#audit();
+    await this.#untilGroupsCatchUp();
+  }
+
+  /**
+   * A member whose session has ended in the outage may join with a new id, and the rebalance waits until its former id expires.
+   * Each new coordinator begins that wait again, so that without this pause the groups would do no work between the kills.
+   */
+  async #untilGroupsCatchUp(): Promise<void> {
+    const { acknowledgedCount } = this.ledger;
+    await using kafka = await connect(this.#nodes.bootstrap);
+    for (const group of this.#options.transactions ? [GROUP, COPIERS] : [GROUP]) {
+      const hasCaughtUp = async (): Promise<boolean> =>
+        (await committedBy(kafka, group)) >= acknowledgedCount;
+      await eventually(nodeClock, `${group} to catch up`, hasCaughtUp, {
+        withinMs: DRAIN_MS_MAX,
+      }).catch((thrown: unknown) => this.ledger.fail(invariants[11], String(thrown)));
+    }
   }
 
   async #untilWhole(): Promise<void> {
@@ -246,9 +265,7 @@ class Chaos {
     await using kafka = await connect(this.#nodes.bootstrap);
     const { leaderId } = await kafka.admin.describeMetadataQuorum();
     this.#controllers[this.#nodes.productOf(leaderId)]++;
-    if (!this.#options.transactions) return 0;
-    const offsets = await kafka.admin.groupOffsets(COPIERS);
-    return offsets.reduce((sum, { offset }) => sum + offset, 0);
+    return this.#options.transactions ? await committedBy(kafka, COPIERS) : 0;
   }
 
   #printRow(cycle: number, copied: number): void {
@@ -302,6 +319,12 @@ class Chaos {
     this.ledger.auditCopies(records, copies);
     console.log(`${copies.length} of ${records.length} records copied in transactions`);
   }
+}
+
+/** The number of records whose offsets a group has committed. */
+async function committedBy(kafka: Kafka, group: string): Promise<number> {
+  const offsets = await kafka.admin.groupOffsets(group);
+  return offsets.reduce((sum, { offset }) => sum + offset, 0);
 }
 
 function rowOf(...cells: readonly (string | number)[]): string {
