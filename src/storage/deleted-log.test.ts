@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { eventually, pause } from "../simulator/eventually.fixture.ts";
+import type { Platform } from "../platform/platform.ts";
 import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
 import type { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
@@ -15,6 +17,7 @@ class Node {
   readonly world = new SimWorld({ seed: 1 });
   readonly host: SimHost = this.world.host("broker");
   manager!: LogManager;
+  platform!: Platform;
 
   constructor(context: TestContext) {
     this.#context = context;
@@ -23,6 +26,7 @@ class Node {
   /** Starts a process, after killing the one before; resolves with the log that it finds. */
   async start(): Promise<Log | undefined> {
     const { platform } = this.host.start();
+    this.platform = platform;
     this.manager = openManager(this.#context, "/data", { platform });
     await this.world.clock.wait(this.manager.loadLogs(() => config));
     return this.manager.logOf(place);
@@ -69,3 +73,33 @@ test("reading a deleted log does not take its directory offline", async (t) => {
   assert.equal(log.bytesBetween(2, 5), 0);
   assert.equal(log.directory.isOffline, false);
 });
+
+for (const complete of [false, true]) {
+  test(`a flush (complete: ${complete}) does not create the files of segments again that are deleted meanwhile`, async (t) => {
+    const node = new Node(t);
+    const { clock } = node.world;
+    const { disk } = node.host;
+    await node.start();
+    disk.delays = { ...disk.delays, syncMs: [100, 100] };
+    const log = node.manager.createLog(place, {
+      topicId: TOPIC_ID,
+      config: { ...config, fileDeleteDelayMs: 0 },
+    });
+    const append = (): void => {
+      for (let i = 0; i < 10; i++) log.appendAsLeader(batchOf(1), 0, client);
+    };
+    append();
+    const flushed = log.flush({ complete });
+    await clock.wait(pause(clock, 50));
+    append();
+    log.advanceHighWatermark(20);
+    log.advanceLogStartOffset(19);
+    assert.ok(log.deleteOldSegments(client.nowMs) > 1);
+    await clock.wait(flushed);
+    const names = node.platform.disk.list("/data/orders-0");
+    assert.deepEqual(
+      names.filter((name) => name.endsWith(".deleted")),
+      [],
+    );
+  });
+}

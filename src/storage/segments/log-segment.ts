@@ -65,6 +65,8 @@ export class LogSegment {
   readonly #disk: Disk;
   readonly #rollJitterMs: number;
   #sizeBytes = 0;
+  /** A flush that is under way must not sync the files any more: that would create them again, or keep them open. */
+  #isDeleted = false;
   #bytesSinceIndexEntry = 0;
   #createdMs: number;
   /**
@@ -396,15 +398,12 @@ export class LogSegment {
 
   /** Resolves when the records are on the disk. */
   datasync(): Promise<void> {
-    return this.file.datasync();
+    return this.#isDeleted ? Promise.resolve() : this.file.datasync();
   }
 
   /** Resolves when the records and the written index entries are on the disk. */
   async datasyncAll(): Promise<void> {
-    await this.file.datasync();
-    await this.offsetIndex.file.datasync();
-    await this.timeIndex.file.datasync();
-    await this.transactionIndex.datasync();
+    for (const file of this.#files()) if (!this.#isDeleted) await file.datasync();
   }
 
   close(): void {
@@ -422,6 +421,7 @@ export class LogSegment {
     this.file.close();
     const files = this.#files();
     for (const file of files) file.rename(file.path + DELETED_SUFFIX);
+    this.#isDeleted = true;
     return files.map((file) => file.path);
   }
 
