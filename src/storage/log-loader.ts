@@ -228,7 +228,7 @@ class Loading {
     this.#recoveredBytes += validBytes - start.position;
     this.#recovered.push(segment);
     const isWhole = validBytes === sizeBytes;
-    if (!isWhole) this.#cut(index, validBytes);
+    if (!isWhole) this.#cut(index, { validBytes, nextOffset });
     if (nextOffset < start.offset) {
       // The producer state still contains the records that were cut.
       this.#producers.rebuild(this.#upTo(index), this.#log.logStartOffset, nextOffset);
@@ -323,11 +323,14 @@ class Loading {
     return true;
   }
 
-  #cut(index: number, validBytes: number): void {
+  #cut(
+    index: number,
+    { validBytes, nextOffset }: { validBytes: number; nextOffset: number },
+  ): void {
     const segment = this.#segments[index]!;
     this.#environment.logger.warn(
       `cut ${segment.sizeBytes - validBytes} bytes of ${segment.file.path} behind byte ` +
-        `${validBytes}: they are not valid batches`,
+        `${validBytes}: they are not valid batches, so the log is truncated to offset ${nextOffset}`,
     );
     // In this order, so that a crash in between leaves no gap.
     this.#putAside(index + 1);
