@@ -132,7 +132,7 @@ export async function tryBroker(options: TrialOptions): Promise<void> {
     await deleteAndCompact(kafka, join(options.folder, DATA));
     await using rival = launch("rival", options);
     await assert.rejects(rival.ready(), /is in use by another Moldau/);
-    assert.doesNotMatch(first.log(), /"level":"error"|cannot remove/);
+    assert.doesNotMatch(first.log(), /"level":50|cannot remove/);
     if (options.ignoresLetterCase === true) {
       await kafka.admin.createTopics([{ name: "GZIP", partitions: 1 }]);
       await eventually(nodeClock, "the log is refused", () => first.log().includes("letter case"));
