@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { eventually, pause } from "../simulator/eventually.fixture.ts";
+import { pause } from "../simulator/eventually.fixture.ts";
 import type { Platform } from "../platform/platform.ts";
 import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
 import type { LogManager } from "./log-manager.ts";

@@ -58,6 +58,8 @@ export class Log implements TopicPartition {
   readonly folder: string;
   /** Called when its offsets or settings change, or it is closed. The change may be under way, so the listener only takes note. */
   onChange: (() => void) | undefined;
+  /** Whether all replicas of the partition are in sync, and so have the records below the high watermark. */
+  areReplicasInSync = true;
   readonly #environment: LogEnvironment;
   readonly #place: SegmentPlace;
   readonly #segments: LogSegments;

@@ -9,7 +9,7 @@ export const ACCOUNT_PARTITIONS = 2;
 export const ACCOUNT_PREFIX = "account ";
 
 /**
- * As in Kafka, a replica that is away for longer than `delete.retention.ms` may miss markers and deletions. So they stay
+ * A reader that is further behind than `delete.retention.ms` may miss markers and deletions. So they stay
  * for longer than a run and all steps of clocks, and the clocks pass that time when all replicas are in sync.
  */
 const RETENTION_MS = 24 * 60 * 60_000;

@@ -84,6 +84,7 @@ async function clean(
     newest,
     mappedTo,
     nowMs: NOW_MS,
+    expiredToMs: NOW_MS,
     deleteRetentionMs: RETENTION_MS,
     pace,
   });

@@ -19,6 +19,8 @@ export interface CleaningRules {
   /** {@link newest} lacks the keys from this offset on, so that all records after it are kept. */
   readonly mappedTo: number;
   readonly nowMs: number;
+  /** Delete horizons up to this time have passed. */
+  readonly expiredToMs: number;
   /** `delete.retention.ms`. */
   readonly deleteRetentionMs: number;
   readonly pace: CleanerPace;
@@ -67,7 +69,7 @@ export async function cleanRecords(
   rules: CleaningRules,
 ): Promise<Buffer | undefined> {
   const horizonMs = batch.deleteHorizonMs;
-  const keepsTombstones = horizonMs === undefined || rules.nowMs < horizonMs;
+  const keepsTombstones = horizonMs === undefined || rules.expiredToMs < horizonMs;
   const kept: boolean[] = [];
   let keptCount = 0;
   let hasTombstone = false;

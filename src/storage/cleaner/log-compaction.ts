@@ -48,6 +48,11 @@ export class LogCompaction {
   /** The last batch of each producer is kept, because it has the last sequence. */
   readonly #producers: ReadonlyMap<number, SnapshotEntry>;
   readonly #lastStableOffset: number;
+  /**
+   * No tombstone and no marker expires while a replica is out of sync. That replica may have the records that they end, and
+   * would keep a deleted key or an open transaction for good.
+   */
+  readonly #expiredToMs: number;
 
   constructor(log: Log, range: CleanableRange, options: CompactionOptions) {
     this.#log = log;
@@ -60,6 +65,7 @@ export class LogCompaction {
       .map((entry) => [entry.producerId, entry] as const);
     this.#producers = new Map(entries);
     this.#lastStableOffset = log.lastStableOffset;
+    this.#expiredToMs = log.areReplicasInSync ? options.nowMs : -Infinity;
   }
 
   /**
@@ -73,6 +79,7 @@ export class LogCompaction {
       newest: this.#newest,
       mappedTo,
       nowMs: this.#options.nowMs,
+      expiredToMs: this.#expiredToMs,
       deleteRetentionMs: this.#log.config.deleteRetentionMs,
       pace: this.#options.pace,
     };
@@ -197,7 +204,7 @@ export class LogCompaction {
     if (horizonMs === undefined) {
       return markerWithHorizon(batch, nowMs + this.#log.config.deleteRetentionMs);
     }
-    return nowMs < horizonMs ? batch.slice() : this.#remainsOfMarker(batch);
+    return this.#expiredToMs < horizonMs ? batch.slice() : this.#remainsOfMarker(batch);
   }
 
   /** The marker of a producer without batches stays as an empty batch, because its epoch fences older producers. */
