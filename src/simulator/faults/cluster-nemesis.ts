@@ -181,7 +181,12 @@ export class ClusterNemesis {
     world.trace.milestone("fault", "full disk", name);
     world.trace.reached("full disks");
     const explains = ["KAFKA_STORAGE_ERROR"];
-    const excuse = excuses.begin({ name: "full disk", explains, host: name });
+    const excuse = excuses.begin({
+      name: "full disk",
+      explains,
+      host: name,
+      survivesRestart: true,
+    });
     disk.capacityBytes = disk.usedBytes + this.#random.below(FREE_BYTES_MAX);
     await this.#scene.sleep(this.#random.fraction() * FULL_MS_MAX);
     disk.capacityBytes = CAPACITY_BYTES;

@@ -32,6 +32,21 @@ test("the start of a node ends the faults of its old process, save those that ou
   assert.equal(excuses.hasAny("NOT_LEADER", { host: HOST }), true);
 });
 
+test("a disk explains failures after a restart only if it is still full at the start", () => {
+  const excuses = new Excuses(() => 0);
+  const full = excuses.begin({
+    name: "full disk",
+    explains: [ERROR],
+    host: HOST,
+    survivesRestart: true,
+  });
+  excuses.nodeStarts(HOST);
+  assert.equal(excuses.find(ERROR)?.untilMs, Infinity);
+  excuses.end(full);
+  excuses.nodeStarts(HOST);
+  assert.equal(excuses.hasAny(ERROR), false);
+});
+
 test("responses are late for the clients that a fault hits", () => {
   let nowMs = 10;
   const excuses = new Excuses(() => nowMs);

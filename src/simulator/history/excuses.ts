@@ -16,6 +16,8 @@ export interface Fault {
   readonly client?: string;
   /** Whether its failures may show after the node has started again. */
   readonly outlivesProcess?: boolean;
+  /** Whether the fault itself goes on when the node starts again. */
+  readonly survivesRestart?: boolean;
 }
 
 /** A fault with the time in which it lasted; virtual milliseconds. */
@@ -71,10 +73,12 @@ export class Excuses {
 
   /** The node on a host starts again with repaired disks: the faults of its old process are over. */
   nodeStarts(host: string): void {
+    const isOver = (excuse: Excuse): boolean =>
+      excuse.host === host && !(excuse.survivesRestart === true && excuse.untilMs === Infinity);
     this.#excuses = this.#excuses.filter(
-      (excuse) => excuse.host !== host || excuse.outlivesProcess === true,
+      (excuse) => !isOver(excuse) || excuse.outlivesProcess === true,
     );
-    for (const excuse of this.#excuses) if (excuse.host === host) this.end(excuse);
+    for (const excuse of this.#excuses) if (isOver(excuse)) this.end(excuse);
   }
 
   /** The fault that explains a failure which shows now. */
