@@ -578,7 +578,12 @@ export class RaftDriver<T> implements AnsweringReplica {
   }
 
   async #persist({ election, truncateTo }: Ready): Promise<void> {
-    if (election !== undefined) await this.#elections.write(election, this.kraftVersion);
+    if (election !== undefined) {
+      const startMs = this.#clock.monotonicMs();
+      await this.#elections.write(election, this.kraftVersion);
+      const nowMs = this.#clock.monotonicMs();
+      this.#raft.electionWritten(nowMs - startMs, nowMs);
+    }
     if (truncateTo !== undefined) {
       const { logEndOffset, truncation } = this.#log;
       const options = { keepsCommitted: false, isWanted: () => !this.#isOver };

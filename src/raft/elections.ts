@@ -25,6 +25,8 @@ import {
 
 /** Enough for an election on slow disks, so that votes are not split. */
 const STAND_INTERVAL_MS = 100;
+/** The most that is added to the timeout of a candidate that has failed before. */
+const LONGER_CANDIDACY_MS_MAX = 30_000;
 
 export interface ElectionsOptions extends RaftOptions {
   readonly timeouts: RaftTimeouts;
@@ -48,6 +50,9 @@ export class Elections {
   #state: RaftState;
   #hasStarted = false;
   #catchUp: CatchUp | undefined;
+  /** How often this node has stood for election since it last had a leader, and when it last did. */
+  #candidacies = 0;
+  #stoodAtMs = 0;
 
   constructor(options: ElectionsOptions) {
     this.#options = options;
@@ -161,6 +166,22 @@ export class Elections {
       case "resigned":
         return this.#becomeUnattached(state.epoch + 1, nowMs, "no successor appeared in time");
     }
+  }
+
+  /**
+   * The present state has taken `tookMs` to reach the disk. The others can react only now, and may have disks that are as
+   * slow. Without more time for that, every election on slow disks would time out, and the quorum would never get a leader.
+   */
+  stateWritten(tookMs: number, nowMs: number): void {
+    const { timeouts, random } = this.#options;
+    const earliestMs = nowMs + 2 * tookMs;
+    if (4 * tookMs < timeouts.electionTimeoutMs || (this.deadlineMs ?? Infinity) >= earliestMs)
+      return;
+    const state = this.#state;
+    const deadlineMs = earliestMs + random(timeouts.electionTimeoutMs);
+    if (state.kind === "leader") state.checkQuorumDeadlineMs = deadlineMs;
+    else if (state.kind === "follower") state.fetchDeadlineMs = deadlineMs;
+    else state.electionDeadlineMs = deadlineMs;
   }
 
   /** Gives up leadership, and sends EndQuorumEpoch to the other voters. */
@@ -331,6 +352,7 @@ export class Elections {
     const transition: Transition = { from, to: next.kind, epoch: next.epoch, reason };
     const rule = brokenRule({ kind: from, election, self: this.#self, isVoter }, next);
     assert(rule === undefined, "a transition of the quorum is refused", { rule, ...transition });
+    if (next.kind === "leader" || next.kind === "follower") this.#candidacies = 0;
     this.#state = next;
     this.#hasStarted = true;
     this.#catchUp?.learnedLeader(next.epoch, this.leaderId);
@@ -376,8 +398,13 @@ export class Elections {
     }
   }
 
+  /** Each further attempt waits twice as long, because a voter may need longer than the timeout to write its vote. */
   #becomeCandidate(epoch: number, nowMs: number, reason: string): void {
-    const electionDeadlineMs = this.#newDeadline(nowMs);
+    const { electionTimeoutMs } = this.#options.timeouts;
+    const longerMs = (2 ** this.#candidacies++ - 1) * electionTimeoutMs;
+    const electionDeadlineMs =
+      this.#newDeadline(nowMs) + Math.min(longerMs, LONGER_CANDIDACY_MS_MAX);
+    this.#stoodAtMs = nowMs;
     const votes = this.#ownVote();
     const candidate: Candidate = { kind: "candidate", epoch, electionDeadlineMs, votes };
     this.#catchUp?.voted(epoch, this.#self.id, this.#log.endOffset);
@@ -387,6 +414,8 @@ export class Elections {
 
   #becomeLeader({ epoch, votes }: Candidate, nowMs: number): void {
     const grantingVoters = votes.granting(this.#voters.voters.ids);
+    // A voter writes the leader to its disk before it fetches, which takes about as long as its vote did.
+    const firstFetchesMs = nowMs + 2 * (nowMs - this.#stoodAtMs);
     this.#enter(
       {
         kind: "leader",
@@ -396,7 +425,7 @@ export class Elections {
         progress: new Map(),
         checkQuorumDeadlineMs: this.#isOnlyVoter
           ? undefined
-          : checkQuorumDeadlineMs(this.#options.timeouts, nowMs),
+          : Math.max(checkQuorumDeadlineMs(this.#options.timeouts, nowMs), firstFetchesMs),
       },
       `it has the votes of ${grantingVoters.join(", ")}`,
     );

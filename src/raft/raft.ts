@@ -108,6 +108,11 @@ export class Raft {
     this.#elections.tick(nowMs);
   }
 
+  /** The election state of the last `Ready` is on the disk, after `tookMs`. */
+  electionWritten(tookMs: number, nowMs: number): void {
+    this.#elections.stateWritten(tookMs, nowMs);
+  }
+
   /** When {@link tick} must be called at the latest; `undefined` if no timer runs. */
   get nextDeadlineMs(): number | undefined {
     const timer = this.#elections.deadlineMs;

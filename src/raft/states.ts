@@ -14,7 +14,7 @@ export interface Unattached {
   readonly epoch: number;
   readonly leaderId: number | undefined;
   readonly voted: ReplicaKey | undefined;
-  readonly electionDeadlineMs: number | undefined;
+  electionDeadlineMs: number | undefined;
 }
 
 /** Asks for pre-votes: a node that could not win does not begin a new epoch (KIP-996). */
@@ -24,7 +24,7 @@ export interface Prospective {
   readonly leaderId: number | undefined;
   readonly leaderEndpoints: readonly VoterEndpoint[];
   readonly voted: ReplicaKey | undefined;
-  readonly electionDeadlineMs: number;
+  electionDeadlineMs: number;
   readonly votes: Votes;
 }
 
@@ -32,7 +32,7 @@ export interface Prospective {
 export interface Candidate {
   readonly kind: "candidate";
   readonly epoch: number;
-  readonly electionDeadlineMs: number;
+  electionDeadlineMs: number;
   readonly votes: Votes;
 }
 
@@ -87,7 +87,7 @@ export interface Follower {
 export interface Resigned {
   readonly kind: "resigned";
   readonly epoch: number;
-  readonly electionDeadlineMs: number;
+  electionDeadlineMs: number;
   readonly unacknowledged: Set<number>;
   readonly successors: readonly ReplicaKey[];
 }

@@ -12,6 +12,7 @@ import { buildBatch } from "../../records/build.ts";
 import type { RunningNode } from "../../server/node.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
+import { eventually } from "../eventually.fixture.ts";
 import { CACHED_MS, type DiskDelays } from "../sim-disk.ts";
 import { SimWorld } from "../sim-platform.ts";
 import { SimProcessLife } from "../sim-process-life.ts";
@@ -209,3 +210,31 @@ test("an election, the truncations of a former leader and a topic that is create
     );
     setDelays(cluster, NODES.voters, FAST);
   }));
+
+for (const syncMs of [700, 5000]) {
+  for (const which of ["one", "each"]) {
+    test(`two voters elect a controller although a sync takes ${syncMs} ms on ${which} of them`, () =>
+      SimulatedCluster.run(NODES, async (cluster) => {
+        const former = await cluster.elected();
+        await cluster.pause(2000);
+        const others = NODES.voters.filter((id) => id !== former.nodeId);
+        const slow = which === "one" ? others.slice(0, 1) : others;
+        setDelays(cluster, slow, { ...FAST, syncMs: [syncMs, syncMs] });
+        takeChanges(cluster);
+        cluster.kill(former);
+        const isFenced = ({ broker }: RunningNode): boolean =>
+          broker.metadata.image.brokers.get(former.nodeId)?.fenced === true;
+        await eventually(
+          cluster.world.clock,
+          "a new controller has committed the fencing of the killed broker",
+          () => cluster.running.every(isFenced),
+          { withinMs: 40 * syncMs, everyMs: syncMs },
+        );
+        const changes = takeChanges(cluster);
+        assert.equal(changes.filter((line) => line.includes("is leader")).length, 1);
+        assert.equal(changes.filter((line) => line.includes("is fenced")).length, 1);
+        setDelays(cluster, others, FAST);
+        await cluster.pause(2 * syncMs);
+      }));
+  }
+}
