@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../config/log-config.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
+import { stampBatch } from "../records/record-batch.ts";
 import { pause } from "../simulator/eventually.fixture.ts";
 import { idempotent } from "./producers/producer-batches.fixture.ts";
 import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
@@ -549,4 +550,27 @@ test("a refused batch holds back no others when it has come from another leader"
   assert.equal(log.appendAsFollower(fetched, client.nowMs).errorCode, ErrorCode.NONE);
   assert.equal(log.appendAsLeader(idempotent(1), 2, client).errorCode, ErrorCode.NONE);
   await node.world.clock.wait(node.manager.close());
+});
+
+test("a write into a preallocated segment that a kill has cut at any byte is not recovered", async () => {
+  const torn = batchOf(1, { valueBytes: 4 });
+  stampBatch(torn, 0, 1, 0);
+  // Zeros at the end of the batch are in the file anyway.
+  const writtenMax = torn.findLastIndex((byte) => byte !== 0);
+  for (let written = 1; written <= writtenMax; written++) {
+    const node = new Node();
+    const config = { preallocate: true, segmentBytes: 8192 };
+    await node.open(config);
+    node.append();
+    const { sizeBytes, segments } = node.log;
+    segments[0]!.file.write(torn, 0, written, sizeBytes);
+    node.host.kill();
+    await node.open(config);
+    assert.deepEqual(
+      [node.log.logEndOffset, node.log.sizeBytes],
+      [1, sizeBytes],
+      `${written} bytes`,
+    );
+    assert.equal(node.append(), ErrorCode.NONE);
+  }
 });

@@ -4,7 +4,12 @@ import type { MetadataImage } from "../../metadata/image.ts";
 import { recordsOfImage } from "../../metadata/image-writer.ts";
 import { encodeClusterRecord } from "../../metadata/record-codec.ts";
 import { decodeQuorumState } from "../../raft/quorum-state.ts";
-import { completeBatchSizeAt, RecordBatchView } from "../../records/record-batch.ts";
+import {
+  completeBatchSizeAt,
+  magicAt,
+  RecordBatchView,
+  verifyChecksumAt,
+} from "../../records/record-batch.ts";
 import type { ClientPlace } from "../history/client-history.ts";
 import type { StoredBatch } from "../history/cluster-history.ts";
 import type { History } from "../history/history.ts";
@@ -51,7 +56,7 @@ export class ClusterObserver {
           node: address.id,
           losses,
           logStart,
-          batches: readBatches(host.disk, segments, Infinity),
+          batches: readWholeBatches(host.disk, segments),
         };
       });
       this.#history.emit({ kind: "replicas read", partition, replicas });
@@ -167,7 +172,7 @@ export function logEndOnDisk(disk: SimDisk, partition: string): number {
   if (last === undefined) return 0;
   // An empty segment begins at the end of the one before.
   const start = Number(basename(last, ".log"));
-  return readBatches(disk, [last], Infinity).at(-1)?.nextOffset ?? start;
+  return readWholeBatches(disk, [last]).at(-1)?.nextOffset ?? start;
 }
 
 export function metadataEndOnDisk(disk: SimDisk): number {
@@ -187,17 +192,28 @@ function logFilesByFolder(disk: SimDisk): Map<string, string[]> {
   return files;
 }
 
+/**
+ * The batches of a node that may be down. Its last write may be torn, and in a preallocated file the missing bytes are zeros,
+ * so the size of a batch does not show that.
+ */
+function readWholeBatches(disk: SimDisk, paths: readonly string[]): StoredBatch[] {
+  const isWhole = (bytes: Buffer, at: number): boolean =>
+    magicAt(bytes, at) === 2 && verifyChecksumAt(bytes, at);
+  return readBatches(disk, paths, Infinity, isWhole);
+}
+
 function readBatches(
   disk: SimDisk,
   paths: readonly string[],
   highWatermark: number,
+  isWhole: (bytes: Buffer, at: number) => boolean = () => true,
 ): StoredBatch[] {
   const batches: StoredBatch[] = [];
   for (const path of paths) {
     const bytes = disk.readWritten(path);
     for (let at = 0; ;) {
       const size = completeBatchSizeAt(bytes, at, bytes.length);
-      if (size <= 0) break;
+      if (size <= 0 || !isWhole(bytes, at)) break;
       const { baseOffset, nextOffset, partitionLeaderEpoch, crc } = new RecordBatchView(bytes, at);
       if (nextOffset > highWatermark) return batches;
       batches.push({ baseOffset, nextOffset, leaderEpoch: partitionLeaderEpoch, checksum: crc });
