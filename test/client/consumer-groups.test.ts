@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { only } from "../../src/client/admin/outcome.ts";
 import type { ConsumeOptions } from "../../src/client/consumer/consumer-options.ts";
 import type { ConsumerRecord } from "../../src/client/reading/consumer-record.ts";
 import type { Consumer } from "../../src/client/consumer/consumer.ts";
@@ -225,6 +226,10 @@ test("read_committed skips aborted records; offsets are committed only with the 
   }
   await consumer.close();
   assert.equal(count, 11);
+  // Apache Kafka answers a commit before it writes the markers.
+  await eventually(scene.clock, "the markers of the last commit are written", async () => {
+    return only(await kafka.admin.describeTransactions([id])).state === "CompleteCommit";
+  });
   assert.deepEqual(await scene.committed(group), [10]);
   const done = values(0, 10).map((value) => `${value} done`);
   assert.deepEqual(await scene.readAll(target), done);
