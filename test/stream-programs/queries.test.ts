@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { json, topic } from "../../src/client/index.ts";
+import { partitionOfKey } from "../../src/client/producer/batches/partitioner.ts";
 import { pause } from "../../src/simulator/eventually.fixture.ts";
 import { session, sliding, streams } from "../../src/streams/index.ts";
 import { ConsoleCluster } from "../console/console.fixture.ts";
@@ -48,6 +50,39 @@ test("each instance answers for all keys and windows", async () => {
   await a.close();
   await assert.rejects(a.get(counts, "x"), { code: "NOT_RUNNING" });
   await assert.rejects(allOf(a.watch(counts)), { code: "NOT_RUNNING" });
+});
+
+test("a key is found by the partitions of its own table, whatever else its stage reads", async () => {
+  await using cluster = await ConsoleCluster.start();
+  const { kafka } = cluster;
+  const wide = topic("wide", { key: "string", value: json<number>(), partitions: 5 });
+  const out = topic("out", { key: "string", value: json<number>() });
+  const app = streams("mixed");
+  const sold = app.stream(sales);
+  const rekeyed = sold.keyBy("again", (_, { key }) => key, { partitions: 3 });
+  const tables = [sold.count("of-source"), rekeyed.count("of-repartition")];
+  const windows = sold.window(session({ gapMs: 10, graceMs: MINUTE_MS })).count("windows");
+  sold.merge(rekeyed).merge(app.stream(wide)).to(out);
+  for (const one of [sales, wide, out]) await kafka.admin.ensure(one);
+  const shop = new Shop(cluster);
+  const keys = keysUpTo(8);
+  await shop.sell(keys);
+  await using running = await app.start(kafka);
+  const found = async (records: number): Promise<void> => {
+    await shop.until("all records are committed", async () => {
+      const results = await allOf(kafka.consume(out, { until: "end" }));
+      return results.length === records && (await allOf(running.all(tables[1]!))).length === 8;
+    });
+    for (const key of keys) {
+      for (const table of tables) assert.equal(await running.get(table, key), 1);
+      assert.equal((await running.windows(windows, key)).length, 1);
+    }
+  };
+  await found(16);
+  await kafka
+    .producer()
+    .send(wide, { key: "k", value: 1, partition: (partitionOfKey("k", 5) + 1) % 5 });
+  await found(17);
 });
 
 test("queries hide the rows that sessions, sliding windows and versions keep for themselves", async () => {

@@ -233,16 +233,14 @@ export class Queries implements TableQueries {
       });
     }
     if (this.#failure !== undefined) throw this.#failure;
-    const source = await this.#view.misplacedSourceOf(plan.stage);
+    const source = await this.#view.misplacedSourceOf(plan);
     if (source !== undefined) {
       const message = `the keys of ${source} are not partitioned by murmur2, so the task of a key is unknown`;
       throw new QueryError("KEYS_MISPLACED", message);
     }
     const bytes = await plan.keyCodec.encode(key as never);
-    return {
-      key: byteString(bytes),
-      partition: partitionOfKey(bytes, this.#stores.tasksOf(plan.store)),
-    };
+    const partitions = plan.isGlobal ? 1 : this.#view.partitionsOf(plan.inputs[0]!);
+    return { key: byteString(bytes), partition: partitionOfKey(bytes, partitions) };
   }
 }
 

@@ -5,7 +5,7 @@ import { assert } from "../../core/assert.ts";
 import type { PreparedProgram } from "../manifest/prepare.ts";
 import { isDamage } from "../state/state-error.ts";
 import type { InstanceState } from "../state/state.ts";
-import type { Plan } from "../topology/plan.ts";
+import type { Plan, QueryPlan } from "../topology/plan.ts";
 import { Conditions } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
 import { taskId } from "./layout.ts";
@@ -149,8 +149,12 @@ export class Instance implements InstanceView {
       : 1;
   }
 
-  async misplacedSourceOf(stage: string): Promise<string | undefined> {
-    return this.#manager?.misplacedSourceOf(stage);
+  partitionsOf(planned: string): number {
+    return this.#parts.program?.partitionsOf(this.topicOf(planned)) ?? 1;
+  }
+
+  async misplacedSourceOf(table: Pick<QueryPlan, "stage" | "inputs">): Promise<string | undefined> {
+    return this.#manager?.misplacedSourceOf(table);
   }
 
   topicOf(planned: string): string {

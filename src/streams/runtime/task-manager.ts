@@ -2,6 +2,7 @@ import { MIB } from "../../client/options/kinds.ts";
 import { WakeTimer } from "../../client/reading/wake-timer.ts";
 import type { PreparedProgram } from "../manifest/prepare.ts";
 import type { InstanceState } from "../state/state.ts";
+import type { QueryPlan } from "../topology/plan.ts";
 import { Committer } from "./committer.ts";
 import { atMost, type Conditions } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
@@ -139,8 +140,8 @@ export class TaskManager {
     await this.#checked;
   }
 
-  misplacedSourceOf(stage: string): Promise<string | undefined> {
-    return this.#misplaced.sourceOf(stage, this.#layout, this.tasks.active);
+  misplacedSourceOf(table: Pick<QueryPlan, "stage" | "inputs">): Promise<string | undefined> {
+    return this.#misplaced.sourceOf(table, this.#layout, this.tasks.active);
   }
 
   /** Does a slice of work, and returns whether there is more. */

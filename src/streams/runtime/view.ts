@@ -2,7 +2,7 @@ import type { Kafka } from "../../client/kafka.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { TaskState } from "../state/state.ts";
 import type { StepCounters } from "../task/contract.ts";
-import type { Plan } from "../topology/plan.ts";
+import type { Plan, QueryPlan } from "../topology/plan.ts";
 
 export type Phase = "starting" | "rebalancing" | "restoring" | "running" | "closing" | "closed";
 
@@ -35,8 +35,10 @@ export interface InstanceView {
   readonly phase: Phase;
   /** The number of tasks of a stage. */
   tasksOf(stage: string): number;
-  /** A source of the stage whose keys are not partitioned by murmur2, so that the task of a key is unknown. */
-  misplacedSourceOf(stage: string): Promise<string | undefined>;
+  /** Of a source or repartition topic, by its name in the plan. */
+  partitionsOf(planned: string): number;
+  /** A source of the table whose keys are not partitioned by murmur2, so that the task of a key is unknown. */
+  misplacedSourceOf(table: Pick<QueryPlan, "stage" | "inputs">): Promise<string | undefined>;
   /** A renamed repartition keeps its topic. */
   topicOf(planned: string): string;
   /** For a global table this is its source. */

@@ -73,6 +73,7 @@ export function queryPlanOf(plan: Plan, table: object): QueryPlan {
   return {
     stage: stage.name,
     store: step.id,
+    inputs: topicsBefore([step]),
     isGlobal: isGlobal(stage),
     isWindowed: windows !== undefined,
     keyCodec: step.key,

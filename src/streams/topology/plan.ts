@@ -91,9 +91,11 @@ export interface QueryRow {
 export interface QueryPlan {
   readonly stage: string;
   readonly store: string;
+  /** The inputs of the stage whose records reach the table. They have one partition count, but the stage may have more tasks. */
+  readonly inputs: readonly string[];
   readonly isGlobal: boolean;
   readonly isWindowed: boolean;
-  /** The task of a key is `partitionOfKey` of its bytes. */
+  /** The task of a key is `partitionOfKey` of its bytes, with the partition count of `inputs`. */
   readonly keyCodec: Codec<never, unknown>;
   /** The slot of a window. The key of a row is the bytes of the program's key, and a table's slot is empty. */
   slotOf(window?: { readonly start: number; readonly end: number }): ByteString;

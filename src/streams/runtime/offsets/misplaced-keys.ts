@@ -1,4 +1,5 @@
 import { fetchOffsets } from "../../../client/group/group-offsets.ts";
+import type { QueryPlan } from "../../topology/plan.ts";
 import { atMost } from "../conditions.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { Layout } from "../layout.ts";
@@ -20,12 +21,14 @@ export class MisplacedKeys {
 
   /** Tasks of other instances report with their offsets. While the coordinator is away, its last answer counts. */
   async sourceOf(
-    stage: string,
+    { stage, inputs: feeding }: Pick<QueryPlan, "stage" | "inputs">,
     layout: Layout,
     active: readonly ActiveTask[],
   ): Promise<string | undefined> {
     const specs = layout.tasks.filter((one) => one.stage.name === stage);
-    const sources = specs[0]?.inputs.filter(({ kind }) => kind === "source") ?? [];
+    const sources =
+      specs[0]?.inputs.filter(({ kind, topic }) => kind === "source" && feeding.includes(topic)) ??
+      [];
     const local = active.filter(({ spec }) => spec.stage.name === stage);
     for (const input of local.flatMap(({ inputs }) => inputs))
       if (input.hasMisplacedKeys) this.#topics.add(input.topic);
