@@ -80,7 +80,7 @@ const refused: [what: string, before: Plan, after: Plan, error: RegExp, changes?
     "another window size",
     minutes,
     windowed(tumbling({ sizeMs: 5, graceMs: 0 })),
-    /sizeMs was 60000 and is 5.*streams reset shop/,
+    /sizeMs was 60000 and is 5.*streams reset shop --to earliest/,
   ],
   [
     "another kind of window",

@@ -41,7 +41,7 @@ export async function readManifest({
     await deadline.wait(pauseMs);
   const values = await latestValues(kafka.cluster, topic, Infinity, callOptions(deadline));
   if (values.has(RESET_KEY)) {
-    const remedy = `Wait for it to end. If it was interrupted, run \`moldau streams reset ${plan.name}\` again.`;
+    const remedy = `Wait for it to end. If it was interrupted, run \`moldau streams reset ${plan.name}\` again with the same options.`;
     throw refusal("PROGRAM_RESET", `a reset of the program "${plan.name}" has not ended`, remedy);
   }
   const value = values.get(MANIFEST_KEY);

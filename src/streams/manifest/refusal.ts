@@ -22,7 +22,7 @@ export function refusal(code: RefusalCode, message: string, remedy: string): Pro
 }
 
 export function resetRemedy(program: string): string {
-  return `To compute all state again, stop the program and run \`moldau streams reset ${program}\`.`;
+  return `To compute all state again, stop the program and run \`moldau streams reset ${program} --to earliest\`.`;
 }
 
 export function changelogLoss(program: string, task: { readonly id: string }): MoldauError {

@@ -52,7 +52,7 @@ export async function startOffsets(
     const { doubt, offset, committed, isNew } = start;
     const where = `program ${plan.name}, partition ${nameOf(start)}`;
     if (doubt !== undefined && !settings.acceptOffsets) {
-      const remedy = `Compute all results again with: moldau streams reset ${plan.name}. To keep the state and go on at offset ${offset}, start once with acceptOffsets: true.`;
+      const remedy = `Compute all results again with: moldau streams reset ${plan.name} --to earliest. To keep the state and go on at offset ${offset}, start once with acceptOffsets: true.`;
       throw new MoldauError(`${where}: ${doubt.reason}`, { code: doubt.code, remedy });
     }
     if (doubt !== undefined) cluster.logger.warn(`${where}: ${doubt.reason}`, { goesOnAt: offset });
