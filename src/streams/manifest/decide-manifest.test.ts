@@ -45,6 +45,12 @@ const summed = (codec: object) =>
   );
 const timed = (name: string, options?: StreamsOptions) =>
   plan((app) => app.stream(orders).process(name, { onRecord() {}, onTimer() {} }), options);
+const sizes = { start: () => 0, add: (n: number) => n + 1, remove: (n: number) => n - 1 };
+const regrouped = (table: string, groups: string, options?: StreamsOptions) =>
+  plan(
+    (app) => app.stream(orders).count(table).filter(Boolean).regroup(groups, String, sizes),
+    options,
+  );
 const grown = { orders: { partitions: 4 } };
 const replaced = { orders: { topicId: "other" } };
 
@@ -94,6 +100,24 @@ const refused: [what: string, before: Plan, after: Plan, error: RegExp, changes?
     minutes,
     counting(["all"], { renamed: { sales: "all" } }),
     /misread/,
+  ],
+  [
+    "a new regroup of a table that has rows",
+    sales,
+    regrouped("sales", "sizes"),
+    /^TOPOLOGY_CHANGED .*"sizes" would remove rows of "sales".*streams reset shop/,
+  ],
+  [
+    "a regroup that starts empty under a new name",
+    regrouped("sales", "old"),
+    regrouped("sales", "sizes", { dropped: ["old"] }),
+    /^TOPOLOGY_CHANGED .*"sizes" would remove rows of "sales"/,
+  ],
+  [
+    "a regroup whose table starts empty",
+    regrouped("old", "sizes"),
+    regrouped("sales", "sizes", { dropped: ["old"] }),
+    /^TOPOLOGY_CHANGED .*"sizes" would keep rows that "sales"/,
   ],
   [
     "a grown source of a store",
@@ -179,6 +203,22 @@ const accepted: [what: string, before: Plan, after: Plan, topics: string[], chan
     counting(["a"]),
     counting(["a", "b"], { renamed: { a: "b" } }),
     ["a in shop-a.r2-changelog × 2", "b in shop-a-changelog × 2"],
+  ],
+  [
+    "a new regroup of a new table",
+    copy,
+    regrouped("sales", "n"),
+    ["n in shop-n-changelog × 2", "n-changes in shop-n-changes-repartition × 2", SALES],
+  ],
+  [
+    "a renamed regroup of a renamed table",
+    regrouped("sales", "n"),
+    regrouped("t", "m", { renamed: { sales: "t", n: "m" } }),
+    [
+      "m in shop-n-changelog × 2",
+      "m-changes in shop-n-changes-repartition × 2",
+      "t in shop-sales-changelog × 2",
+    ],
   ],
   ["a grown source before a repartition", rekeyed(), rekeyed(), [BY_REGION, SALES], grown],
   [

@@ -1,4 +1,5 @@
 import type { StepSettings } from "../topology/description.ts";
+import { allInputsOf, type Step } from "../topology/graph.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
 import { layoutOf, type InternalTopic, type KnownTopic, type Manifest } from "./manifest.ts";
 import { partitionCounts, tasksOfStage } from "./partition-counts.ts";
@@ -35,6 +36,7 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
     orphans,
     wanted.filter((one) => !kept.has(one)),
   );
+  refuseDetachedRegroups(plan, [...kept.keys()]);
   const inputs = sourcesOf(plan).map((topic) =>
     decideInput(plan, topic, situation, [...kept.keys()]),
   );
@@ -159,6 +161,26 @@ function refuseOrphans(
     `the program "${plan.name}" has state of ${steps}, which this topology does not use`,
     `If a step has a new name, pass \`renamed: { "${first.step}": "${alike?.step ?? "NEW-NAME"}" }\` to \`streams\`. To delete the state, pass \`dropped: [${steps}]\`.`,
   );
+}
+
+/** A regroup removes the old value of each row that changes, so it must have added exactly the rows that its table has. */
+function refuseDetachedRegroups(plan: Plan, kept: readonly Wanted[]): void {
+  const isKept = ({ id }: Step): boolean =>
+    kept.some(({ role, name }) => role === "changelog" && name === id);
+  for (const regroup of plan.stages.flatMap(({ steps }) => steps)) {
+    if (regroup.kind !== "regroup") continue;
+    let table = regroup;
+    do table = allInputsOf(table)[0]!;
+    while (table.stores === undefined);
+    if (isKept(regroup) === isKept(table)) continue;
+    throw refusal(
+      "TOPOLOGY_CHANGED",
+      isKept(table)
+        ? `the new step "${regroup.id}" would remove rows of "${table.id}" that it has never added`
+        : `the step "${regroup.id}" would keep rows that "${table.id}" no longer has, because that table starts empty`,
+      `A regroup and its table must start empty together. ${resetRemedy(plan.name)}`,
+    );
+  }
 }
 
 function refuseMisreading(plan: Plan, { old, next }: Record<"old" | "next", InternalTopic>): void {
