@@ -9,6 +9,7 @@ import {
   rekeyed,
 } from "../../src/streams/manifest/plans.fixture.ts";
 import { prepareProgram } from "../../src/streams/manifest/prepare.ts";
+import { SETTINGS } from "../../src/streams/manifest/topic-settings.ts";
 import { startStreams } from "../../src/streams/runtime/start.ts";
 import { testBroker, type TestBrokerOptions } from "../../src/testing/index.ts";
 
@@ -212,6 +213,33 @@ test("a topic that was read as a stream does not become a table that lacks its f
     { message: /would lack the records/ },
   );
   assert.deepEqual(await topicsOf(kafka), [CHANGELOG]);
+});
+
+test("a program does not take over the topics of others as its status or its manifest", async (t) => {
+  const { kafka } = await cluster(t);
+  const cases = [
+    { name: "shop-status" },
+    { name: "shop-status", config: SETTINGS.status, written: 0 },
+    { name: "shop-status", config: SETTINGS.status, written: 1 },
+    { name: "shop-manifest" },
+    { name: "shop-manifest", config: SETTINGS.manifest, written: 0 },
+    { name: "shop-manifest", config: SETTINGS.manifest, written: 1 },
+  ];
+  for (const { written, ...foreign } of cases) {
+    const { name } = foreign;
+    await kafka.admin.createTopic({ ...foreign, partitions: 2 });
+    if (written !== undefined)
+      await kafka.producer().send(name, { key: "order", value: "shipped", partition: written });
+    const before = await kafka.admin.topicOffsets(name);
+    await assert.rejects(prepareProgram(kafka, sales), { remedy: /another name/ });
+    assert.deepEqual(await kafka.admin.topicOffsets(name), before);
+    assert.deepEqual(await topicsOf(kafka, /^shop-/), [name]);
+    await kafka.admin.deleteTopics([name]);
+  }
+  // An operator has created them for the program.
+  await kafka.admin.createTopic({ name: "shop-status", partitions: 2, config: SETTINGS.status });
+  await kafka.admin.createTopic({ name: "shop-manifest", config: SETTINGS.manifest });
+  await prepareProgram(kafka, sales);
 });
 
 test("the limits of a changelog follow its settings", async (t) => {

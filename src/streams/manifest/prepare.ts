@@ -12,17 +12,24 @@ import {
   type KnownTopic,
   type Manifest,
 } from "./manifest.ts";
+import { openOwnTopics } from "./own-topics.ts";
 import type { Preparation } from "./preparation.ts";
 import {
   createInternalTopics,
-  createOwnTopics,
+  createMissingTopics,
   findExpectedTopics,
   findTopics,
   refuseTaken,
 } from "./program-topics.ts";
 import { ProgramRefused, refusal } from "./refusal.ts";
 import { checkSettings, type TopicLimits } from "./topic-settings.ts";
-import { deleteRetired, hasMembers, superseded, verifyUpgrade } from "./upgrade.ts";
+import {
+  deleteRetired,
+  hasMembers,
+  superseded,
+ 
+  verifyUpgrade,
+} from "./upgrade.ts";
 
 /** Long enough for the coordinator to abort the transaction of an instance that died. */
 const TIMEOUT_MS = 120_000;
@@ -62,8 +69,9 @@ export async function prepareProgram(
     const topics = await findNamedTopics(preparation);
     // A program that could not even start for the first time leaves no topics behind.
     decideManifest(plan, { previous: undefined, topics, nowMs: 0 });
-    await createOwnTopics(preparation);
-    const manifest = await agree(preparation, await readManifest(preparation), topics);
+    const stored = await openOwnTopics(preparation);
+    await createDeadLetterTopics(preparation);
+    const manifest = await agree(preparation, stored, topics);
     const others = [...new Set([...topics.keys(), ...plan.deadLetterTopics])].map((topic) => ({
       topic,
     }));
@@ -173,6 +181,13 @@ function allTopics({ manifest, topics }: Agreement): Map<string, KnownTopic> {
       known.topic,
       known,
     ]),
+  );
+}
+
+function createDeadLetterTopics(preparation: Preparation): Promise<void> {
+  return createMissingTopics(
+    preparation,
+    preparation.plan.deadLetterTopics.map((name) => ({ name })),
   );
 }
 

@@ -1,10 +1,6 @@
 import { valueOf } from "../../client/admin/outcome.ts";
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { findProgram } from "../../client/admin/stream-programs/find-programs.ts";
-import {
-  manifestTopicOf,
-  statusTopicOf,
-} from "../../client/admin/stream-programs/program-names.ts";
 import type { NewTopic } from "../../client/admin/topics.ts";
 import { AuthorizationError, brokerError } from "../../client/errors.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
@@ -55,14 +51,11 @@ export async function findExpectedTopics(
   return found;
 }
 
-/** Creates the topics that do not depend on the manifest, unless they exist. */
-export async function createOwnTopics(preparation: Preparation): Promise<void> {
-  const { name, deadLetterTopics } = preparation.plan;
-  const wanted = [
-    { name: manifestTopicOf(name), partitions: 1, config: SETTINGS.manifest },
-    { name: statusTopicOf(name), partitions: 1, config: SETTINGS.status },
-    ...deadLetterTopics.map((topic) => ({ name: topic })),
-  ];
+/** Creates those of the topics that do not exist. */
+export async function createMissingTopics(
+  preparation: Preparation,
+  wanted: readonly NewTopic[],
+): Promise<void> {
   const found = await findTopics(
     preparation,
     wanted.map((topic) => topic.name),

@@ -72,6 +72,20 @@ export async function checkSettings(
   );
 }
 
+/** `undefined` if the user may not read settings. */
+export async function cleanupPolicyOf(
+  { kafka, deadline }: Preparation,
+  topic: string,
+): Promise<string | undefined> {
+  const [outcome] = await kafka.admin.describeConfigsOf([{ type: "topic", name: topic }], {
+    ...callOptions(deadline),
+    names: ["cleanup.policy"],
+    includeSynonyms: false,
+  });
+  if (outcome!.error instanceof AuthorizationError) return undefined;
+  return valueOf(outcome!)[0]?.value ?? undefined;
+}
+
 function refuseUnsafe({ topic, role }: TopicUse, values: ReadonlyMap<string, string | null>): void {
   if (role === undefined) return;
   for (const [name, wanted] of Object.entries(SETTINGS[role])) {

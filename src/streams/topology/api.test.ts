@@ -27,6 +27,8 @@ const mistakes: readonly (readonly [RegExp, (app: App) => unknown])[] = [
     (app) => app.table(a, { historyMs: 1 }).updates().count("a-history"),
   ],
   [/for itself/, (app) => app.table(a).to(topic("app-a-changelog", text))],
+  [/"app-status" for itself/, (app) => app.stream(a).to(topic("app-status", text))],
+  [/"app-manifest" for itself/, (app) => app.stream(topic("app-manifest", text))],
   [/its dead letter topic/, (app) => app.stream(topic("dead"))],
   [/read twice/, (app) => [app.stream(a), app.stream(a, { time: Number })]],
   [/another program/, (app) => app.stream(a).merge(streams("other").stream(b))],

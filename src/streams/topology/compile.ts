@@ -1,3 +1,7 @@
+import {
+  manifestTopicOf,
+  statusTopicOf,
+} from "../../client/admin/stream-programs/program-names.ts";
 import { checkTopicName } from "../../client/topics/topic.ts";
 import { assert } from "../../core/assert.ts";
 import { isHiddenSlot } from "../operators/sliding-window.ts";
@@ -191,6 +195,7 @@ function describe(graph: Graph, stages: readonly StagePlan[], step: Step): StepD
 
 function checkTopics(plan: Plan, steps: readonly Step[]): void {
   const internal = [
+    ...(plan.stages.length === 0 ? [] : [manifestTopicOf(plan.name), statusTopicOf(plan.name)]),
     ...plan.repartitions.map(({ topic }) => topic),
     ...plan.stages.flatMap(({ stores }) => stores.map(({ changelog }) => changelog)),
     ...plan.globals.map(({ name }) => name),
@@ -200,7 +205,7 @@ function checkTopics(plan: Plan, steps: readonly Step[]): void {
   if (taken !== undefined) {
     throw invalidTopology(
       `the program needs the name "${taken}" for itself`,
-      "Choose another name for the topic or for the step.",
+      "Choose another name for the topic, the step or the program.",
     );
   }
   for (const topic of plan.deadLetterTopics) {
