@@ -169,6 +169,8 @@ export class PreparedProgram {
         );
       }
       const topics = await findNamedTopics(preparation);
+      // Without its topic, a dead letter fails the commit each time that its record is processed.
+      await createDeadLetterTopics(preparation);
       return { manifest: await agree(preparation, stored, topics), topics };
     });
     this.#topics = allTopics(this.#agreement);

@@ -10,6 +10,7 @@ import { fetchOffsets } from "../../../src/client/group/group-offsets.ts";
 import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
 import { StateError } from "../../../src/streams/state/state-error.ts";
 import type { StateFolder, StoredRows } from "../../../src/streams/state/state-folder.ts";
+import { allOf } from "../../console/pairs/features.fixture.ts";
 import { counting, input, numbersIn, output, Scene } from "./scene.fixture.ts";
 
 test("a file that turns out to be damaged is restored, and a full disk stops the instance", async () => {
@@ -113,4 +114,19 @@ test("a task that has started at outdated offsets commits nothing of them", asyn
   );
   await scene.feed();
   await scene.untilCounted();
+});
+
+test("a dead letter topic that is deleted under a running program is created again", async () => {
+  await using scene = await Scene.open(1);
+  const app = streams("app", { onError: { deadLetter: "dead" } });
+  app
+    .stream(input)
+    .map((): number => assert.fail("broken step"))
+    .to(output);
+  await scene.start("a", app);
+  await scene.kafka.admin.deleteTopics(["dead"]);
+  await scene.feed();
+  await scene.untilRead();
+  await using letters = scene.kafka.consume("dead", { until: "end" });
+  assert.equal((await allOf(letters)).length, 6);
 });
