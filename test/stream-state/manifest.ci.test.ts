@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { findProgram } from "../../src/client/admin/stream-programs/find-programs.ts";
+import { resetProgram } from "../../src/client/admin/stream-programs/reset-program.ts";
 import type { Kafka } from "../../src/client/index.ts";
 import {
   counting,
@@ -213,6 +215,38 @@ test("a topic that was read as a stream does not become a table that lacks its f
     { message: /would lack the records/ },
   );
   assert.deepEqual(await topicsOf(kafka), [CHANGELOG]);
+});
+
+test("a new table does not start behind its first rows, whoever has committed the offsets", async (t) => {
+  const { kafka } = await cluster(t);
+  const refused = { code: "TOPOLOGY_CHANGED", message: /would lack the records/ };
+  const table = plan((app) => app.table(orders));
+  const commit = (offset: number) =>
+    kafka.admin.alterGroupOffsets("shop", [{ topic: "orders", partition: 0, offset }]);
+  await kafka.producer().sendAll(
+    orders,
+    ["a", "b"].map((key) => ({ key, value: "", partition: 0 })),
+  );
+  await kafka.admin.deleteRecords([{ topic: "orders", partition: 0, before: 1 }]);
+  // A consumer had the name of the program.
+  await commit(2);
+  await assert.rejects(prepareProgram(kafka, table), { ...refused, remedy: /group reset shop/ });
+  await commit(1);
+  await prepareProgram(kafka, table);
+  // An operator has asked for these offsets.
+  const offsets = [{ topic: "orders", partition: 0, offset: 2 }];
+  const reset = async () =>
+    resetProgram(kafka.cluster, (await findProgram(kafka.cluster, "shop"))!, offsets);
+  await reset();
+  await prepareProgram(kafka, table);
+  // Another table was made of the topic.
+  await reset();
+  await prepareProgram(
+    kafka,
+    plan((app) => app.stream(orders).toTable("old")),
+  );
+  const replaced = plan((app) => app.table(orders), { dropped: ["old"] });
+  await assert.rejects(prepareProgram(kafka, replaced), refused);
 });
 
 test("a program does not take over the topics of others as its status or its manifest", async (t) => {

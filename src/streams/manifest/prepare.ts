@@ -27,7 +27,7 @@ import {
   deleteRetired,
   hasMembers,
   superseded,
- 
+  verifyFirstStart,
   verifyUpgrade,
 } from "./upgrade.ts";
 
@@ -263,6 +263,7 @@ async function recordPlan(
     preparation,
     next.topics.filter(({ topic }) => !listed.includes(topic)),
   );
+  if (previous === undefined) await verifyFirstStart(preparation, next);
   const verify = previous && (() => verifyUpgrade(preparation, { previous, next }));
   // A refused instance that is restarted again and again must not fill the topic with aborted manifests.
   await verify?.();

@@ -2,6 +2,7 @@ import type { GroupOffset } from "../../client/admin/group-offsets.ts";
 import { only } from "../../client/admin/outcome.ts";
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { groupOfProgram } from "../../client/admin/stream-programs/describe-program.ts";
+import { findProgram } from "../../client/admin/stream-programs/find-programs.ts";
 import { brokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { InternalTopic, Manifest } from "./manifest.ts";
@@ -11,6 +12,45 @@ import { refusal, resetRemedy } from "./refusal.ts";
 
 /** By then each instance that used a dropped topic has joined the group again, and has stopped. */
 const RETIRED_MS_MIN = 3_600_000;
+
+/** The group may have offsets of consumers that had its name. After a reset, an operator has chosen them. */
+export async function verifyFirstStart(preparation: Preparation, next: Manifest): Promise<void> {
+  const { kafka, plan, deadline } = preparation;
+  for (const topic of newTablesOf(next, [])) {
+    if (!(await hasPassedRecords(preparation, topic))) continue;
+    if ((await findProgram(kafka.cluster, plan.name, callOptions(deadline))) !== undefined) return;
+    throw refusal(
+      "TOPOLOGY_CHANGED",
+      `the table "${topic}" would lack the records that the group "${plan.name}" has already read from that topic`,
+      `Give the program another name, or run \`moldau group reset ${plan.name} --topic ${topic} --to earliest\`.`,
+    );
+  }
+}
+
+/** The sources of `app.table` whose changelogs are not among these topics. */
+function newTablesOf({ topics, inputs }: Manifest, before: readonly InternalTopic[]): string[] {
+  return topics
+    .filter(
+      ({ topic, format }) =>
+        format["step"] === "table" && !before.some((old) => old.topic === topic),
+    )
+    .map(({ step }) => step)
+    .filter((step) => inputs.some(({ topic }) => topic === step));
+}
+
+/** Whether the group's offsets have passed records that the topic still has. */
+async function hasPassedRecords(preparation: Preparation, topic: string): Promise<boolean> {
+  const committed = await offsetsIn(preparation, topic);
+  if (committed.length === 0) return false;
+  const ranges = await preparation.kafka.admin.topicOffsets(
+    topic,
+    callOptions(preparation.deadline),
+  );
+  return committed.some(
+    ({ partition, offset }) =>
+      offset > (ranges.find((one) => one.partition === partition)?.earliest ?? 0),
+  );
+}
 
 /** The guards of a new layout that depend on the group. */
 export async function verifyUpgrade(
@@ -22,10 +62,12 @@ export async function verifyUpgrade(
   const isRunning = await hasMembers(preparation);
   // A supervisor restarts the instances that an upgrade has stopped. They must not stop the new ones in turn.
   if (isRunning && previous.formerLayouts.includes(next.layout)) throw superseded(name);
-  for (const topic of next.tableSources.filter((table) => !previous.tableSources.includes(table))) {
+  for (const topic of new Set([
+    ...next.tableSources.filter((table) => !previous.tableSources.includes(table)),
+    ...newTablesOf(next, previous.topics),
+  ])) {
     const isBeingRead = isRunning && previous.inputs.some((input) => input.topic === topic);
-    if (!isBeingRead && (await offsetsIn(preparation, topic)).every(({ offset }) => offset === 0))
-      continue;
+    if (!isBeingRead && !(await hasPassedRecords(preparation, topic))) continue;
     throw refusal(
       "TOPOLOGY_CHANGED",
       `the new table "${topic}" would lack the records that the program has already read from that topic`,
