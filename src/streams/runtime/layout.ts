@@ -3,7 +3,9 @@ import type { PreparedProgram } from "../manifest/prepare.ts";
 import type { Changelog, StoreSpec } from "../state/state.ts";
 import type { InputPlan, Plan, RepartitionPlan, StagePlan } from "../topology/plan.ts";
 
-export interface InputSpec extends TopicPartition, Pick<InputPlan, "kind" | "isTable"> {
+export interface InputSpec extends TopicPartition, Pick<InputPlan, "kind"> {
+  /** Whether it is a table whose time moves no step. Only such an input may be busy while its task is idle. */
+  readonly isTable: boolean;
   /** The partition count against which keys are checked, for a source whose rows can be queried. */
   readonly checkedPartitions?: number | undefined;
 }
@@ -45,16 +47,16 @@ export class Layout {
       }));
       return Array.from({ length: program.tasksOf(stage.name) }, (_, partition) => {
         const inputs = stage.inputs
-          .map(({ topic, kind, isTable }) => ({
+          .toSorted((a, b) => Number(b.isTable) - Number(a.isTable))
+          .map(({ topic, kind, isTable, movesTime }) => ({
             topic: program.topicOf(topic),
             partition,
             kind,
-            isTable,
+            isTable: isTable && !movesTime,
             checkedPartitions:
               kind === "source" && stores.length > 0 ? program.partitionsOf(topic) : undefined,
           }))
-          .filter(({ topic }) => partition < program.partitionsOf(topic))
-          .sort((a, b) => Number(b.isTable) - Number(a.isTable));
+          .filter(({ topic }) => partition < program.partitionsOf(topic));
         return { id: taskId(stage.name, partition), stage, partition, inputs, stores };
       });
     });

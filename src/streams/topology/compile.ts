@@ -120,18 +120,17 @@ function stageOf(graph: Graph, steps: readonly Step[]): StagePlan {
     ...lookedUp,
     ...steps.filter(({ kind }) => kind === "table" || kind === "globalTable"),
   ]);
-  const inputs = steps.flatMap(({ inputs, topic, declared }): InputPlan[] =>
-    inputs.length > 0 || topic === undefined
-      ? []
-      : [
-          {
-            topic,
-            kind: declared ? "source" : "repartition",
-            isTable: tables.includes(topic),
-            declared,
-          },
-        ],
-  );
+  const inputs = steps.flatMap((step): InputPlan[] => {
+    const { topic, declared } = step;
+    if (step.inputs.length > 0 || topic === undefined) return [];
+    // A versioned table uses time only for its own history.
+    const movesTime = steps.some(
+      ({ inputs, kind, feedsTime, usesTime }) =>
+        inputs.includes(step) && (feedsTime || (usesTime === true && kind !== "table")),
+    );
+    const kind = declared ? "source" : "repartition";
+    return [{ topic, kind, isTable: tables.includes(topic), movesTime, declared }];
+  });
   const [first = ""] = inputs.map(({ topic }) => topic).sort();
   return {
     name: steps.find(({ kind }) => kind === "globalTable")?.id ?? first,

@@ -26,6 +26,8 @@ export interface InputPlan {
   readonly kind: "source" | "repartition";
   /** Of records with equal times, those of tables are taken first. */
   readonly isTable: boolean;
+  /** Whether its time reaches windows, timers or buffers. That of a table which is only looked up does not. */
+  readonly movesTime: boolean;
   /** The declaration of a source. */
   readonly declared: AnyTopic | undefined;
 }

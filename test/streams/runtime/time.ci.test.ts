@@ -6,6 +6,7 @@ import {
   tumbling,
   type App,
   type Running,
+  type Stream,
   type StreamsOptions,
 } from "../../../src/streams/index.ts";
 import { numbers } from "../../client/kit-scene.ts";
@@ -106,6 +107,68 @@ test("a source that cannot be fetched is not idle", async () => {
   await scene.kit.pause(4_000);
   scene.faults.heal();
   await untilTotal(scene, 101, [running]);
+});
+
+test("a busy source is not idle if its time reaches a window, even if it also feeds a table", async () => {
+  const other = numbersIn("other");
+  const shapes: Record<string, (app: App) => Stream<string | null, number>> = {
+    "a stream beside a table": (app) => {
+      app.stream(other).lookup(app.table(input));
+      return app.stream(input);
+    },
+    "a stream that is counted for a lookup": (app) => {
+      app.stream(other).lookup(app.stream(input).count("counts"));
+      return app.stream(input).keyBy("by", String);
+    },
+    "the changes of a joined table": (app) =>
+      app
+        .table(input)
+        .leftJoin("joined", app.table(other))
+        .updates()
+        .map(() => 1),
+  };
+  for (const [shape, streamOf] of Object.entries(shapes)) {
+    await using scene = await Scene.open(1);
+    await scene.kafka.admin.createTopic({ name: other.name, partitions: 1 });
+    const app = streams("app", { idleMs: 3_000 });
+    streamOf(app)
+      .window(second)
+      .count("windows")
+      .final()
+      .map(({ value }) => value)
+      .to(output);
+    const running = await scene.start("a", app);
+    for (const timestamp of numbers(10)) {
+      await scene.kafka.producer().send(input, { key: "k", value: 1, timestamp });
+      await scene.kit.pause(1_000);
+    }
+    await scene.until("the window closes", async () => (await scene.results()).length > 0);
+    const counts = (await scene.results()).map(({ value }) => value);
+    assert.deepEqual([counts, running.status().figures.late], [[10], 0], shape);
+  }
+});
+
+test("a busy table that is only looked up does not keep the windows of a quiet stream open", async () => {
+  const prices = numbersIn("prices");
+  for (const options of [{}, { historyMs: 60_000 }]) {
+    await using scene = await Scene.open(1);
+    await scene.kafka.admin.createTopic({ name: prices.name, partitions: 1 });
+    const app = streams("app", { idleMs: 3_000 });
+    app
+      .stream(input)
+      .lookup(app.table(prices, options))
+      .window(second)
+      .count("windows")
+      .final()
+      .map(({ value }) => value)
+      .to(output);
+    await scene.start("a", app);
+    await scene.kafka.producer().send(input, { key: "k", value: 1 });
+    await scene.until("the window closes", async () => {
+      await scene.kafka.producer().send(prices, { key: "k", value: 1 });
+      return (await scene.results()).length > 0;
+    });
+  }
 });
 
 test("behind a repartition with one sender, a record is late as it is without the repartition", async () => {
