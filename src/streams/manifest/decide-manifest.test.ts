@@ -114,6 +114,13 @@ const refused: [what: string, before: Plan, after: Plan, error: RegExp, changes?
     /^TOPOLOGY_CHANGED .*"sizes" would remove rows of "sales"/,
   ],
   [
+    "a regroup that has lost its changelog",
+    regrouped("sales", "sizes"),
+    regrouped("sales", "sizes"),
+    /^STATE_LOST .*load the table again/,
+    { "shop-sizes-changelog": { topicId: "other" } },
+  ],
+  [
     "a regroup whose table starts empty",
     regrouped("old", "sizes"),
     regrouped("sales", "sizes", { dropped: ["old"] }),

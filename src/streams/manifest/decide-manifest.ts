@@ -222,8 +222,10 @@ function refuseLoss(plan: Plan, old: InternalTopic, found: KnownTopic | undefine
 }
 
 function startOver(plan: Plan, { step }: InternalTopic): string {
-  const isSourceTable = sourcesOf(plan).includes(step);
-  const way = isSourceTable
+  const isFromTable =
+    sourcesOf(plan).includes(step) ||
+    plan.description.steps.some(({ id, kind }) => id === step && kind === "regroup");
+  const way = isFromTable
     ? "load the table again"
     : `give the step a new name and pass \`dropped: ["${step}"]\`, so that it starts empty`;
   return `${way}. ${resetRemedy(plan.name)}`;
