@@ -80,7 +80,7 @@ export class Instance implements InstanceView {
     this.ended = this.#conditions
       .until(() => this.#stop.signal.aborted)
       .then(() => this.#release());
-    // The error is logged, so a program need not wait for the promise.
+    // A failure must not end the process of a user who does not wait for the promise.
     this.ended.catch(() => undefined);
     dependentsOf(kafka.cluster).add(this);
     settings.signal?.addEventListener("abort", this.#closeOnSignal);

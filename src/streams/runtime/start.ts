@@ -17,7 +17,7 @@ export type { StartOptions };
 
 /** A running instance of a stream program. It waits for brokers that fail, however long that takes. */
 export interface Running extends TableQueries, AsyncDisposable {
-  /** Resolves when the instance is closed. Rejects with the error that has stopped it, which is also logged. */
+  /** Resolves when the instance is closed. Rejects with the error that has stopped it, which also goes to the client's logger. */
   readonly ended: Promise<void>;
   /** The tasks of this instance, with their lag and state, and the counters of its steps. */
   status(): ReturnType<StatusPublisher["status"]>;
