@@ -1,5 +1,6 @@
-/** The documents that `npm run docs` writes, besides `docs/api`. */
+/** The files that `npm run docs` writes, besides `docs/api`. */
 import { formatsDocument } from "./formats-document.ts";
+import { lz4BlockModule } from "./lz4-block-module.ts";
 import { modulePicture } from "./module-picture.ts";
 import { producePicture } from "./produce-picture.ts";
 import { settingsDocument } from "./settings-document.ts";
@@ -9,4 +10,5 @@ export const generatedDocuments: ReadonlyMap<string, () => string> = new Map([
   ["docs/formats.md", formatsDocument],
   ["docs/images/modules.svg", modulePicture],
   ["docs/images/produce.svg", producePicture],
+  ["src/records/lz4-block-module.ts", lz4BlockModule],
 ]);

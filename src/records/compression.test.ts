@@ -4,6 +4,7 @@ import * as zlib from "node:zlib";
 import { createRequire } from "node:module";
 import { codecId, codecOfId, compress, compressionCodecs, decompress } from "./compression.ts";
 import { CompressionError, type CompressionErrorKind } from "./errors.ts";
+import { lz4Frame } from "./lz4-frame.fixture.ts";
 import { decompressLz4Frame } from "./lz4.ts";
 import { xxHash32 } from "./xxhash32.ts";
 
@@ -117,23 +118,6 @@ test("lz4 frames with block and content checksums and a content size are read", 
   checked[500]! ^= 1;
   refuses(() => decompressLz4Frame(checked, 2000), "damaged");
 });
-
-/** A frame around blocks, each [bytes, whether they are compressed]. */
-function lz4Frame(
-  flags: number,
-  descriptor: number,
-  blocks: readonly (readonly [Buffer, boolean])[],
-) {
-  const head = Buffer.from([0x04, 0x22, 0x4d, 0x18, flags, descriptor, 0]);
-  head[6] = (xxHash32(head, 4, 6) >>> 8) & 0xff;
-  const parts: Buffer[] = [head];
-  for (const [bytes, compressed] of blocks) {
-    const size = Buffer.alloc(4);
-    size.writeUInt32LE((compressed ? bytes.length : bytes.length + 0x8000_0000) >>> 0);
-    parts.push(size, bytes);
-  }
-  return Buffer.concat([...parts, Buffer.alloc(4)]);
-}
 
 test("lz4 frames that Kafka's readers refuse are refused", () => {
   const block = [Buffer.from("hello"), false] as const;

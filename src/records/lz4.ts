@@ -1,4 +1,5 @@
 import { CompressionError } from "./errors.ts";
+import { quickLz4Block } from "./lz4-block.ts";
 import { CappedOutput, copyWords, OVERRUN_BYTES, viewOf, WORD_BYTES } from "./output.ts";
 import { xxHash32 } from "./xxhash32.ts";
 
@@ -42,7 +43,11 @@ export function decompressLz4Frame(
     const { start, end } = block;
     const base = output.length;
     if (block.isCompressed) {
-      decompressBlock(bytes, start, end, output, base, blockBytesMax, Infinity);
+      const bytesMax = Math.min(blockBytesMax, capBytes - base);
+      const plain = quickLz4Block(bytes.subarray(start, end), bytesMax);
+      // Only the code below refuses a block, so the reason is the same with and without WebAssembly.
+      if (plain !== undefined) output.append(plain, 0, plain.length);
+      else decompressBlock(bytes, start, end, output, base, blockBytesMax, Infinity);
     } else {
       appendPlain(bytes, start, end, output);
     }

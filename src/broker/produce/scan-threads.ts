@@ -20,7 +20,7 @@ const JOB_COST_FACTOR = 4;
 /** Threads end after a period without work. After a failure none starts until the next period. */
 export const PERIOD_MS = 10_000;
 /** About how many compressed bytes of JSON are checked in a millisecond. */
-const BYTES_PER_MS = { none: Infinity, gzip: 80_000, snappy: 350_000, lz4: 400_000, zstd: 200_000 };
+const BYTES_PER_MS = { none: Infinity, gzip: 80_000, snappy: 350_000, lz4: 900_000, zstd: 200_000 };
 
 const program: ThreadProgram<ScanJob, ScannedBatch[]> = {
   // The bundle has the thread's program as a file beside this one.

@@ -1,0 +1,122 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { CompressionError } from "./errors.ts";
+import { quickLz4Block } from "./lz4-block.ts";
+import { lz4Frame } from "./lz4-frame.fixture.ts";
+import { lz4Parts } from "./lz4.ts";
+
+const SMALLEST = { descriptor: 0x40, blockBytesMax: 64 * 1024 };
+const LARGEST = { descriptor: 0x70, blockBytesMax: 4 * 1024 * 1024 };
+
+interface Match {
+  readonly distance: number;
+  readonly count: number;
+}
+
+function lengthBytes(length: number): Buffer {
+  if (length < 15) return Buffer.alloc(0);
+  const rest = length - 15;
+  return Buffer.concat([Buffer.alloc(Math.floor(rest / 255), 255), Buffer.of(rest % 255)]);
+}
+
+function sequence(literals: Uint8Array, match?: Match): Buffer {
+  const count = (match?.count ?? 4) - 4;
+  const token = (Math.min(literals.length, 15) << 4) | Math.min(count, 15);
+  const head = [Buffer.of(token), lengthBytes(literals.length), literals];
+  if (match === undefined) return Buffer.concat(head);
+  return Buffer.concat([
+    ...head,
+    Buffer.of(match.distance, match.distance >> 8),
+    lengthBytes(count),
+  ]);
+}
+
+/** The result of the decoder in TypeScript, which is the only one for batches in parts. */
+function expectedOf(block: Buffer, { descriptor } = SMALLEST): Buffer | undefined {
+  try {
+    const parts = lz4Parts(lz4Frame(0x60, descriptor, [[block, true]]), 1 << 20);
+    return Buffer.concat(Array.from(parts, (part) => Buffer.from(part)));
+  } catch (error) {
+    assert.ok(error instanceof CompressionError);
+    return undefined;
+  }
+}
+
+function resultOf(block: Buffer, bytesMax = SMALLEST.blockBytesMax): Buffer | undefined {
+  const plain = quickLz4Block(block, bytesMax);
+  return plain && Buffer.from(plain);
+}
+
+const literals = fc.oneof(
+  fc.uint8Array({ maxLength: 34, size: "max" }),
+  fc.uint8Array({ minLength: 268, maxLength: 272 }),
+);
+const counts = fc.oneof(fc.integer({ min: 4, max: 50 }), fc.integer({ min: 272, max: 531 }));
+const validBlocks = fc
+  .tuple(fc.array(fc.tuple(literals, fc.oneof(fc.nat(20), fc.nat(3000)), counts)), literals)
+  .map(([sequences, last]) => {
+    let length = 0;
+    const parts = sequences.map(([bytes, far, count]) => {
+      const first = length + bytes.length === 0 ? Buffer.of(7) : bytes;
+      const distance = 1 + (far % (length + first.length));
+      length += first.length + count;
+      return sequence(first, { distance, count });
+    });
+    return Buffer.concat([...parts, sequence(last)]);
+  });
+
+test("WebAssembly decompresses each valid block as TypeScript does, and only within its limit", () => {
+  fc.assert(
+    fc.property(validBlocks, (block) => {
+      const expected = expectedOf(block);
+      assert.ok(expected !== undefined);
+      assert.deepEqual(resultOf(block, expected.length), expected);
+      if (expected.length > 0) assert.equal(resultOf(block, expected.length - 1), undefined);
+    }),
+    { numRuns: 500 },
+  );
+});
+
+test("WebAssembly and TypeScript agree on blocks that are changed or cut", () => {
+  const bytes = fc.oneof(fc.nat(255), fc.constantFrom(0, 15, 240, 255));
+  fc.assert(
+    fc.property(validBlocks, fc.nat(), bytes, (block, place, byte) => {
+      const at = place % block.length;
+      const cut = block.subarray(0, at + 1);
+      assert.deepEqual(resultOf(cut), expectedOf(cut));
+      block[at] = byte;
+      assert.deepEqual(resultOf(block), expectedOf(block));
+    }),
+    { numRuns: 1000 },
+  );
+});
+
+test("a match cannot reach the bytes of an earlier block", () => {
+  const end = sequence(Buffer.of(1));
+  for (let length = 0; length <= 40; length++) {
+    const withMatch = (distance: number): Buffer =>
+      Buffer.concat([sequence(Buffer.alloc(length, 5), { distance, count: 4 }), end]);
+    assert.equal(resultOf(withMatch(0)), undefined);
+    assert.equal(resultOf(withMatch(length + 1)), undefined);
+    if (length > 0) assert.equal(resultOf(withMatch(length))?.length, length + 5);
+  }
+});
+
+test("blocks of the largest size stay within the memory", () => {
+  const { blockBytesMax } = LARGEST;
+  const repeated = (count: number): Buffer =>
+    Buffer.concat([sequence(Buffer.alloc(15, 3), { distance: 15, count }), Buffer.of(0)]);
+  assert.ok(
+    resultOf(repeated(blockBytesMax - 15), Infinity)?.equals(Buffer.alloc(blockBytesMax, 3)),
+  );
+  assert.equal(resultOf(repeated(blockBytesMax - 14), Infinity), undefined);
+  const plain = sequence(Buffer.alloc(blockBytesMax - 17_000, 9));
+  assert.ok(resultOf(plain, Infinity)?.equals(expectedOf(plain, LARGEST)!));
+  // The longest lengths that a block can spell, of literals and of a match.
+  const ones = Buffer.alloc(blockBytesMax - 5, 255);
+  for (const head of [Buffer.of(0xf0), Buffer.of(0x1f, 1, 1, 0)]) {
+    assert.equal(resultOf(Buffer.concat([head, ones, Buffer.of(0)]), Infinity), undefined);
+  }
+  assert.equal(resultOf(Buffer.alloc(3 * blockBytesMax), Infinity), undefined);
+});
