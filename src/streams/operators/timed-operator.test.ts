@@ -45,9 +45,10 @@ for (const windows of [
       ["late"],
     );
     const open = await run.rows(table);
-    await run.advance(99);
+    // Stream time follows the wall clock less idleMs, as in a running program.
+    await run.advance(100);
     assert.deepEqual(await written(run), []);
-    await run.advance(1);
+    await run.advance(16);
     assert.deepEqual(
       await written(run),
       open.map(({ key }) => `${key.start}-${key.end} x`),

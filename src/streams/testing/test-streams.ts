@@ -153,8 +153,8 @@ class Driver {
     await this.#inTurn(async () => {
       const nowMs = this.#clock.nowMs() + ms;
       await this.#moveClock(nowMs);
-      if (nowMs - this.#lastRecordMs >= (this.#plan.options.idleMs ?? Infinity))
-        await this.#reach(nowMs);
+      const { idleMs = Infinity } = this.#plan.options;
+      if (nowMs - this.#lastRecordMs >= idleMs) await this.#reach(nowMs - idleMs);
     });
   }
 
