@@ -34,6 +34,7 @@ export class Sink extends Operator {
   readonly #value: AnyCodec;
   readonly #requiredHeaders: readonly string[];
   readonly #allowsNull: boolean;
+  readonly #isCompacted: boolean;
   /** Text goes to the producer as it is, which encodes it directly into its batch. */
   readonly #keepsTextKeys: boolean;
   readonly #isPlainJson: boolean;
@@ -47,14 +48,16 @@ export class Sink extends Operator {
     this.#keepsTextKeys = this.#key === place.keyCodec && this.#key === codecOf("string");
     this.#isPlainJson = this.#value.encode === codecOf("json").encode;
     this.#requiredHeaders = Object.keys(headers).filter((name) => headers[name] === "string");
-    this.#allowsNull =
-      tombstones === true || config["cleanup.policy"]?.includes("compact") === true;
+    this.#isCompacted = config["cleanup.policy"]?.includes("compact") === true;
+    this.#allowsNull = tombstones === true || this.#isCompacted;
   }
 
   override receive(item: Item): void {
     if (item.value === null && !this.#allowsNull) {
       throw new TypeError("the value is null, but the topic is not declared with tombstones: true");
     }
+    if (item.rawKey === null && this.#isCompacted)
+      throw new TypeError("the key is null, but the topic is compacted");
     const headers = this.#headersOf(item);
     const output = this.#encode(item, headers);
     const row = this.#settings.coalesces
