@@ -1,6 +1,8 @@
 import type { Kafka } from "../../client/kafka.ts";
+import { createLogger } from "../../client/logger.ts";
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidArgument } from "../../client/options/options.ts";
+import { silentLogger } from "../../logging/logger.ts";
 import { prepareProgram } from "../manifest/prepare.ts";
 import { openEndpoint, type Endpoint } from "../queries/endpoint.ts";
 import { Queries, type TableQueries } from "../queries/queries.ts";
@@ -62,8 +64,18 @@ async function run(
   const queries = new Queries(instance, endpoint);
   const publisher = new StatusPublisher(instance);
   await instance.start();
+  let isReported = parts.kafka.cluster.logger !== silentLogger;
+  // Otherwise a program without a logger, which does not wait for `ended`, would stop without a message.
+  instance.ended.catch((error: unknown) => {
+    if (isReported) return;
+    const fields = { program: parts.plan.name, error };
+    createLogger({ level: "error" }).error("a stream program has stopped", fields);
+  });
   return {
-    ended: instance.ended,
+    get ended() {
+      isReported = true;
+      return instance.ended;
+    },
     get: queries.get.bind(queries),
     all: queries.all.bind(queries),
     windows: queries.windows.bind(queries),

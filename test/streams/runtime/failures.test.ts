@@ -7,6 +7,7 @@ import {
   encodeMetadata,
 } from "../../../src/streams/runtime/offsets/offset-metadata.ts";
 import { fetchOffsets } from "../../../src/client/group/group-offsets.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
 import { StateError } from "../../../src/streams/state/state-error.ts";
 import type { StateFolder, StoredRows } from "../../../src/streams/state/state-folder.ts";
@@ -130,3 +131,30 @@ test("a dead letter topic that is deleted under a running program is created aga
   await using letters = scene.kafka.consume("dead", { until: "end" });
   assert.equal((await allOf(letters)).length, 6);
 });
+
+for (const witness of ["nothing", "ended", "a logger"]) {
+  test(`a failure goes to standard error only if nothing else reports it: ${witness}`, async (t) => {
+    await using scene = await Scene.open(1);
+    const app = streams("app");
+    app
+      .stream(input)
+      .map((): number => assert.fail("broken step"))
+      .to(output);
+    const running =
+      witness === "a logger"
+        ? await scene.start("a", app)
+        : await app.start(await scene.kit.connect());
+    if (witness === "ended") running.ended.catch(() => undefined);
+    const written: string[] = [];
+    t.mock.method(process.stderr, "write", (text: string) => written.push(text) > 0);
+    await scene.feed();
+    await eventually(scene.kit.clock, "the program has left its group", async () => {
+      return (await scene.kafka.admin.describeGroup("app")).members.length === 0;
+    });
+    await running.close();
+    const reports = written.filter((line) =>
+      /a stream program has stopped.*broken step/s.test(line),
+    );
+    assert.equal(reports.length, witness === "nothing" ? 1 : 0);
+  });
+}
