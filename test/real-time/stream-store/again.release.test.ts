@@ -419,6 +419,28 @@ async function ordersOf(of: Show): Promise<SeenOrder[]> {
   return orders.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
 }
 
+/** The number of orders that are only in the bucket. */
+async function tieredOrdersOf(of: Show): Promise<number> {
+  await using kafka = await connect(of.bootstrap, { clientId: "test" });
+  const { partitions } = await kafka.admin.describeTopic("shop.orders");
+  const starts = await kafka.admin.listOffsets(
+    partitions.map(({ partition }) => ({ topic: "shop.orders", partition, at: "earliestLocal" })),
+  );
+  return starts.reduce((sum, { value }) => sum + (value?.offset ?? 0), 0);
+}
+
+/** Lets the first orders leave the disks. Later ones stay in active segments, which recovery points copy. */
+async function tierFirstOrders(of: Show): Promise<void> {
+  await using kafka = await connect(of.bootstrap, { clientId: "test" });
+  const orders = { type: "topic", name: "shop.orders" } as const;
+  await kafka.admin.alterConfigs(orders, { "segment.ms": 1000, "local.retention.ms": 1 });
+  await eventually(nodeClock, "orders are tiered", async () => (await tieredOrdersOf(of)) > 20, {
+    withinMs: WAIT_MS,
+    everyMs: 200,
+  });
+  await kafka.admin.alterConfigs(orders, { "segment.ms": null, "local.retention.ms": null });
+}
+
 /** The row of the orders in `moldau restore --dry-run`. */
 async function dryRun(tier: string): Promise<{ upTo: string; endOffsets: number[] }> {
   const { stdout, stderr } = await moldauOnMachine(["restore", tier, "--dry-run"]);
@@ -450,6 +472,7 @@ test("after the loss of all disks the restored shop has the totals that --dry-ru
     "orders are counted",
     ({ check }) => check.counted > 20 && check.shipped > 20,
   );
+  await tierFirstOrders(lost);
   const readings: { readonly orders: SeenOrder[]; readonly atMs: number }[] = [];
   await eventually(
     nodeClock,
@@ -480,6 +503,8 @@ test("after the loss of all disks the restored shop has the totals that --dry-ru
   assert.equal(restored.code, 0, restored.stderr);
   const back = await open([...args, "--orders-per-second", "0"]);
   const kept = await ordersOf(back);
+  const tiered = await tieredOrdersOf(back);
+  assert.ok(tiered > 20 && tiered < kept.length, `${tiered} of ${kept.length} orders are tiered`);
   assert.equal(
     kept.length,
     endOffsets.reduce((sum, end) => sum + end),
@@ -509,7 +534,7 @@ test("after the loss of all disks the restored shop has the totals that --dry-ru
   });
   const placed = seen.filter(({ order }) => order.placedMs <= Date.parse(upTo)).length;
   t.diagnostic(
-    `destroyed at ${destroyedAt} with ${seen.length} orders; --dry-run named ${upTo}, when ${placed} were placed; the replay has ${kept.length} orders and a revenue of ${revenue}`,
+    `destroyed at ${destroyedAt} with ${seen.length} orders; --dry-run named ${upTo}, when ${placed} were placed; the replay has ${kept.length} orders, ${tiered} of them from tiered segments, and a revenue of ${revenue}`,
   );
   await request(back, "/api/orders", {
     method: "POST",
