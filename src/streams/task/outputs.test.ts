@@ -5,6 +5,10 @@ import fc from "fast-check";
 import { SteppedClock } from "../state/state.fixture.ts";
 import { Outputs } from "./outputs.ts";
 
+function bytesOf(field: string | Buffer | null): Uint8Array | null {
+  return field === null ? null : new Uint8Array(Buffer.from(field));
+}
+
 test("a commit has the last update of each row and all other outputs, in their order", () => {
   const part = fc.constantFrom("", "a", "aa");
   const anyRow = fc.option(
@@ -29,12 +33,14 @@ test("a commit has the last update of each row and all other outputs, in their o
   );
 });
 
-test("outputs of any size come back as they were, without those that were undone", () => {
+test("outputs of any size come back with their bytes, without those that were undone", () => {
   const bytes = fc.option(
     fc
-      .tuple(fc.constantFrom(0, 1, 500, 1_008, 70_000), fc.nat(255))
+      .tuple(fc.constantFrom(0, 1, 20, 500, 1_008, 70_000), fc.nat(255))
       .map(([size, fill]) =>
-        fill % 2 === 0 ? Buffer.alloc(size, fill) : String.fromCharCode(fill).repeat(size),
+        fill % 2 === 0
+          ? Buffer.alloc(size, fill)
+          : String.fromCharCode(fill ** (fill % 3)).repeat(size),
       ),
   );
   fc.assert(
@@ -52,10 +58,31 @@ test("outputs of any size come back as they were, without those that were undone
         outputs.mark();
         outputs.add(output);
         if (isUndone) outputs.undo();
-        else expected.push(output);
+        else expected.push({ ...output, key: bytesOf(key), value: bytesOf(value) });
       }
       assert.deepEqual([...outputs.take()], expected);
     }),
+  );
+});
+
+test("an output that was refused or undone replaces no update, and leaves nothing behind", () => {
+  const outputs = new Outputs({ clock: new SteppedClock(), wake() {}, recordBytesMax: () => 200 });
+  const update = (value: string) =>
+    outputs.add(
+      { topic: "out", key: null, value, timestamp: 0, headers: [] },
+      { sink: "sink", key: "k", slot: "" },
+    );
+  update("old");
+  assert.throws(() => update("€".repeat(100)), { code: "MESSAGE_TOO_LARGE" });
+  update("kept");
+  outputs.mark();
+  for (let count = 0; count < 100; count++) update("undone");
+  outputs.undo();
+  const taken = outputs.take();
+  assert.equal(taken.length, 1);
+  assert.deepEqual(
+    [...taken].map(({ value }) => value),
+    [bytesOf("kept")],
   );
 });
 

@@ -9,9 +9,10 @@ export class Outputs {
   bytes = 0;
   readonly #host: ProcessorHost;
   #list = new PackedOutputs();
-  /** The row of each output that a later one may replace. */
-  #rows: (UpdatedRow | undefined)[] = [];
-  #markedLength = 0;
+  /** The outputs that a later one may replace: their rows, and their indexes in the list. */
+  #rows: UpdatedRow[] = [];
+  #indexes: number[] = [];
+  #markedRows = 0;
   #markedBytes = 0;
 
   constructor(host: ProcessorHost) {
@@ -19,14 +20,19 @@ export class Outputs {
   }
 
   fits(output: Output): boolean {
-    return sizeOf(output) <= this.#limitOf(output);
+    const { key, value, headers } = output;
+    return sizeOf(bytesIn(key), bytesIn(value), headers) <= this.#limitOf(output);
   }
 
   /** Refuses an output that the broker would refuse, because that would fail each attempt at the transaction. */
   add(output: Output, row?: UpdatedRow): void {
-    const bytes = sizeOf(output);
+    const list = this.#list;
+    // Text is measured by writing it.
+    list.push(output);
+    const bytes = sizeOf(list.keyBytes, list.valueBytes, output.headers);
     const limit = this.#limitOf(output);
     if (bytes > limit) {
+      list.pop();
       throw new MoldauError(
         `a record for "${output.topic}" has ${bytes} bytes, but the limit is ${limit}`,
         {
@@ -36,34 +42,38 @@ export class Outputs {
       );
     }
     this.bytes += bytes;
-    this.#list.push(output);
+    if (row === undefined) return;
     this.#rows.push(row);
+    this.#indexes.push(list.length - 1);
   }
 
   mark(): void {
-    this.#markedLength = this.#list.length;
+    this.#list.mark();
+    this.#markedRows = this.#rows.length;
     this.#markedBytes = this.bytes;
   }
 
   undo(): void {
-    this.#list.truncate(this.#markedLength);
-    this.#rows.length = this.#markedLength;
+    this.#list.undo();
+    this.#rows.length = this.#indexes.length = this.#markedRows;
     this.bytes = this.#markedBytes;
   }
 
   take(): OutputList {
-    const [list, rows] = [this.#list, this.#rows];
+    const [list, rows, indexes] = [this.#list, this.#rows, this.#indexes];
     this.#list = new PackedOutputs();
     this.#rows = [];
+    this.#indexes = [];
     this.bytes = 0;
     const seen = new SeenRows();
-    const kept: number[] = [];
-    for (let index = list.length - 1; index >= 0; index--) {
-      const row = rows[index];
-      if (row === undefined || seen.add(row)) kept.push(index);
+    const replaced = new Uint8Array(list.length);
+    let { length } = list;
+    for (let at = rows.length - 1; at >= 0; at--) {
+      if (seen.add(rows[at]!)) continue;
+      replaced[indexes[at]!] = 1;
+      length--;
     }
-    kept.reverse();
-    return { length: kept.length, [Symbol.iterator]: () => unpacked(list, kept) };
+    return { length, [Symbol.iterator]: () => list.without(replaced) };
   }
 
   #limitOf({ topic }: Output): number {
@@ -87,16 +97,15 @@ class SeenRows {
   }
 }
 
-function* unpacked(list: PackedOutputs, indexes: readonly number[]): Generator<Output> {
-  for (let at = 0; at < indexes.length; at++) yield list.at(indexes[at]!);
+function sizeOf(keyBytes: number, valueBytes: number, headers: Output["headers"]): number {
+  return recordBytesMax(null, null, headers) + aboveNull(keyBytes) + aboveNull(valueBytes);
 }
 
-function sizeOf({ key, value, headers }: Output): number {
-  return recordBytesMax(null, null, headers) + bytesAboveNull(key) + bytesAboveNull(value);
+/** -1 for null. */
+function bytesIn(field: NewField): number {
+  return field === null ? -1 : Buffer.byteLength(field);
 }
 
-function bytesAboveNull(field: NewField): number {
-  if (field === null) return 0;
-  const bytes = typeof field === "string" ? Buffer.byteLength(field) : field.length;
-  return bytes + varintBytes(bytes) - 1;
+function aboveNull(fieldBytes: number): number {
+  return fieldBytes < 0 ? 0 : fieldBytes + varintBytes(fieldBytes) - 1;
 }

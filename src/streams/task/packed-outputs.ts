@@ -1,95 +1,135 @@
-import type { NewHeader } from "../../records/build.ts";
+import type { NewField } from "../../records/build.ts";
 import type { Output } from "./contract.ts";
 
 const CHUNK_BYTES_MIN = 1024;
 const CHUNK_BYTES_MAX = 64 * 1024;
-/** The timestamp, and the lengths of key and value. */
-const HEAD_BYTES = 16;
+/** The timestamp, the lengths of key and value, and the number of the envelope. */
+const HEAD_BYTES = 20;
 const NULL = -1;
+/** Up to this length a loop is faster than a call of native code. */
+const SHORT_TEXT = 24;
+/** Longer text is measured, because space for its worst case would be wasted. */
+const UNMEASURED_TEXT_MAX = 1024;
+/** UTF-8 needs at most so many bytes for one code unit of a string. */
+const UNIT_BYTES_MAX = 3;
 
-/**
- * A list of outputs as bytes and text. As objects they would live until their commit has ended, so the garbage collector would copy
- * each of them and keep it long after that.
- */
-export class PackedOutputs {
-  readonly #topics: string[] = [];
-  readonly #headers: (readonly NewHeader[])[] = [];
-  readonly #textKeys: (string | null)[] = [];
-  readonly #textValues: (string | null)[] = [];
-  readonly #chunks: Chunk[] = [];
-  readonly #starts: number[] = [];
-  #chunk: Chunk | undefined;
-  #end = 0;
-
-  get length(): number {
-    return this.#starts.length;
-  }
-
-  push(output: Output): void {
-    const { topic, timestamp, headers } = output;
-    const key = typeof output.key === "string" ? null : output.key;
-    const value = typeof output.value === "string" ? null : output.value;
-    this.#textKeys.push(typeof output.key === "string" ? output.key : null);
-    this.#textValues.push(typeof output.value === "string" ? output.value : null);
-    const valueAt = HEAD_BYTES + (key?.length ?? 0);
-    const size = valueAt + (value?.length ?? 0);
-    const chunk = this.#chunkFor(size);
-    const start = this.#end;
-    chunk.view.setFloat64(start, timestamp);
-    chunk.view.setInt32(start + 8, key?.length ?? NULL);
-    chunk.view.setInt32(start + 12, value?.length ?? NULL);
-    if (key !== null) chunk.bytes.set(key, start + HEAD_BYTES);
-    if (value !== null) chunk.bytes.set(value, start + valueAt);
-    this.#end += size;
-    this.#topics.push(topic);
-    this.#headers.push(headers);
-    this.#chunks.push(chunk);
-    this.#starts.push(start);
-  }
-
-  at(index: number): Output {
-    const { memory, view } = this.#chunks[index]!;
-    const start = this.#starts[index]!;
-    const keyBytes = view.getInt32(start + 8);
-    const valueBytes = view.getInt32(start + 12);
-    const keyAt = start + HEAD_BYTES;
-    return {
-      topic: this.#topics[index]!,
-      key: keyBytes === NULL ? this.#textKeys[index]! : Buffer.from(memory, keyAt, keyBytes),
-      value:
-        valueBytes === NULL
-          ? this.#textValues[index]!
-          : Buffer.from(memory, keyAt + Math.max(0, keyBytes), valueBytes),
-      timestamp: view.getFloat64(start),
-      headers: this.#headers[index]!,
-    };
-  }
-
-  truncate(length: number): void {
-    for (const list of [
-      this.#topics,
-      this.#headers,
-      this.#textKeys,
-      this.#textValues,
-      this.#chunks,
-      this.#starts,
-    ])
-      list.length = length;
-  }
-
-  #chunkFor(size: number): Chunk {
-    const capacity = this.#chunk?.bytes.length ?? 0;
-    if (this.#chunk !== undefined && this.#end + size <= capacity) return this.#chunk;
-    const memory = new ArrayBuffer(
-      Math.max(size, CHUNK_BYTES_MIN, Math.min(2 * capacity, CHUNK_BYTES_MAX)),
-    );
-    this.#end = 0;
-    return (this.#chunk = { memory, bytes: new Uint8Array(memory), view: new DataView(memory) });
-  }
-}
+/** What an output mostly shares with the one before it. */
+type Envelope = Pick<Output, "topic" | "headers">;
 
 interface Chunk {
   readonly memory: ArrayBuffer;
-  readonly bytes: Uint8Array;
+  readonly bytes: Buffer;
   readonly view: DataView;
+  end: number;
+}
+
+/**
+ * A list of outputs as bytes outside of the heap. As objects and strings they would live until their commit has ended, so
+ * the garbage collector would copy each of them and keep it long after that.
+ */
+export class PackedOutputs {
+  length = 0;
+  /** The sizes of the last output's key and value, or -1 for null. */
+  keyBytes = NULL;
+  valueBytes = NULL;
+  readonly #envelopes: Envelope[] = [];
+  readonly #chunks: Chunk[] = [];
+  #markedLength = 0;
+  #markedChunks = 0;
+  #markedEnd = 0;
+  #lastStart = 0;
+
+  push({ topic, key, value, timestamp, headers }: Output): void {
+    const last = this.#envelopes.at(-1);
+    if (last?.topic !== topic || last.headers !== headers) this.#envelopes.push({ topic, headers });
+    const chunk = this.#chunkFor(HEAD_BYTES + spaceFor(key) + spaceFor(value));
+    const { bytes, view, end: start } = chunk;
+    this.keyBytes = writeField(bytes, start + HEAD_BYTES, key);
+    const valueAt = start + HEAD_BYTES + Math.max(0, this.keyBytes);
+    this.valueBytes = writeField(bytes, valueAt, value);
+    view.setFloat64(start, timestamp, true);
+    view.setInt32(start + 8, this.keyBytes, true);
+    view.setInt32(start + 12, this.valueBytes, true);
+    view.setInt32(start + 16, this.#envelopes.length - 1, true);
+    chunk.end = valueAt + Math.max(0, this.valueBytes);
+    this.#lastStart = start;
+    this.length++;
+  }
+
+  /** Takes back the `push` just before. */
+  pop(): void {
+    this.#chunks.at(-1)!.end = this.#lastStart;
+    this.length--;
+  }
+
+  mark(): void {
+    this.#markedLength = this.length;
+    this.#markedChunks = this.#chunks.length;
+    this.#markedEnd = this.#chunks.at(-1)?.end ?? 0;
+  }
+
+  /** Takes back the outputs since `mark`. */
+  undo(): void {
+    this.length = this.#markedLength;
+    this.#chunks.length = this.#markedChunks;
+    if (this.#markedChunks > 0) this.#chunks.at(-1)!.end = this.#markedEnd;
+  }
+
+  /** Yields the outputs whose index has no 1 in `omitted`. Text comes back as its bytes in UTF-8. */
+  *without(omitted: Uint8Array): Generator<Output> {
+    let index = 0;
+    for (const { memory, view, end } of this.#chunks) {
+      for (let next = 0; next < end;) {
+        const start = next;
+        const keyBytes = view.getInt32(start + 8, true);
+        const valueBytes = view.getInt32(start + 12, true);
+        const valueAt = start + HEAD_BYTES + Math.max(0, keyBytes);
+        next = valueAt + Math.max(0, valueBytes);
+        if (omitted[index++] === 1) continue;
+        const { topic, headers } = this.#envelopes[view.getInt32(start + 16, true)]!;
+        yield {
+          topic,
+          key: keyBytes === NULL ? null : new Uint8Array(memory, start + HEAD_BYTES, keyBytes),
+          value: valueBytes === NULL ? null : new Uint8Array(memory, valueAt, valueBytes),
+          timestamp: view.getFloat64(start, true),
+          headers,
+        };
+      }
+    }
+  }
+
+  #chunkFor(size: number): Chunk {
+    const last = this.#chunks.at(-1);
+    const capacity = last?.bytes.length ?? 0;
+    if (last !== undefined && last.end + size <= capacity) return last;
+    const memory = new ArrayBuffer(
+      Math.max(size, CHUNK_BYTES_MIN, Math.min(2 * capacity, CHUNK_BYTES_MAX)),
+    );
+    const chunk = { memory, bytes: Buffer.from(memory), view: new DataView(memory), end: 0 };
+    this.#chunks.push(chunk);
+    return chunk;
+  }
+}
+
+function spaceFor(field: NewField): number {
+  if (typeof field !== "string") return field?.length ?? 0;
+  return field.length > UNMEASURED_TEXT_MAX
+    ? Buffer.byteLength(field)
+    : UNIT_BYTES_MAX * field.length;
+}
+
+/** Returns the size of the field. */
+function writeField(bytes: Buffer, at: number, field: NewField): number {
+  if (field === null) return NULL;
+  if (typeof field !== "string") {
+    bytes.set(field, at);
+    return field.length;
+  }
+  if (field.length > SHORT_TEXT) return bytes.write(field, at);
+  for (let index = 0; index < field.length; index++) {
+    const code = field.charCodeAt(index);
+    if (code > 0x7f) return bytes.write(field, at);
+    bytes[at + index] = code;
+  }
+  return field.length;
 }

@@ -91,7 +91,7 @@ export class Task {
   }
 
   values(): string[] {
-    return [...this.processor.flush()].map(({ value }) => String(value));
+    return [...this.processor.flush()].map(({ value }) => String(value && Buffer.from(value)));
   }
 
   #counted(store: Store): Store {
