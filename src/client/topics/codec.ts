@@ -125,6 +125,13 @@ export function decodeAtOf(codec: Codec<never, unknown>): DecodeAt {
   return inPlace.get(codec) ?? ((bytes, start, end) => codec.decode(bytes.subarray(start, end)));
 }
 
+/** Up to this length, as in most keys, a loop decodes faster than a call of native code. */
+const SHORT_TEXT_BYTES = 24;
+/** For each short length, the arguments of `String.fromCharCode`. */
+const SHORT_CODES = Array.from({ length: SHORT_TEXT_BYTES + 1 }, (_, length) =>
+  Array.from({ length }, () => 0),
+);
+
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 const stringCodec: Codec<string> = inPlaceCodec(
@@ -277,6 +284,8 @@ function decodeJson(bytes: Buffer, start: number, end: number): unknown {
 }
 
 function decodeUtf8(bytes: Buffer, start: number, end: number): string {
+  const short = shortAscii(bytes, start, end);
+  if (short !== undefined) return short;
   const text = bytes.toString("utf8", start, end);
   // A replacement character is rare in text, so only text with one is checked for malformed bytes.
   if (!text.includes("\uFFFD")) return text;
@@ -285,6 +294,17 @@ function decodeUtf8(bytes: Buffer, start: number, end: number): string {
   } catch (thrown) {
     throw new MalformedError("it is not UTF-8", thrown);
   }
+}
+
+function shortAscii(bytes: Buffer, start: number, end: number): string | undefined {
+  if (end - start > SHORT_TEXT_BYTES) return undefined;
+  const codes = SHORT_CODES[end - start]!;
+  for (let at = 0; at < codes.length; at++) {
+    const code = bytes[start + at]!;
+    if (code > 0x7f) return undefined;
+    codes[at] = code;
+  }
+  return String.fromCharCode.apply(null, codes);
 }
 
 function sized(bytes: Buffer, length: number, name: string): Buffer {
