@@ -6,7 +6,11 @@ export type ByteString = string;
 
 const TWO_TO_32 = 2 ** 32;
 /** Up to this length a loop is faster than a call of native code. */
-const SHORT_BYTES = 12;
+const SHORT_BYTES = 32;
+/** For each short length, the arguments of `String.fromCharCode`. */
+const CODES = Array.from({ length: SHORT_BYTES + 1 }, (_, length) =>
+  Array.from({ length }, () => 0),
+);
 
 export function byteString(bytes: Uint8Array): ByteString {
   const buffer = Buffer.isBuffer(bytes)
@@ -15,10 +19,23 @@ export function byteString(bytes: Uint8Array): ByteString {
   return buffer.toString("latin1");
 }
 
+export function byteStringAt(bytes: Buffer, start: number, end: number): ByteString {
+  if (end - start > SHORT_BYTES) return bytes.toString("latin1", start, end);
+  const codes = CODES[end - start]!;
+  for (let at = 0; at < codes.length; at++) codes[at] = bytes[start + at]!;
+  return String.fromCharCode.apply(null, codes);
+}
+
+/** Returns the end of the text in `bytes`. */
+export function writeByteString(bytes: Buffer, start: number, text: ByteString): number {
+  if (text.length > SHORT_BYTES) return start + bytes.write(text, start, "latin1");
+  for (let at = 0; at < text.length; at++) bytes[start + at] = text.charCodeAt(at);
+  return start + text.length;
+}
+
 export function bytesOf(text: ByteString): Buffer {
-  if (text.length > SHORT_BYTES) return Buffer.from(text, "latin1");
   const bytes = Buffer.allocUnsafe(text.length);
-  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+  writeByteString(bytes, 0, text);
   return bytes;
 }
 

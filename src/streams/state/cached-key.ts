@@ -2,7 +2,7 @@ import type { ByteString } from "./byte-string.ts";
 import { NEVER, type Row, type RowAddress } from "./state.ts";
 
 /** What V8 needs besides the characters, with the entries in maps, lists and the index of due times. */
-const KEY_BYTES = 206;
+const KEY_BYTES = 222;
 const CELL_BYTES = 130;
 const ROW_BYTES = 116;
 const DUE_BYTES = 72;
@@ -20,6 +20,8 @@ export const NOT_STORED = -1;
 
 /** The store to which a cached key belongs. */
 export interface KeyOwner {
+  /** Replaces the key's objects with bytes, if that is possible. */
+  pack(cached: CachedKey): boolean;
   evict(cached: CachedKey): void;
   setRow(cell: Cell, row: Row | undefined): void;
 }
@@ -37,6 +39,8 @@ export class Cell implements RowAddress {
   /** The size of the row in the file. */
   storedBytes: number;
   flags = 0;
+  /** Its index in a `CellSet`. */
+  place = 0;
 
   constructor(parent: CachedKey, slot: ByteString, stored: Row | undefined) {
     this.parent = parent;
@@ -74,8 +78,11 @@ export class CachedKey {
   wasUsed = false;
   /** The decoded row of a table, which lookups copy; `null` if it cannot be copied. */
   decoded: object | null | undefined = undefined;
-  /** The next in the cache's queue: `null` at its end, and `undefined` outside of it. */
-  next: CachedKey | null | undefined = undefined;
+  /** Its neighbours in the cache's queue. */
+  previous: CachedKey | undefined = undefined;
+  next: CachedKey | undefined = undefined;
+  /** False once it is packed or evicted. */
+  isCached = true;
   /** Saves the way through `cells`, which with many keys is not in the processor's cache. */
   #lastFound: Cell | undefined = undefined;
 

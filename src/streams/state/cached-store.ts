@@ -12,8 +12,12 @@ import {
   type KeyOwner,
 } from "./cached-key.ts";
 import { addressOfRecord, rowOfRecord, RowRecord, tombstoneOfRow } from "./changelog-record.ts";
-import { DUE_PAGE_ENTRIES, DueIndex } from "./due-index.ts";
+import { CellSet } from "./cell-set.ts";
+import { DueIndex, type DueRows, type IndexedStore } from "./due-index.ts";
 import { flatBytesOf } from "./flat-copy.ts";
+import type { UnwrittenRow } from "./key-segment.ts";
+import { NOWHERE } from "./key-table.ts";
+import { PackedKeys } from "./packed-keys.ts";
 import type { RowCache } from "./row-cache.ts";
 import { inSlices } from "./row-order.ts";
 import { scanCommitted, scanKey } from "./scans.ts";
@@ -23,6 +27,7 @@ import {
   type ChangelogRecord,
   type CommittedStore,
   type Row,
+  type RowAddress,
   type SlotRange,
   type Store,
   type StoreSpec,
@@ -31,6 +36,9 @@ import type { UndoLog } from "./undo-log.ts";
 
 /** Of a key with more rows than this, the cache keeps only those that the file lacks. */
 const WHOLE_KEY_ROWS_MAX = 32;
+
+/** A commit copies at most so many keys for each of its rows. */
+const MAP_COPY_RATIO = 4;
 
 const WHOLE_KEY: SlotRange = { limit: WHOLE_KEY_ROWS_MAX + 1 };
 const ALL_SLOTS: SlotRange = {};
@@ -43,22 +51,26 @@ interface Parts {
 }
 
 /** One store of a task: the file's rows, the committed rows above them, and the uncommitted rows on top. */
-export class CachedStore implements Store, KeyOwner {
+export class CachedStore implements Store, KeyOwner, IndexedStore {
   readonly spec: StoreSpec;
   readonly #stored: StoredRows;
   readonly #cache: RowCache;
   readonly #undoLog: UndoLog;
   readonly #rowBytesMax: number;
-  readonly #keys = new Map<ByteString, CachedKey>();
-  /** The cells with each of the three flags. */
+  /** A cached key is in exactly one of these two. It is packed only while all its rows are committed. */
+  #keys = new Map<ByteString, CachedKey>();
+  #packed: PackedKeys;
+  /** Keys that were unpacked with unwritten rows. They are pinned, so the cache would not pack them again. */
+  #unpacked: CachedKey[] = [];
+  /** The cells of `#keys` with each of the three flags. */
   #changed: Cell[] = [];
   #taken: Cell[] = [];
-  readonly #unwritten = new Set<Cell>();
+  #unwritten = new CellSet();
   /** The rows of `#taken` as they were sent. */
   #takenRows: (Row | undefined)[] = [];
   #dueIndex: DueIndex | undefined;
-  /** While this holds, a key that is not cached has no rows. */
-  #hasAllKeys: boolean;
+  /** Whether the file was empty at first, and no key with rows has been evicted from `#keys`. */
+  #hasKeptKeys: boolean;
   /** The checkpoint in the file, and the one that the committed rows would have. */
   #written: Checkpoint;
   #progress: { -readonly [Field in keyof Checkpoint]: Checkpoint[Field] };
@@ -71,7 +83,8 @@ export class CachedStore implements Store, KeyOwner {
     this.#rowBytesMax = spec.changelog?.rowBytesMax ?? Infinity;
     this.#written = stored.checkpoint() ?? emptyCheckpoint(spec, nowMs);
     this.#progress = { ...this.#written };
-    this.#hasAllKeys = this.#written.rows === 0;
+    this.#hasKeptKeys = this.#written.rows === 0;
+    this.#packed = new PackedKeys(cache);
   }
 
   readonly committed: CommittedStore = {
@@ -82,8 +95,11 @@ export class CachedStore implements Store, KeyOwner {
     },
     range: (range) => {
       const isOutdated = ({ key, slot }: Row): boolean =>
-        ((this.#keys.get(key)?.find(slot)?.flags ?? 0) & UNWRITTEN) !== 0;
-      return scanCommitted({ stored: this.#stored, unwritten: this.#unwritten, isOutdated }, range);
+        ((this.#peek(key)?.find(slot)?.flags ?? 0) & UNWRITTEN) !== 0;
+      const unwritten = this.#unwrittenRows();
+      const rows = scanCommitted({ stored: this.#stored, unwritten, isOutdated }, range);
+      this.#packAgain();
+      return rows;
     },
     offset: (partition) => this.#progress.offsets[partition],
     size: () => ({ rows: this.#progress.rows, bytes: this.#progress.bytes }),
@@ -97,6 +113,11 @@ export class CachedStore implements Store, KeyOwner {
     return this.#changed.length > 0;
   }
 
+  /** While this holds, a key that is not cached has no rows. */
+  get #hasAllKeys(): boolean {
+    return this.#hasKeptKeys && !this.#packed.hasEvicted;
+  }
+
   get(key: ByteString, slot: ByteString): Row | undefined {
     const cached = this.#read(key);
     const cell = cached?.find(slot);
@@ -104,6 +125,11 @@ export class CachedStore implements Store, KeyOwner {
   }
 
   lookUp(key: ByteString, decode: (bytes: ByteString) => unknown): unknown {
+    const address = this.#packed.find(key);
+    if (address !== NOWHERE) {
+      const packed = this.#packed.valueAt(address);
+      return packed === undefined ? undefined : decode(packed);
+    }
     const cached = this.#read(key);
     if (cached === undefined) return undefined;
     if (cached.decoded) return { ...cached.decoded };
@@ -150,13 +176,21 @@ export class CachedStore implements Store, KeyOwner {
   }
 
   firstDue(upTo: number): Row | undefined {
-    if (this.#dueIndex === undefined) {
-      this.#dueIndex = new DueIndex(this, this.#stored);
-      for (const cells of [this.#changed, this.#taken, this.#unwritten]) {
-        for (const cell of cells) this.#dueIndex.add(cell);
-      }
-    }
+    this.#dueIndex ??= new DueIndex(this, this.#stored);
     return this.#dueIndex.first(upTo);
+  }
+
+  offerDueRows(rows: DueRows): number {
+    const lists = [this.#changed, this.#taken, this.#unwritten.cells];
+    // A cell can be in all three lists. It is offered from the first.
+    const earlier = [0, CHANGED, CHANGED | TAKEN];
+    lists.forEach((cells, list) => {
+      for (const { row, flags } of cells)
+        if (row !== undefined && (flags & earlier[list]!) === 0 && rows.wants(row.due))
+          rows.take(row);
+    });
+    this.#packed.offerDueRows(rows);
+    return lists.reduce((sum, { length }) => sum + length, this.#packed.size);
   }
 
   takeChanges(): void {
@@ -181,8 +215,17 @@ export class CachedStore implements Store, KeyOwner {
   }
 
   commit(): void {
-    for (let at = 0; at < this.#taken.length; at++)
-      this.#commitRow(this.#taken[at]!, this.#takenRows[at]);
+    const packs = this.#packsCommitted;
+    for (let at = 0; at < this.#taken.length; at++) {
+      const cell = this.#taken[at]!;
+      this.#commitRow(cell, this.#takenRows[at]);
+      if (packs) this.pack(cell.parent);
+    }
+    // V8 links each outgrown table of a map to the next. Once one is old, all later ones keep their objects alive.
+    if (packs && this.#keys.size < MAP_COPY_RATIO * this.#taken.length)
+      this.#keys = new Map(this.#keys);
+    this.#cache.uncommittedRows -= this.#taken.length;
+    this.#packAgain();
     this.#taken = [];
     this.#takenRows = [];
   }
@@ -192,6 +235,7 @@ export class CachedStore implements Store, KeyOwner {
       this.setRow(cell, cell.committed);
       this.#unflag(cell, CHANGED | TAKEN);
     }
+    this.#cache.uncommittedRows -= this.#changed.length + this.#taken.length;
     this.#changed = [];
     this.#taken = [];
     this.#takenRows = [];
@@ -207,7 +251,8 @@ export class CachedStore implements Store, KeyOwner {
     this.#flag(cell, TAKEN);
     this.setRow(cell, rowOfRecord(cell, record));
     this.#commitRow(cell, cell.row);
-    this.#cache.trim();
+    if (this.#packsCommitted) this.pack(cell.parent);
+    this.#packAgain();
   }
 
   advance(partition: number, offset: number): void {
@@ -229,15 +274,15 @@ export class CachedStore implements Store, KeyOwner {
     const reached = { ...progress };
     const isWritten =
       reached.offsets === this.#written.offsets && reached.caughtUpMs === this.#written.caughtUpMs;
-    if (isWritten && this.#unwritten.size === 0) return;
+    if (isWritten && this.#unwritten.cells.length === 0 && !this.#packed.hasUnwritten) return;
+    const addresses = Array.from(this.#unwrittenRows(), ({ key, slot }) => ({ key, slot }));
     // In order, a slice touches few pages of the file.
-    for (const { slice, isLast } of inSlices([...this.#unwritten], sliceRows)) {
+    for (const { slice, isLast } of inSlices(addresses, sliceRows)) {
       this.#writeSlice(slice, isLast ? reached : this.#written);
       yield;
       const wasCleared = progress !== this.#progress;
       if (wasCleared) return;
     }
-    this.#limitDueIndex();
   }
 
   clear(nowMs: number): void {
@@ -245,22 +290,36 @@ export class CachedStore implements Store, KeyOwner {
     this.release();
     this.#written = emptyCheckpoint(this.spec, nowMs);
     this.#progress = { ...this.#written };
-    this.#hasAllKeys = true;
+    this.#hasKeptKeys = true;
   }
 
   /** Frees the memory without writing anything. */
   release(): void {
     this.abort();
-    if (this.#keys.size > 0) this.#cache.release(this, this.#keys.values());
+    for (const cached of this.#keys.values()) this.#cache.remove(cached);
     this.#keys.clear();
-    this.#unwritten.clear();
+    this.#packed.release();
+    this.#cache.packedKeys.delete(this.#packed);
+    this.#packed = new PackedKeys(this.#cache);
+    this.#unpacked = [];
+    this.#unwritten = new CellSet();
     this.#dueIndex = undefined;
-    this.#hasAllKeys = false;
+    this.#hasKeptKeys = false;
+  }
+
+  pack(cached: CachedKey): boolean {
+    if (!cached.isCached || cached.cells.length > WHOLE_KEY_ROWS_MAX) return false;
+    const isNeedless = this.#hasAllKeys && cached.isComplete && cached.cells.length === 0;
+    if (!isNeedless && !this.#packed.add(cached)) return false;
+    if (this.#packed.size === 1) this.#cache.packedKeys.add(this.#packed);
+    for (const cell of cached.cells) if (cell.flags !== 0) this.#unwritten.delete(cell);
+    this.#forget(cached);
+    return true;
   }
 
   evict(cached: CachedKey): void {
-    this.#keys.delete(cached.key);
-    if (cached.cells.length > 0 || !cached.isComplete) this.#hasAllKeys = false;
+    this.#forget(cached);
+    if (cached.cells.length > 0 || !cached.isComplete) this.#hasKeptKeys = false;
   }
 
   setRow(cell: Cell, row: Row | undefined): void {
@@ -270,33 +329,75 @@ export class CachedStore implements Store, KeyOwner {
     cell.row = row;
     parent.decoded = undefined;
     this.#cache.resize(parent, cell.memoryBytes - before);
-    if (!hasNewDue) return;
-    this.#dueIndex?.add(cell);
-    this.#limitDueIndex();
+    if (hasNewDue) this.#dueIndex?.add(row);
   }
 
-  /** Drops the index if most of its entries are outdated or in the file. `firstDue` builds it again. */
-  #limitDueIndex(): void {
-    const needed =
-      this.#changed.length + this.#taken.length + this.#unwritten.size + DUE_PAGE_ENTRIES;
-    if ((this.#dueIndex?.entries ?? 0) > 2 * needed) this.#dueIndex = undefined;
+  /**
+   * Once a store has outgrown its objects, each key is packed right after its commit. Objects that lived longer would be
+   * moved to the old generation of the heap.
+   */
+  get #packsCommitted(): boolean {
+    return this.#packed.size > 0 || this.#cache.hasTooManyObjects;
+  }
+
+  /** Afterwards the caller must not change a key that it got before, unless that key has uncommitted rows. */
+  #packAgain(): void {
+    while (this.#unpacked.length > 0) this.pack(this.#unpacked.pop()!);
+    this.#cache.trim();
+  }
+
+  #forget(cached: CachedKey): void {
+    cached.isCached = false;
+    this.#keys.delete(cached.key);
+    this.#cache.remove(cached);
+  }
+
+  *#unwrittenRows(): Generator<UnwrittenRow> {
+    yield* this.#unwritten.cells;
+    yield* this.#packed.unwrittenRows();
   }
 
   #read(key: ByteString): CachedKey | undefined {
     const cached = this.#keys.get(key);
-    if (cached === undefined)
-      return this.#hasAllKeys ? undefined : this.#add(key, this.#stored.scan(key, WHOLE_KEY));
-    cached.wasUsed = true;
-    return cached;
+    if (cached !== undefined) {
+      cached.wasUsed = true;
+      return cached;
+    }
+    this.#packAgain();
+    const unpacked = this.#unpack(key);
+    if (unpacked !== undefined || this.#hasAllKeys) return unpacked;
+    return this.#load(key, this.#stored.scan(key, WHOLE_KEY));
   }
 
-  #add(key: ByteString, rows: readonly Row[]): CachedKey {
-    this.#cache.trim();
+  /** Neither reads the file nor evicts a key. */
+  #peek(key: ByteString): CachedKey | undefined {
+    return this.#keys.get(key) ?? this.#unpack(key);
+  }
+
+  #unpack(key: ByteString): CachedKey | undefined {
+    const address = this.#packed.find(key);
+    if (address === NOWHERE) return undefined;
+    const cached = new CachedKey(this, key);
+    this.#packed.take(address, cached);
+    for (const cell of cached.cells) {
+      if (cell.flags === 0) continue;
+      cached.pins++;
+      this.#unwritten.add(cell);
+    }
+    if (cached.pins > 0) this.#unpacked.push(cached);
+    return this.#add(cached);
+  }
+
+  #load(key: ByteString, rows: readonly Row[]): CachedKey {
     const cached = new CachedKey(this, key);
     cached.isComplete = rows.length <= WHOLE_KEY_ROWS_MAX;
     if (cached.isComplete) cached.cells = rows.map((row) => new Cell(cached, row.slot, row));
+    return this.#add(cached);
+  }
+
+  #add(cached: CachedKey): CachedKey {
     for (const cell of cached.cells) cached.memoryBytes += cell.memoryBytes;
-    this.#keys.set(key, cached);
+    this.#keys.set(cached.key, cached);
     this.#cache.add(cached);
     return cached;
   }
@@ -307,7 +408,7 @@ export class CachedStore implements Store, KeyOwner {
   }
 
   #cellAt(key: ByteString, slot: ByteString): Cell {
-    const cached = this.#read(key) ?? this.#add(key, []);
+    const cached = this.#read(key) ?? this.#load(key, []);
     const found = cached.find(slot);
     if (found !== undefined) return found;
     const cell = new Cell(cached, slot, this.#uncachedRow(cached, slot));
@@ -318,7 +419,10 @@ export class CachedStore implements Store, KeyOwner {
 
   #change(cell: Cell, row: Row | undefined): void {
     this.#undoLog.remember(cell);
-    if (this.#flag(cell, CHANGED)) this.#changed.push(cell);
+    if (this.#flag(cell, CHANGED)) {
+      this.#changed.push(cell);
+      this.#cache.uncommittedRows++;
+    }
     this.setRow(cell, row);
     this.#cache.trim();
   }
@@ -338,8 +442,12 @@ export class CachedStore implements Store, KeyOwner {
     this.#unflag(cell, TAKEN);
   }
 
-  #writeSlice(slice: readonly Cell[], position: Checkpoint): void {
-    const cells = slice.filter((cell) => (cell.flags & UNWRITTEN) !== 0);
+  #writeSlice(slice: readonly RowAddress[], position: Checkpoint): void {
+    const cells: Cell[] = [];
+    for (const { key, slot } of slice) {
+      const cell = this.#peek(key)?.find(slot);
+      if (cell !== undefined && (cell.flags & UNWRITTEN) !== 0) cells.push(cell);
+    }
     const puts: Row[] = [];
     const deletes: Cell[] = [];
     let { rows, bytes } = this.#written;
@@ -357,7 +465,7 @@ export class CachedStore implements Store, KeyOwner {
       if (cell.parent.cells.length > WHOLE_KEY_ROWS_MAX) cell.parent.isComplete = false;
       this.#unflag(cell, UNWRITTEN);
     }
-    this.#cache.trim();
+    this.#packAgain();
   }
 
   /** Returns whether the flag is new. */
@@ -373,6 +481,7 @@ export class CachedStore implements Store, KeyOwner {
     cell.flags &= ~flags;
     if (cell.flags !== 0) return;
     const { parent } = cell;
+    if (cell.row !== undefined) this.#dueIndex?.markStored(cell.row.due);
     if (cell.row === undefined || !parent.isComplete) {
       parent.remove(cell);
       this.#cache.resize(parent, -cell.memoryBytes);

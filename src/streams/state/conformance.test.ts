@@ -51,6 +51,12 @@ for (const [name, machineOf] of Object.entries(machines)) {
       await fc.assert(fc.asyncProperty(fc.noShrink(fc.nat()), run), { numRuns: 4 });
     });
 
+    test("equals the model with more keys than the cache and the index of due times hold", async (t) => {
+      const run = (seed: number) =>
+        new ModelRun(machineOf(t), new SimRandom(seed), "many keys").run(500);
+      await fc.assert(fc.asyncProperty(fc.noShrink(fc.nat()), run), { numRuns: 2 });
+    });
+
     for (const [shape, addressOf] of Object.entries({
       "many keys": (n: number) => [int64(n), ""] as const,
       "many rows of one key": (n: number) => ["hot", int64(n)] as const,

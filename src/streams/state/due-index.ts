@@ -1,49 +1,123 @@
-import type { Cell } from "./cached-key.ts";
 import { byDue } from "./row-order.ts";
 import type { DueEntry, StoredRows } from "./state-folder.ts";
 import { NEVER, type Row, type Store } from "./state.ts";
 
 export const DUE_PAGE_ENTRIES = 256;
 
-interface Entry extends DueEntry {
-  /** Tells without a search that the row has changed. An entry from the file has none. */
-  readonly cell: Cell | undefined;
+/** A search takes about this share of the rows, so that its cost for each row is constant. */
+const SEARCH_SHARE = 1 / 8;
+/** Every so many due times are sorted to find the earliest ones. */
+const SAMPLE_STRIDE = 16;
+
+/** Chooses among rows by their due times. */
+export interface DueRows {
+  wants(due: number): boolean;
+  take(row: DueEntry): void;
+}
+
+export interface IndexedStore extends Pick<Store, "get"> {
+  /** Offers each row that may differ from the file. Returns about how many rows or keys it had to pass. */
+  offerDueRows(rows: DueRows): number;
 }
 
 /**
- * Finds the next due row of a store. Each row with a due time is among the added ones, in the heap, or in the file behind
- * the pages that were read. An entry whose row has changed stays in the heap until it comes to the top.
+ * Finds the next due row of a store. Only the earliest rows are in its heap, because most sessions and timers are
+ * replaced before they are due. Each row with a due time is in one of three places:
+ *
+ * - in the heap. An entry whose row has changed stays there until it comes to the top;
+ * - in the file, behind the pages that were read;
+ * - among the rows that differ from the file, with a due time above `#bound` and at least `#firstLeftOut`.
  */
 export class DueIndex {
-  readonly #store: Pick<Store, "get">;
+  readonly #store: IndexedStore;
   readonly #stored: StoredRows;
-  readonly #heap: Entry[] = [];
-  /** These enter the heap when the first of them is due. By then most sessions and timers have been replaced. */
-  #added: Cell[] = [];
-  #firstAddedDue = NEVER;
+  #heap: DueEntry[] = [];
+  #entriesMax = 2 * DUE_PAGE_ENTRIES;
+  #bound = -Infinity;
+  #firstLeftOut = -Infinity;
   #lastRead: DueEntry | undefined;
   #hasReadAll = false;
 
-  /** The caller adds each row that differs from the file. */
-  constructor(store: Pick<Store, "get">, stored: StoredRows) {
+  constructor(store: IndexedStore, stored: StoredRows) {
     this.#store = store;
     this.#stored = stored;
   }
 
-  get entries(): number {
-    return this.#heap.length + this.#added.length;
+  /** A row has got this due time. */
+  add(row: DueEntry): void {
+    if (row.due === NEVER) return;
+    if (row.due <= this.#bound && this.#heap.length >= this.#entriesMax) this.#emptyHeap();
+    if (row.due <= this.#bound) this.#push(row);
+    else if (row.due < this.#firstLeftOut) this.#firstLeftOut = row.due;
   }
 
-  add(cell: Cell): void {
-    const due = cell.row?.due ?? NEVER;
-    if (due === NEVER) return;
-    this.#added.push(cell);
-    if (due < this.#firstAddedDue) this.#firstAddedDue = due;
+  /** A row with this due time equals the file again. */
+  markStored(due: number): void {
+    if (due <= this.#bound || due === NEVER) return;
+    this.#readAgainFrom(due);
+    // Pages that are read again add their entries again.
+    if (this.#heap.length >= this.#entriesMax) this.#emptyHeap();
   }
 
-  #push({ key, slot, due }: DueEntry, cell: Cell | undefined): void {
-    if (due === NEVER) return;
-    const entry = { key, slot, due, cell };
+  first(upTo: number): Row | undefined {
+    for (;;) {
+      while (this.#needsPage()) this.#readPage();
+      const top = this.#heap[0];
+      const due = top?.due ?? NEVER;
+      if (this.#firstLeftOut <= Math.min(due, upTo) && this.#firstLeftOut !== NEVER) {
+        this.#search();
+        continue;
+      }
+      if (top === undefined || due > upTo) return undefined;
+      const row = this.#store.get(top.key, top.slot);
+      if (row?.due === due) return row;
+      this.#removeTop();
+    }
+  }
+
+  /** Raises the bound, and takes in the rows below it. */
+  #search(): void {
+    const above = this.#bound;
+    const samples: number[] = [];
+    let count = 0;
+    const passed = this.#store.offerDueRows({
+      wants(due) {
+        if (due > above && due !== NEVER && count++ % SAMPLE_STRIDE === 0) samples.push(due);
+        return false;
+      },
+      take() {},
+    });
+    const wanted = Math.max(DUE_PAGE_ENTRIES, passed * SEARCH_SHARE);
+    const bound = Float64Array.from(samples).sort()[Math.floor(wanted / SAMPLE_STRIDE)] ?? NEVER;
+    this.#bound = bound;
+    this.#firstLeftOut = NEVER;
+    this.#store.offerDueRows({
+      wants: (due) => {
+        if (due > bound && due < this.#firstLeftOut) this.#firstLeftOut = due;
+        return due > above && due <= bound && due !== NEVER;
+      },
+      take: (row) => this.#push(row),
+    });
+    this.#entriesMax = 2 * (this.#heap.length + wanted);
+  }
+
+  #emptyHeap(): void {
+    const { due } = this.#heap[0]!;
+    this.#heap = [];
+    this.#bound = -Infinity;
+    this.#firstLeftOut = Math.min(this.#firstLeftOut, due);
+    this.#readAgainFrom(due);
+  }
+
+  #readAgainFrom(due: number): void {
+    this.#hasReadAll = false;
+    if (this.#lastRead !== undefined && this.#lastRead.due >= due)
+      this.#lastRead = { due: due - 1, key: "", slot: "" };
+  }
+
+  #push({ key, slot, due }: DueEntry): void {
+    // A copy keeps no value alive.
+    const entry = { key, slot, due };
     const heap = this.#heap;
     let at = heap.length;
     while (at > 0 && byDue(entry, heap[(at - 1) >> 1]!) < 0) {
@@ -51,24 +125,6 @@ export class DueIndex {
       at = (at - 1) >> 1;
     }
     heap[at] = entry;
-  }
-
-  first(upTo: number): Row | undefined {
-    if (this.#firstAddedDue <= upTo) {
-      for (const cell of this.#added) if (cell.row !== undefined) this.#push(cell.row, cell);
-      this.#added = [];
-      this.#firstAddedDue = NEVER;
-    }
-    for (;;) {
-      if (this.#needsPage()) this.#readPage();
-      const top = this.#heap[0];
-      if (top === undefined || top.due > upTo) return undefined;
-      const hasChanged = top.cell !== undefined && top.cell.row?.due !== top.due;
-      // The cell may have been evicted, and its row changed after that.
-      const row = hasChanged ? undefined : this.#store.get(top.key, top.slot);
-      if (row?.due === top.due) return row;
-      this.#removeTop();
-    }
   }
 
   #needsPage(): boolean {
@@ -79,8 +135,8 @@ export class DueIndex {
 
   #readPage(): void {
     const page = this.#stored.dueAfter(this.#lastRead, DUE_PAGE_ENTRIES);
-    for (const entry of page) this.#push(entry, undefined);
-    this.#lastRead = page.at(-1);
+    for (const entry of page) this.#push(entry);
+    this.#lastRead = page.at(-1) ?? this.#lastRead;
     this.#hasReadAll = page.length < DUE_PAGE_ENTRIES;
   }
 

@@ -2,13 +2,14 @@ import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { nextTurn } from "../../platform/next-turn.ts";
+import { hashOf } from "./key-table.ts";
 import { RowCache } from "./row-cache.ts";
 import { isDamage } from "./state-error.ts";
 import type { StateFolder } from "./state-folder.ts";
 import type { InstanceState, StoreSpec, TaskState } from "./state.ts";
 import { TaskStores } from "./task-stores.ts";
 
-/** Enough for about 150,000 keys with a small row each that all keep changing. */
+/** Enough for about a million keys with a small row each that all keep changing. */
 export const DEFAULT_CACHE_BYTES = 128 * 1024 * 1024;
 /** After a crash, a task reads about this much of its changelogs again. */
 const WRITE_INTERVAL_MS = 10_000;
@@ -46,7 +47,10 @@ class OpenTasks implements InstanceState {
   constructor(options: InstanceStateOptions) {
     this.instanceId = options.folder.instanceId;
     this.#options = options;
-    this.#cache = new RowCache(options.cacheBytes ?? DEFAULT_CACHE_BYTES);
+    this.#cache = new RowCache({
+      bytesMax: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
+      hashSeed: hashOf(this.instanceId, 0),
+    });
   }
 
   get cachedBytes(): number {
@@ -54,7 +58,7 @@ class OpenTasks implements InstanceState {
   }
 
   get needsCommit(): boolean {
-    return this.#cache.pinnedBytes >= this.#cache.bytesMax;
+    return this.#cache.needsCommit;
   }
 
   openTask(task: string, stores: readonly StoreSpec[]): TaskState {

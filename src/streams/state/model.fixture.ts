@@ -21,6 +21,11 @@ export interface Machine {
 
 const KEYS = ["", "\0", "a", "a\0", "ab", "\x7f", "\x80", "\xff\xff"];
 
+/** Many keys fill several segments of packed keys, and several pages of the index of due times. */
+export type Shape = "few keys" | "many keys";
+const MANY_KEYS = 1_200;
+const BURST_ROWS = 300;
+
 /** Sorts like the address, and is computed without the code under test. */
 function idOf({ key, slot }: RowAddress): string {
   return `${Buffer.from(key, "latin1").toString("hex")} ${Buffer.from(slot, "latin1").toString("hex")}`;
@@ -34,6 +39,7 @@ function inOrder(rows: ReadonlyMap<string, Row>): Row[] {
 export class ModelRun {
   readonly #machine: Machine;
   readonly #random: Random;
+  readonly #hasManyKeys: boolean;
   readonly #log: ChangelogRecord[] = [];
   #current = new Map<string, Row>();
   #marked = new Map<string, Row>();
@@ -47,7 +53,8 @@ export class ModelRun {
     task: TaskState;
   };
 
-  constructor(machine: Machine, random: Random) {
+  constructor(machine: Machine, random: Random, shape: Shape = "few keys") {
+    this.#hasManyKeys = shape === "many keys";
     this.#machine = machine;
     this.#random = random;
   }
@@ -55,6 +62,7 @@ export class ModelRun {
   async run(steps: number): Promise<void> {
     const weighted: [number, () => unknown][] = [
       [60, () => this.#put()],
+      [this.#hasManyKeys ? 6 : 0, () => this.#burst()],
       [10, () => this.#delete(this.#address())],
       [8, () => this.#takeDue()],
       [12, () => this.#mark()],
@@ -87,6 +95,8 @@ export class ModelRun {
 
   /** The key "a" gets more rows than the cache keeps of one key. */
   #address(): RowAddress {
+    if (this.#hasManyKeys)
+      return { key: `${this.#random.below(MANY_KEYS)}`, slot: this.#pick(["", "\xff"]) };
     if (this.#random.below(2) === 0)
       return { key: "a", slot: String.fromCharCode(3 * this.#random.below(80)) };
     return { key: this.#pick(KEYS), slot: this.#pick(["", "\0", "\xff"]) };
@@ -98,10 +108,30 @@ export class ModelRun {
       ...this.#address(),
       value,
       time: this.#pick([0, 7, 2 ** 53 - 1]),
-      due: this.#pick([NEVER, NEVER, -1, 0, 5, 2 ** 41]),
+      due: this.#hasManyKeys
+        ? this.#random.below(MANY_KEYS)
+        : this.#pick([NEVER, NEVER, -1, 0, 5, 2 ** 41]),
     };
     this.#store.put(row.key, row.slot, row.value, row.time, row.due);
     this.#current.set(idOf(row), row);
+  }
+
+  /** Puts many rows, or takes many due ones. */
+  #burst(): void {
+    if (this.#random.below(4) > 0) {
+      for (let count = 0; count < BURST_ROWS; count++) this.#put();
+      return;
+    }
+    for (const row of this.#dueRows(2 ** 41).slice(0, 2 * BURST_ROWS)) {
+      assert.deepEqual(this.#store.firstDue(row.due), row);
+      this.#delete(row);
+    }
+  }
+
+  #dueRows(upTo: number): Row[] {
+    return inOrder(this.#current)
+      .filter(({ due }) => due <= upTo)
+      .sort((a, b) => a.due - b.due);
   }
 
   #delete(address: RowAddress): void {
@@ -111,9 +141,7 @@ export class ModelRun {
 
   #takeDue(): void {
     const upTo = this.#pick([-2, 0, 5, 2 ** 41]);
-    const [first] = inOrder(this.#current)
-      .filter(({ due }) => due <= upTo)
-      .sort((a, b) => a.due - b.due);
+    const [first] = this.#dueRows(upTo);
     assert.deepEqual(this.#store.firstDue(upTo), first);
     if (first !== undefined) this.#delete(first);
   }
@@ -182,8 +210,8 @@ export class ModelRun {
     const instance = instanceState({
       folder,
       clock,
-      cacheBytes: this.#pick([1, 4_000, 1e6]),
-      sliceRows: this.#pick([1, 3, 100]),
+      cacheBytes: this.#pick(this.#hasManyKeys ? [30_000, 200_000, 1e8] : [1, 4_000, 12_000, 1e6]),
+      sliceRows: this.#pick(this.#hasManyKeys ? [100, 1_000] : [1, 3, 100]),
       onDiscard: assert.fail,
     });
     this.#process = {
@@ -200,6 +228,10 @@ export class ModelRun {
     const committed = this.#process.task.committed("sales");
     const [one, other] = [this.#address(), this.#address()];
     assert.deepEqual(this.#store.get(one.key, one.slot), this.#current.get(idOf(one)));
+    assert.equal(
+      this.#store.lookUp(one.key, (bytes) => bytes),
+      this.#current.get(idOf({ key: one.key, slot: "" }))?.value,
+    );
     assert.deepEqual(committed.get(other.key, other.slot), this.#committed.get(idOf(other)));
 
     const [from, before] = [this.#pick([one, undefined]), this.#pick([other, undefined])];

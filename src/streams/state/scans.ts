@@ -25,7 +25,7 @@ export function scanKey(cached: CachedKey, stored: StoredRows, range: SlotRange)
 
 export interface CommittedRows {
   readonly stored: StoredRows;
-  readonly unwritten: Iterable<Cell>;
+  readonly unwritten: Iterable<Pick<Cell, "committed">>;
   isOutdated(stored: Row): boolean;
 }
 
