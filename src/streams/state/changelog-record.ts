@@ -1,4 +1,12 @@
-import { byteString, bytesOf, int32, int32At, int64, int64At } from "./byte-string.ts";
+import {
+  byteString,
+  bytesOf,
+  int32,
+  int32At,
+  int64,
+  int64At,
+  writeByteString,
+} from "./byte-string.ts";
 import { NEVER, type ChangelogRecord, type Row, type RowAddress, type StoreSpec } from "./state.ts";
 
 /** The header with the due time of a row, as an int64. */
@@ -42,7 +50,12 @@ export function tombstoneOfRow(store: Layout, row: Row): ChangelogRecord {
 }
 
 function keyOf(store: Layout, { key, slot }: RowAddress): Buffer {
-  return bytesOf(store.slotBytes === "any" ? int32(key.length) + key + slot : key + slot);
+  const prefix = store.slotBytes === "any" ? int32(key.length) : "";
+  // A joined string would be copied once more.
+  const bytes = Buffer.allocUnsafe(prefix.length + key.length + slot.length);
+  const keyAt = writeByteString(bytes, 0, prefix);
+  writeByteString(bytes, writeByteString(bytes, keyAt, key), slot);
+  return bytes;
 }
 
 export function addressOfRecord({ slotBytes }: Layout, key: Buffer): RowAddress {
