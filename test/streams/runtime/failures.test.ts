@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { partitionOfKey } from "../../../src/client/producer/batches/partitioner.ts";
+import type { MoldauError } from "../../../src/core/errors.ts";
 import { streams } from "../../../src/streams/index.ts";
 import {
   decodeMetadata,
@@ -11,6 +12,7 @@ import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
 import { StateError } from "../../../src/streams/state/state-error.ts";
 import type { StateFolder, StoredRows } from "../../../src/streams/state/state-folder.ts";
+import type { Sources } from "../../../src/streams/topology/api.ts";
 import { allOf } from "../../console/pairs/features.fixture.ts";
 import { counting, input, numbersIn, output, Scene } from "./scene.fixture.ts";
 
@@ -131,6 +133,35 @@ test("a dead letter topic that is deleted under a running program is created aga
   await using letters = scene.kafka.consume("dead", { until: "end" });
   assert.equal((await allOf(letters)).length, 6);
 });
+
+for (const [read, declare, nextStart] of [
+  ["counted", (app) => app.stream(input).count("count"), "SOURCE_REPLACED"],
+  ["copied", (app) => app.stream(input).to(output), "INPUT_LOST"],
+  ["a global table", (app) => app.globalTable(input), "runs"],
+] satisfies [string, (app: Sources) => unknown, string][]) {
+  test(`a topic that is ${read} and is created again stops the program with the remedy`, async () => {
+    await using scene = await Scene.open(1);
+    const program = () => {
+      const app = streams("app");
+      declare(app);
+      return app;
+    };
+    await scene.feed();
+    const running = await scene.start("a", program());
+    if (read !== "a global table") await scene.untilRead();
+    await scene.kafka.admin.deleteTopics(["in"]);
+    await scene.kafka.admin.createTopic({ name: "in", partitions: 1 });
+    await assert.rejects(running.ended, {
+      code: "INCONSISTENT_TOPIC_ID",
+      remedy: /^Start the program again/,
+    });
+    const outcome = await scene.start("a", program()).then(
+      () => "runs",
+      (error: MoldauError) => error.code,
+    );
+    assert.equal(outcome, nextStart);
+  });
+}
 
 for (const witness of ["nothing", "ended", "a logger"]) {
   test(`a failure goes to standard error only if nothing else reports it: ${witness}`, async (t) => {

@@ -1,6 +1,7 @@
 import { resolveOptions } from "../../../client/consumer/consumer-options.ts";
 import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
+import { kafkaError, type KafkaError } from "../../../client/errors.ts";
 import { KIB, MIB } from "../../../client/options/kinds.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
 import { TopicSelection } from "../../../client/reading/topic-selection.ts";
@@ -65,7 +66,8 @@ export class Reader extends ConsumerCore {
   next(partition: AssignedPartition): ConsumerRecord | undefined {
     const record = this.buffer.takeFrom(partition, true);
     if (record !== undefined) return record;
-    if (partition.failure !== undefined && !isOutOfRange(partition)) throw partition.failure;
+    if (partition.failure !== undefined && !isOutOfRange(partition))
+      throw withRemedy(partition.failure);
     // The buffer wakes the loop only for partitions that are not in its queue.
     this.buffer.dequeue(partition);
     return undefined;
@@ -80,6 +82,14 @@ export class Reader extends ConsumerCore {
     this.cluster.metrics.remove(this.metrics);
     return super.close();
   }
+}
+
+function withRemedy(failure: KafkaError): KafkaError {
+  const { code, errorCode, context, retriable, message } = failure;
+  if (code !== "INCONSISTENT_TOPIC_ID") return failure;
+  const remedy =
+    "Start the program again. If it cannot go on without the former records, its start says what to do.";
+  return kafkaError(message, { code, errorCode, context, retriable, remedy });
 }
 
 /** Whether the leader's log lacks the position. */
