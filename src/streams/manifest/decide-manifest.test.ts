@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { json } from "../../client/topics/codec.ts";
+import { topic } from "../../client/topics/topic.ts";
+import type { Sources } from "../topology/api.ts";
 import type { StreamsOptions } from "../topology/options.ts";
 import type { Plan } from "../topology/plan.ts";
 import { session, tumbling, type Windows } from "../topology/windows.ts";
@@ -14,11 +16,14 @@ import {
 } from "./manifest.ts";
 import { counting, orders, payments, plan, rekeyed } from "./plans.fixture.ts";
 
+const refunds = topic("refunds", { key: "string", value: json<string>(), partitions: 2 });
+const returns = topic("returns", { key: "string", value: json<string>(), partitions: 2 });
+
 /** What has happened to topics since the last start. */
 type Changes = Record<string, Partial<KnownTopic>>;
 
 function start(next: Plan, previous?: Manifest, changes: Changes = {}): Manifest {
-  const sources = [orders, payments].map(({ name, partitions }) => ({
+  const sources = [orders, payments, refunds, returns].map(({ name, partitions }) => ({
     topic: name,
     topicId: name,
     partitions: partitions!,
@@ -51,6 +56,20 @@ const regrouped = (table: string, groups: string, options?: StreamsOptions) =>
     (app) => app.stream(orders).count(table).filter(Boolean).regroup(groups, String, sizes),
     options,
   );
+const ordered = (app: Sources) => app.stream(orders).map(String);
+type StreamOf = typeof ordered;
+const refunded: StreamOf = (app) => app.stream(refunds).map(String);
+const returned: StreamOf = (app) => app.stream(returns).map(String);
+const movedOrders: StreamOf = (app) => ordered(app).keyBy("id", String);
+const joined = (left: StreamOf, right: StreamOf, options?: StreamsOptions, name = "pairs") =>
+  plan((app) => left(app).join(name, right(app), near), options);
+/** Joins two counts of one topic, of which the first is on the left side. */
+const joinedCounts = ([left, right]: [string, string], options?: StreamsOptions, by = false) =>
+  plan((app) => {
+    const stream = app.stream(orders);
+    const [first, second] = [stream.count(left).filter(Boolean), stream.count(right)];
+    return by ? first.join("pairs", second, { by: String }) : first.join("pairs", second);
+  }, options);
 const grown = { orders: { partitions: 4 } };
 const replaced = { orders: { topicId: "other" } };
 
@@ -127,6 +146,38 @@ const refused: [what: string, before: Plan, after: Plan, error: RegExp, changes?
     /^TOPOLOGY_CHANGED .*"sizes" would keep rows that "sales"/,
   ],
   [
+    "a join of streams whose sides are swapped",
+    joined(ordered, refunded),
+    joined(refunded, ordered),
+    /^TOPOLOGY_CHANGED .*"orders" was its left side and is its right side.*dropped: \["pairs"\]/,
+  ],
+  [
+    "a renamed join whose sides are swapped behind a repartition",
+    joined(movedOrders, refunded),
+    joined(refunded, movedOrders, { renamed: { pairs: "both" } }, "both"),
+    /^TOPOLOGY_CHANGED the join "both" .*"orders" was its left side/,
+  ],
+  [
+    "a join of streams whose right side becomes its left side",
+    joined(ordered, refunded),
+    joined(refunded, returned),
+    /^TOPOLOGY_CHANGED .*"refunds" was its right side and is its left side/,
+  ],
+  ...[false, true].flatMap((by): [string, Plan, Plan, RegExp][] => [
+    [
+      `a join of tables ${by ? "by foreign key " : ""}whose sides are swapped`,
+      joinedCounts(["a", "b"], {}, by),
+      joinedCounts(["b", "a"], {}, by),
+      /^TOPOLOGY_CHANGED .*"shop-a-changelog" was its left side and is its right side/,
+    ],
+    [
+      `a join ${by ? "by foreign key " : ""}that has the rows of a dropped table`,
+      joinedCounts(["a", "b"], {}, by),
+      joinedCounts(["a", "c"], { dropped: ["b"] }, by),
+      /^TOPOLOGY_CHANGED .*rows of "shop-b-changelog", which is no longer its right side/,
+    ],
+  ]),
+  [
     "a grown source of a store",
     sales,
     sales,
@@ -182,6 +233,7 @@ for (const [what, before, after, expected, changes] of refused) {
 }
 
 const SALES = "sales in shop-sales-changelog × 2";
+const PAIRS = "pairs in shop-pairs-changelog × 2";
 const BY_REGION = "by-region in shop-by-region-repartition × 2";
 
 const accepted: [what: string, before: Plan, after: Plan, topics: string[], changes?: Changes][] = [
@@ -227,6 +279,30 @@ const accepted: [what: string, before: Plan, after: Plan, topics: string[], chan
       "t in shop-sales-changelog × 2",
     ],
   ],
+  [
+    "another source for a join of streams",
+    joined(ordered, refunded),
+    joined(ordered, returned),
+    [PAIRS],
+  ],
+  [
+    "a new step with state before a join of streams",
+    joined(ordered, refunded),
+    joined((app) => ordered(app).distinct("seen"), refunded),
+    [PAIRS, "seen in shop-seen-changelog × 2"],
+  ],
+  [
+    "the remedy for swapped sides",
+    joined(ordered, refunded),
+    joined(refunded, ordered, { dropped: ["pairs"] }, "both"),
+    ["both in shop-both-changelog × 2"],
+  ],
+  [
+    "a join of renamed tables",
+    joinedCounts(["a", "b"]),
+    joinedCounts(["c", "d"], { renamed: { a: "c", b: "d" } }),
+    ["c in shop-a-changelog × 2", "d in shop-b-changelog × 2", PAIRS],
+  ],
   ["a grown source before a repartition", rekeyed(), rekeyed(), [BY_REGION, SALES], grown],
   [
     "the remedy for a grown source",
@@ -270,6 +346,14 @@ test("stateless steps and the order of steps do not change the manifest", () => 
     ),
   );
   assert.ok(isSameManifest(start(counting(["a", "b"])), start(counting(["b", "a"]))));
+});
+
+test("a manifest without the sides of a join gets them at the next start", () => {
+  const join = joined(ordered, refunded);
+  const complete = start(join);
+  const topics = complete.topics.map((one) => ({ ...one, left: undefined, right: undefined }));
+  assert.ok(!isSameManifest({ ...complete, topics }, complete));
+  assert.ok(isSameManifest(start(join, { ...complete, topics }), complete));
 });
 
 test("a manifest of a newer version, of another program or with damage is refused", () => {

@@ -1,6 +1,7 @@
 import type { StepSettings } from "../topology/description.ts";
 import { allInputsOf, type Step } from "../topology/graph.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
+import { changeOfSides, withSides } from "./join-sides.ts";
 import { layoutOf, type InternalTopic, type KnownTopic, type Manifest } from "./manifest.ts";
 import { partitionCounts, tasksOfStage } from "./partition-counts.ts";
 import { refusal, resetRemedy } from "./refusal.ts";
@@ -50,7 +51,7 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
     ...orphans.map((old) => ({ ...old, retiredMs: nowMs })),
   ];
   const taken = new Set([...before, ...retired].map(({ topic }) => topic));
-  const topics = wanted.map((one): InternalTopic => {
+  const named = wanted.map((one): InternalTopic => {
     const { stage, ...fields } = one;
     const next = {
       ...fields,
@@ -66,6 +67,8 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
     refuseLoss(plan, old, found.get(old.topic));
     return { ...next, topic: old.topic, topicId: old.topicId };
   });
+  const topics = named.map((one) => withSides(plan, one, named));
+  refuseChangedSides(plan, before, topics);
   const layout = layoutOf(plan);
   const layouts = previous === undefined ? [] : [...previous.formerLayouts, previous.layout];
   const formerLayouts = layouts.filter((former) => former !== layout).slice(-FORMER_LAYOUTS_MAX);
@@ -197,6 +200,23 @@ function refuseMisreading(plan: Plan, { old, next }: Record<"old" | "next", Inte
       "PARTITIONS_CHANGED",
       `the step "${next.step}" has its keys in ${old.partitions} partitions, and would look for them in ${next.partitions}`,
       remedy,
+    );
+  }
+}
+
+function refuseChangedSides(
+  plan: Plan,
+  before: readonly InternalTopic[],
+  topics: readonly InternalTopic[],
+): void {
+  for (const next of topics) {
+    const old = before.find(({ topic }) => topic === next.topic);
+    const change = old && changeOfSides(old, next);
+    if (old === undefined || change === undefined) continue;
+    throw refusal(
+      "TOPOLOGY_CHANGED",
+      `the join "${next.step}" would misread its state: ${change}`,
+      `Undo the change, or ${startOver(plan, old)}`,
     );
   }
 }

@@ -25,6 +25,9 @@ export interface InternalTopic extends KnownTopic {
   readonly name: string;
   readonly step: string;
   readonly format: StepSettings;
+  /** The sources and changelogs that feed the sides of a join. A manifest may lack them until the next start. */
+  readonly left?: readonly string[] | undefined;
+  readonly right?: readonly string[] | undefined;
 }
 
 /** The topic of a dropped step, until it has been deleted. */
@@ -51,6 +54,8 @@ const internal = {
   name: text().required(),
   step: text().required(),
   format: settings().required(),
+  left: listOf(text()),
+  right: listOf(text()),
 };
 const header = declareData({
   format: oneOf(MANIFEST_FORMAT).required(),

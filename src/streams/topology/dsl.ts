@@ -316,6 +316,7 @@ export class StreamHandle extends Handle {
       {
         kind: "streamJoin",
         name,
+        sides: { left: this.step, right: other.step },
         usesTime: true,
         stores: [{ slotBytes: JOIN_SLOT_BYTES }],
         format: { type, ...reach, left: left.name, right: right.name },
@@ -427,7 +428,8 @@ export class TableHandle extends QueryHandle {
   #join(type: JoinType, name: string, other: unknown, options: By | undefined): TableHandle {
     checkTable(other);
     const codec = pairCodec(this.codec, other.codec);
-    const join = { name, ...tableStore(codec), format: { type, value: codec.name } };
+    const sides = { left: this.step, right: other.step };
+    const join = { name, sides, ...tableStore(codec), format: { type, value: codec.name } };
     if (options === undefined) {
       const step = this.add(
         { ...join, kind: "tableJoin", create: (place) => new TableJoin(place, codec, type) },

@@ -22,6 +22,8 @@ export interface NewStep {
   readonly inputs: readonly Step[];
   /** Its input in another stage: the sender of a repartition topic, or a global table. */
   readonly remote?: Step;
+  /** What the program has given to a join. */
+  readonly sides?: { readonly left: Step; readonly right: Step };
   /** The codec of the keys of its records. */
   readonly key: AnyCodec;
   readonly topic?: string;
