@@ -3,7 +3,7 @@ import type { Input } from "./input.ts";
 export const LOADS = ["count", "join", "sessions"] as const;
 export type Load = (typeof LOADS)[number];
 
-/** Much less than the state of ten times the keys. */
+/** About an eighth of the default. */
 export const SMALL_CACHE_BYTES = 16_000_000;
 
 /** One run of one program. */
