@@ -68,8 +68,8 @@ export function compress(codec: CompressionCodec, bytes: Buffer, level?: number)
 
 /**
  * Decompresses up to `capBytes`. Throws {@link CompressionError} if the result is larger, or if the bytes
- * are damaged or incomplete. With `none` it returns `bytes`. The result may be a part of `memory`, which
- * saves an allocation.
+ * are damaged or incomplete. With `none` it returns `bytes`. With `memory` the result may lie there or in the
+ * decoder's own memory, which saves an allocation. It is then valid only until the next call, whatever its arguments.
  */
 export function decompress(
   codec: CompressionCodec,

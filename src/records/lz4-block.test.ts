@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { CompressionError } from "./errors.ts";
-import { quickLz4Block } from "./lz4-block.ts";
+import { appendLz4Block } from "./lz4-block.ts";
 import { lz4Frame } from "./lz4-frame.fixture.ts";
-import { lz4Parts } from "./lz4.ts";
+import { decompressLz4Frame, lz4Parts } from "./lz4.ts";
+import { CappedOutput } from "./output.ts";
 
 const SMALLEST = { descriptor: 0x40, blockBytesMax: 64 * 1024 };
 const LARGEST = { descriptor: 0x70, blockBytesMax: 4 * 1024 * 1024 };
@@ -44,8 +45,8 @@ function expectedOf(block: Buffer, { descriptor } = SMALLEST): Buffer | undefine
 }
 
 function resultOf(block: Buffer, bytesMax = SMALLEST.blockBytesMax): Buffer | undefined {
-  const plain = quickLz4Block(block, bytesMax);
-  return plain && Buffer.from(plain);
+  const output = new CappedOutput("lz4", 0, Infinity);
+  return appendLz4Block(block, bytesMax, output) ? output.finish() : undefined;
 }
 
 const literals = fc.oneof(
@@ -119,4 +120,45 @@ test("blocks of the largest size stay within the memory", () => {
     assert.equal(resultOf(Buffer.concat([head, ones, Buffer.of(0)]), Infinity), undefined);
   }
   assert.equal(resultOf(Buffer.alloc(3 * blockBytesMax), Infinity), undefined);
+});
+
+const REUSED = Buffer.alloc(64);
+
+test("blocks at any alignment follow each other in the decoder's memory, up to the limit", () => {
+  const blocks = fc.array(fc.tuple(validBlocks, fc.boolean()), { minLength: 1 });
+  fc.assert(
+    fc.property(blocks, (all) => {
+      const frame = lz4Frame(0x60, SMALLEST.descriptor, all);
+      const expected = Buffer.concat(
+        all.map(([block, isCompressed]) => (isCompressed ? expectedOf(block)! : block)),
+      );
+      assert.deepEqual(decompressLz4Frame(frame, expected.length, false, REUSED), expected);
+      if (expected.length === 0) return;
+      assert.throws(() => decompressLz4Frame(frame, expected.length - 1, false, REUSED), {
+        kind: "too-large",
+      });
+    }),
+  );
+});
+
+test("in the decoder's memory a match cannot reach the block before", () => {
+  const reaching = Buffer.concat([sequence(Buffer.of(1), { distance: 2, count: 4 }), Buffer.of(0)]);
+  const frame = lz4Frame(0x60, SMALLEST.descriptor, [
+    [sequence(Buffer.alloc(20)), true],
+    [reaching, true],
+  ]);
+  assert.throws(() => decompressLz4Frame(frame, 100, false, REUSED), /a match before the block/);
+});
+
+test("a frame that outgrows the decoder's memory keeps its earlier blocks", () => {
+  const { descriptor, blockBytesMax } = LARGEST;
+  for (const count of [blockBytesMax / 2 - 2, blockBytesMax / 2 - 1, blockBytesMax / 2]) {
+    const bytes = [1, 2, 3, 4];
+    const blocks = bytes.map((byte) => {
+      const repeated = sequence(Buffer.of(byte), { distance: 1, count });
+      return [Buffer.concat([repeated, Buffer.of(0)]), true] as const;
+    });
+    const output = decompressLz4Frame(lz4Frame(0x60, descriptor, blocks), Infinity, false, REUSED);
+    assert.ok(output.equals(Buffer.concat(bytes.map((byte) => Buffer.alloc(count + 1, byte)))));
+  }
 });

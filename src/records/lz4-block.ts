@@ -1,9 +1,11 @@
 import { LZ4_BLOCK_MODULE } from "./lz4-block-module.ts";
+import type { CappedOutput } from "./output.ts";
 
 /** The largest block of the frame format, before and after decompression. */
 const BLOCK_BYTES_MAX = 4 * 1024 * 1024;
 /** The block lies at the start of the memory, and its output here. */
 const OUTPUT_AT = BLOCK_BYTES_MAX + 64 * 1024;
+const ALIGNMENT_BYTES = 8;
 
 /** The exports of `lz4-block.wat`. */
 interface Decoder {
@@ -21,18 +23,43 @@ let decoder: Decoder | undefined;
 let isLoaded = false;
 
 /**
- * Decompresses a block in WebAssembly, which takes a third of the time of JavaScript. The result is valid until the next
- * call. It is `undefined` if the block is damaged or gives more than `bytesMax`, and in a runtime without WebAssembly.
+ * The decoder's own room for output, or `undefined` in a runtime without WebAssembly. An output that uses it saves a
+ * copy, but the next frame overwrites it.
  */
-export function quickLz4Block(block: Uint8Array, bytesMax: number): Uint8Array | undefined {
+export function lz4Memory(): Buffer | undefined {
+  const buffer = loaded()?.memory.buffer;
+  return buffer && Buffer.from(buffer, OUTPUT_AT, BLOCK_BYTES_MAX);
+}
+
+/**
+ * Decompresses a block in WebAssembly, which takes a third of the time of JavaScript. Returns false, and appends nothing,
+ * if the block is damaged or gives more than `bytesMax`, if it does not fit into the rest of {@link lz4Memory}, and in a
+ * runtime without WebAssembly.
+ */
+export function appendLz4Block(block: Uint8Array, bytesMax: number, output: CappedOutput): boolean {
+  const quick = loaded();
+  if (quick === undefined || block.length > BLOCK_BYTES_MAX) return false;
+  const bytes = new Uint8Array(quick.memory.buffer);
+  // From shared memory V8 copies single bytes, unless both sides are aligned alike.
+  const at = block.byteOffset % ALIGNMENT_BYTES;
+  bytes.set(block, at);
+  const isInPlace = output.bytes.buffer === bytes.buffer;
+  const base = OUTPUT_AT + (isInPlace ? output.length : 0);
+  const toMax = Math.min(
+    base + bytesMax,
+    OUTPUT_AT + (isInPlace ? output.bytes.length : BLOCK_BYTES_MAX),
+  );
+  const end = quick.decompress(at, at + block.length, base, toMax);
+  if (end < 0) return false;
+  if (isInPlace) output.length += end - base;
+  else output.append(bytes, base, end);
+  return true;
+}
+
+function loaded(): Decoder | undefined {
   if (!isLoaded) decoder = load();
   isLoaded = true;
-  if (decoder === undefined || block.length > BLOCK_BYTES_MAX) return undefined;
-  const { buffer } = decoder.memory;
-  new Uint8Array(buffer).set(block);
-  const toMax = OUTPUT_AT + Math.min(bytesMax, BLOCK_BYTES_MAX);
-  const end = decoder.decompress(0, block.length, OUTPUT_AT, toMax);
-  return end < 0 ? undefined : new Uint8Array(buffer, OUTPUT_AT, end - OUTPUT_AT);
+  return decoder;
 }
 
 function load(): Decoder | undefined {

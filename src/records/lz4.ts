@@ -1,5 +1,5 @@
 import { CompressionError } from "./errors.ts";
-import { quickLz4Block } from "./lz4-block.ts";
+import { appendLz4Block, lz4Memory } from "./lz4-block.ts";
 import { CappedOutput, copyWords, OVERRUN_BYTES, viewOf, WORD_BYTES } from "./output.ts";
 import { xxHash32 } from "./xxhash32.ts";
 
@@ -36,7 +36,8 @@ export function decompressLz4Frame(
 ): Buffer {
   const { flags, blockBytesMax, blocksAt } = readFrameHeader(bytes, skipHeaderChecksum);
   let at = blocksAt;
-  const output = new CappedOutput("lz4", Math.min(bytes.length * 4, capBytes), capBytes, memory);
+  const reused = memory && (lz4Memory() ?? memory);
+  const output = new CappedOutput("lz4", Math.min(bytes.length * 4, capBytes), capBytes, reused);
   for (;;) {
     const block = readBlockHeader(bytes, at, flags, blockBytesMax);
     if (block === undefined) return output.finish();
@@ -44,10 +45,9 @@ export function decompressLz4Frame(
     const base = output.length;
     if (block.isCompressed) {
       const bytesMax = Math.min(blockBytesMax, capBytes - base);
-      const plain = quickLz4Block(bytes.subarray(start, end), bytesMax);
       // Only the code below refuses a block, so the reason is the same with and without WebAssembly.
-      if (plain !== undefined) output.append(plain, 0, plain.length);
-      else decompressBlock(bytes, start, end, output, base, blockBytesMax, Infinity);
+      if (!appendLz4Block(bytes.subarray(start, end), bytesMax, output))
+        decompressBlock(bytes, start, end, output, base, blockBytesMax, Infinity);
     } else {
       appendPlain(bytes, start, end, output);
     }
