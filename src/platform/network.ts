@@ -101,7 +101,7 @@ export interface Connection {
   /** Begins receiving; called once. */
   start(receiver: Receiver): void;
   /**
-   * Sends the chunks in one write. They must not change until `done` is called, after they were handed to the
+   * Sends the chunks together. They must not change until `done` is called, after they were handed to the
    * system or the connection has ended.
    */
   write(chunks: readonly Uint8Array[], done?: () => void): void;

@@ -12,6 +12,7 @@ import {
 import { plainAddress } from "./ip-address.ts";
 import { networkError } from "./network-error.ts";
 import { handOn, READS_IN_PLACE } from "./receiving.ts";
+import { encryptInPieces } from "./tls-writes.ts";
 import { tlsErrorOf, tlsInterrupted, tlsOptionsError } from "./tls-error.ts";
 
 /** Maximal size of a TLS record, which is the most that Node delivers at once. */
@@ -87,6 +88,7 @@ export class TlsConnection implements Connection {
   constructor(socket: tls.TLSSocket, inbox: Incoming) {
     this.#socket = socket;
     this.#inbox = inbox;
+    encryptInPieces(socket);
     this.remoteAddress = plainAddress(socket.remoteAddress);
     this.remotePort = socket.remotePort ?? 0;
     this.localAddress = plainAddress(socket.localAddress);
