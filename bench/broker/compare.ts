@@ -50,7 +50,7 @@ async function warmProducts(load: Load, products: readonly Nodes[], run: Run): P
   for (const nodes of products) {
     const prepared = await prepare(load, nodes, run);
     run.samples.add(nodes.product, cold, await prepared.round());
-    while (nodes.bytesServed < WARM_UP_BYTES) await prepared.round();
+    while (nodes.bytesServed < WARM_UP_BYTES * nodes.brokers.length) await prepared.round();
   }
 }
 

@@ -1,7 +1,7 @@
-/** Every product serves at least so many bytes before a round counts. */
+/** Before a round counts, a product serves at least so many bytes for each of its nodes, because JVMs that share the cores compile late. */
 export const WARM_UP_BYTES = 5e9;
 /** On a noisy machine the rounds may never agree. The rows of such a load are marked. */
-const WARM_UP_ROUNDS_MAX = 15;
+const WARM_UP_ROUNDS_MAX = 30;
 const AGREEING_ROUNDS = 3;
 const SPREAD_MAX = 0.1;
 
