@@ -5,10 +5,10 @@
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
-import { dirname, join, relative, resolve } from "node:path";
-import { filesBelow, readArguments, refuseUsage, root, wholeNumberOf } from "./lib.ts";
+import { dirname, join, resolve } from "node:path";
+import { pathInClone, readArguments, refuseUsage, wholeNumberOf } from "./lib.ts";
 import { drawSample, type Mutant } from "./mutation/mutants.ts";
-import { GUARDED_PARTS } from "./mutation/parts.ts";
+import { countedModules, sourceFilesIn } from "./mutation/parts.ts";
 import { distanceOf, filesFor, firstRun, tryMutant, type Verdict } from "./mutation/trials.ts";
 import { isAtOrBelow, suiteOf, testFiles } from "./test-runner/suites.ts";
 import { inParallel } from "./test-runner/test-process.ts";
@@ -22,15 +22,16 @@ Usage
   npm run mutate [-- [PATH]… [options]]
 
 Arguments
-  [PATH]…  folders or files in src (default: the parts in scripts/mutation/parts.ts)
+  [PATH]…  folders or files in src (default: all that scripts/mutation/parts.ts does not exclude)
 
 Options
-      --sample N   try N mutants (default: 400)
-      --seed N     draw another sample (default: 1)
-      --near       run only the tests in the folder of each source file, which is much quicker
-      --seconds N  for each mutant, run tests in other folders for at most N CPU seconds (default: 10)
-  -j, --jobs N     try N mutants at a time (default: one for each core)
-  -h, --help       print this text
+      --sample N    try N mutants (default: 400)
+      --seed N      draw another sample (default: 1)
+      --near        run only the tests in the folder of each source file, which is much quicker
+      --tests PATH  run only the tests in this folder or file; may be repeated
+      --seconds N   for each mutant, run tests in other folders for at most N CPU seconds (default: 10)
+  -j, --jobs N      try N mutants at a time (default: one for each core)
+  -h, --help        print this text
 
 The command fails if less than ${CAUGHT_PERCENT_MIN} % are caught.`;
 
@@ -38,6 +39,7 @@ const { positionals, values } = readArguments(USAGE, {
   sample: { type: "string", default: "400" },
   seed: { type: "string", default: "1" },
   near: { type: "boolean", default: false },
+  tests: { type: "string", multiple: true },
   seconds: { type: "string", default: "10" },
   jobs: { type: "string", short: "j", default: String(availableParallelism()) },
 });
@@ -46,22 +48,14 @@ const seed = wholeNumberOf("--seed", values.seed, USAGE);
 const farCpuMsMax = wholeNumberOf("--seconds", values.seconds, USAGE) * 1000;
 const jobs = wholeNumberOf("--jobs", values.jobs, USAGE);
 
-const parts: readonly (readonly [name: string, paths: readonly string[]])[] =
-  positionals.length === 0
-    ? Object.entries(GUARDED_PARTS)
-    : positionals.map((path) => [path, [relative(root, resolve(path))]]);
+const parts = positionals.length === 0 ? countedModules() : new Map(positionals.map(namedPart));
+const sourceFiles = [...new Set([...parts.values()].flat())].sort();
+const testPaths = values.tests?.map((path) => pathInClone(resolve(path))) ?? [""];
 
-function sourceFiles(): string[] {
-  const all = filesBelow("src", ".ts").filter(
-    (file) => !/\.(test|fixture|bench|fuzz)\./.test(file),
-  );
-  const found = parts
-    .flatMap(([, paths]) => paths)
-    .flatMap((path) => {
-      const files = all.filter((file) => isAtOrBelow(file, path));
-      return files.length > 0 ? files : refuseUsage(`there is no source file in ${path}`, USAGE);
-    });
-  return [...new Set(found)].sort();
+function namedPart(path: string): [name: string, files: string[]] {
+  const files = sourceFilesIn(pathInClone(resolve(path)));
+  if (files.length === 0) refuseUsage(`there is no source file in ${path}`, USAGE);
+  return [path, files];
 }
 
 function shown(code: string): string {
@@ -77,7 +71,7 @@ function scoreOf(verdicts: readonly Verdict[]): string {
   return `${String(caught).padStart(4)} of ${String(verdicts.length).padEnd(4)} ${percent.padStart(7)}`;
 }
 
-const { population, mutants, sources } = await drawSample(sourceFiles(), { size, seed });
+const { population, mutants, sources } = await drawSample(sourceFiles, { size, seed });
 console.log(`${mutants.length} of ${population} mutants, drawn with seed ${seed}`);
 const folder = mkdtempSync(join(tmpdir(), "moldau-mutants-"));
 process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
@@ -89,7 +83,10 @@ for (const [file, text] of Object.entries(sources)) {
 const isNear = (test: string): boolean =>
   Object.keys(sources).some((source) => distanceOf(test, source) < 2);
 const tests = testFiles().filter(
-  (test) => suiteOf(test) === "quick" && (!values.near || isNear(test)),
+  (test) =>
+    suiteOf(test) === "quick" &&
+    testPaths.some((path) => isAtOrBelow(test, path)) &&
+    (!values.near || isNear(test)),
 );
 const passing = await firstRun(tests, { folder, jobs }, (file, reason) =>
   console.log(`${file} is left out, because it fails without a mutant: ${shown(reason)}`),
@@ -107,8 +104,8 @@ await inParallel(jobs, mutants, async (mine) => {
 });
 
 console.log("");
-for (const [name, paths] of parts) {
-  const own = [...verdicts].filter(([{ file }]) => paths.some((path) => isAtOrBelow(file, path)));
+for (const [name, files] of parts) {
+  const own = [...verdicts].filter(([{ file }]) => files.includes(file));
   console.log(`${scoreOf(own.map(([, verdict]) => verdict))}  ${name}`);
 }
 const all = [...verdicts.values()];

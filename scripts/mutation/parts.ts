@@ -1,45 +1,24 @@
-const filesIn = (folder: string, names: readonly string[]): string[] =>
-  names.map((name) => `${folder}/${name}.ts`);
+import { filesBelow } from "../lib.ts";
+import { isAtOrBelow } from "../test-runner/suites.ts";
 
-/** The code that guards users' data, by part. `npm run mutate` without a path draws its sample from all of it. */
-export const GUARDED_PARTS: Readonly<Record<string, readonly string[]>> = {
-  partitions: ["src/broker/partition"],
-  followers: ["src/broker/replication"],
-  raft: ["src/raft"],
-  elections: [
-    ...filesIn("src/controller/rules", [
-      "broker-changes",
-      "broker-partitions",
-      "clear-elr",
-      "election-rules",
-      "partition-change",
-      "reassignment",
-      "takeover",
-      "unclean-recovery",
-    ]),
-    ...filesIn("src/controller/decisions", [
-      "alter-partition",
-      "broker-heartbeat",
-      "broker-registration",
-      "elect-leaders",
-      "fence-broker",
-      "periodic-elections",
-      "recover-partitions",
-      "unregister-broker",
-    ]),
-    "src/controller/partition-recoveries.ts",
-  ],
-  "producer state": ["src/storage/producers"],
-  cleaner: ["src/storage/cleaner"],
-  transactions: ["src/coordinator/transaction", "src/broker/transactions"],
-  "share groups": ["src/coordinator/share", "src/broker/share"],
-  authorization: ["src/broker/authorization", "src/security/authorizer"],
-  registry: ["src/registry"],
-  client: [
-    ...filesIn("src/client/producer/batches", ["identity", "producer-batch", "record-accumulator"]),
-    "src/client/producer/transactions",
-    "src/client/consumer/group",
-    "src/client/consumer/positions",
-    "src/client/consumer/state/assigned-partition.ts",
-  ],
+/** Every source file in `src/` counts for `npm run mutate`, unless it is listed here with a reason. */
+export const EXCLUDED_PATHS: Readonly<Record<string, string>> = {
+  "src/simulator": "It is test code. `npm run scenarios` shows that its checkers notice bugs.",
+  "src/console/page": "It runs in the browser, where the test process cannot switch a mutant on.",
 };
+
+/** The source files at or below a path, without tests, fixtures and benchmarks. */
+export function sourceFilesIn(path: string): string[] {
+  return filesBelow("src", ".ts").filter(
+    (file) => isAtOrBelow(file, path) && !/\.(test|fixture|bench|fuzz|d)\./.test(file),
+  );
+}
+
+/** The source files that count, by module. */
+export function countedModules(): Map<string, string[]> {
+  const excluded = Object.keys(EXCLUDED_PATHS);
+  const files = sourceFilesIn("src").filter(
+    (file) => !excluded.some((path) => isAtOrBelow(file, path)),
+  );
+  return Map.groupBy(files, (file) => file.split("/", 2).join("/"));
+}

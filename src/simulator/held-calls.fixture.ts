@@ -89,7 +89,9 @@ export class HeldCalls {
       this.#holds.delete(hold);
       if (hold.afterEffect !== true) return hold.wait(name).then(call);
       const result = call();
-      return Promise.allSettled([result]).then(() => hold.wait(name)).then(() => result);
+      return Promise.allSettled([result])
+        .then(() => hold.wait(name))
+        .then(() => result);
     }
     return call();
   }
