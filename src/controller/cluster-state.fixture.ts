@@ -58,9 +58,7 @@ export interface Cluster {
   readonly other?: readonly Partial<PartitionImage>[];
   /** The settings of `orders`. */
   readonly configs?: Readonly<Record<string, string>>;
-  /** The cluster when the controller became active. Default: the same. */
-  readonly before?: Cluster;
-  /** The brokers of that cluster that have sent no heartbeat since. */
+  /** The brokers that have sent no heartbeat since the controller became active. */
   readonly silent?: readonly number[];
   readonly metadataVersion?: number;
   readonly kraftVersion?: number;
@@ -73,8 +71,8 @@ let defaultConfig: BrokerConfig | undefined;
 /** The state of a controller, for tables: it is written down, not reached by decisions as that of a `Machine` is. */
 export function stateWith(cluster: Cluster = {}): ControllerState {
   const image = imageOf(cluster);
-  const takeover = new Takeover(cluster.before === undefined ? image : imageOf(cluster.before));
-  for (const broker of takeover.image.brokers.values()) {
+  const takeover = new Takeover(image);
+  for (const broker of image.brokers.values()) {
     if (cluster.silent?.includes(broker.id) !== true) takeover.heard(broker, NEXT_OFFSET - 1);
   }
   defaultConfig ??= loadNodeConfig({ dataDirectory: "unused", flags: {} }).config;

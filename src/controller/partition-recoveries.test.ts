@@ -123,7 +123,7 @@ for (const [event, later, expected] of [
   });
 }
 
-test("after 15 s the log says once whom partitions wait for, and the looks end after five minutes", async () => {
+test("after 15 s the log says once whom partitions wait for, and the looks end with the last answer", async () => {
   const run = new Run({ ...away, orders: Array(11).fill(lost) });
   run.ends = { 1: 10 };
   await run.look(14_900);
@@ -136,20 +136,10 @@ test("after 15 s the log says once whom partitions wait for, and the looks end a
   const subject = "no leader, because a replica may have records that the others lack";
   assert.deepEqual(run.lines, [`${subject}: ${names.join("; ")}; and 1 more`]);
   run.ends = { 2: 10 };
-  await run.look(290_000);
+  await run.look(2000);
   const { looks } = run;
   await run.look(5000);
   assert.equal(run.looks, looks + 1);
-});
-
-test("an absent replica is given up without another event, and a last leader that does not answer is never elected", async () => {
-  const absent = new Run({ brokers: { 1: { fenced: true } }, orders: [lost] });
-  await absent.look(16_000);
-  assert.deepEqual(absent.records, [elected(2)]);
-  const silent = new Run({ orders: [lost] });
-  silent.ends = {};
-  await silent.look(301_000);
-  assert.deepEqual(silent.records, []);
 });
 
 for (const [failure, lines] of [

@@ -8,9 +8,7 @@ import { recoverPartitions } from "./decisions/recover-partitions.ts";
 import type { AskedPartition } from "./log-extents.ts";
 import { isActive, type ControllerState, type Decide, type Decision } from "./rules/decision.ts";
 import {
-  ABSENT_REPLICA_WAIT_MS,
   needsRecovery,
-  RUNNING_REPLICA_WAIT_MS,
   type Findings,
   type FindingsOf,
   type LogExtent,
@@ -21,6 +19,8 @@ const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 1000;
 /** How long an election that an operator forces waits for the answers of active brokers. */
 export const FORCED_WAIT_MS = 5000;
+/** A shorter wait is usual while the nodes of a cluster start, and is not logged. */
+const REPORT_AFTER_MS = 15_000;
 /** Partitions that one line of the log names. */
 const NAMES_MAX = 10;
 
@@ -133,8 +133,7 @@ export class PartitionRecoveries {
       elected.push(`${name} is led by broker ${value.leader} (${describeLogs(logs)})`);
     }
     this.#reportWaiting(image);
-    const sinceMs = this.#options.clock.monotonicMs() - RUNNING_REPLICA_WAIT_MS - PAUSE_MS_MAX;
-    if (isAsking || [...this.#waiting.values()].some((waiting) => waiting.sinceMs > sinceMs)) {
+    if (isAsking || [...this.#waiting.values()].some(({ isReported }) => !isReported)) {
       this.#lookAfter(this.#pauseMs);
       this.#pauseMs = Math.min(PAUSE_MS_MAX, this.#pauseMs * 2);
     }
@@ -228,7 +227,7 @@ export class PartitionRecoveries {
     for (const waiting of this.#waiting.values()) {
       const topic = image.topicById(waiting.topicId)!;
       const { logs, waitedMs } = this.#findings(image, topic, waiting.partition);
-      if (waiting.isReported || waitedMs < ABSENT_REPLICA_WAIT_MS) continue;
+      if (waiting.isReported || waitedMs < REPORT_AFTER_MS) continue;
       waiting.isReported = true;
       const missing = topic.partitions[waiting.partition]!.replicas.filter(
         (id) => !logs.has(id),

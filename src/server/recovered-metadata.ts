@@ -80,7 +80,7 @@ const replacedRecords: ReadonlySet<ClusterRecord["kind"]> = new Set([
 
 /**
  * An only remaining replica leads when its broker starts. Several are compared in an unclean recovery, because the
- * in-sync replicas may have changed since; it waits for the one that is likeliest to be complete.
+ * in-sync replicas may have changed since. The comparison also waits for the brokers that replace the lost ones.
  */
 function recovered(
   partition: PartitionImage,

@@ -85,12 +85,17 @@ async function holdAll(cluster: SimulatedCluster, records: number): Promise<void
   );
 }
 
-test("after a crash of all nodes two get leaders within 30 s, and the third copies their records to its new disk", () =>
+async function forceElections(cluster: SimulatedCluster): Promise<void> {
+  const request = { electionType: ElectionType.UNCLEAN, topicPartitions: null };
+  const controller = await cluster.elected();
+  await cluster.sendToController(controller, electLeadersRequest, electLeadersResponse, request);
+}
+
+test("after a crash of all nodes two wait for the third, which copies their records to its new disk", () =>
   afterCrash(async (cluster) => {
-    const startMs = cluster.world.clock.monotonicMs();
     await start(cluster, 1, 2);
-    await holdAll(cluster, RECORDS);
-    assert.ok(cluster.world.clock.monotonicMs() - startMs < 30_000);
+    await cluster.pause(30_000);
+    assert.ok(replicasOf(cluster).every(({ state }) => state.leader === -1));
     diskOf(cluster, 3).erase();
     await start(cluster, 3);
     await holdAll(cluster, RECORDS);
@@ -112,17 +117,19 @@ test("after a power cut the records survive that only one replica has kept, whic
       for (const id of [1, 2]) keepOnly(cluster, id, id, partition);
     }
     await start(cluster, 1, 2);
-    await cluster.pause(12_000);
+    await cluster.pause(40_000);
     await start(cluster, 3);
     await holdAll(cluster, RECORDS);
   }));
 
-test("a replica that returns after the recovery keeps the records that only it has beside its log", () =>
+test("a replica that returns after a forced election keeps the records that only it has beside its log", () =>
   afterCrash(async (cluster) => {
     for (const id of [1, 2]) keepOnly(cluster, id, 4);
     const disk = diskOf(cluster, 3);
     const whole = disk.readWritten(`/data/orders-0/${SEGMENT}`);
     await start(cluster, 1, 2);
+    await cluster.pause(12_000);
+    await forceElections(cluster);
     await cluster.until("all have leaders", () =>
       replicasOf(cluster).every(({ state }) => state.leader > 0),
     );
@@ -184,13 +191,7 @@ test("an election that an operator forces takes the most complete replica, not t
     await Promise.all([2, 3].map((id) => orders.start(id)));
     await cluster.pause(20_000);
     assert.equal(orders.replicaOn(2)!.state.leader, -1);
-    const request = { electionType: ElectionType.UNCLEAN, topicPartitions: null };
-    await cluster.sendToController(
-      await cluster.elected(),
-      electLeadersRequest,
-      electLeadersResponse,
-      request,
-    );
+    await forceElections(cluster);
     await cluster.until("both are in sync", () => orders.isr.length === 2);
     assert.deepEqual(
       [orders.leader!.state.leader, contentOf(orders.replicaOn(2)!.log).length],

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DIRECTORY_MIGRATING } from "../../core/uuid.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
 import { describeRecord, stateWith, type Cluster } from "../cluster-state.fixture.ts";
 import { directoryOf } from "../machine.fixture.ts";
@@ -17,7 +16,6 @@ const EMPTY = log(-1, 0);
 const SHORT = log(4, 10);
 const LONG = log(4, 11);
 const SOON = 15_000;
-const LATE = 300_000;
 const fenced = { fenced: true };
 /** Broker 3 led last, and no replica is eligible. */
 const lost = { leader: -1, leaderEpoch: 6, isr: [], lastKnownElr: [3] };
@@ -68,64 +66,38 @@ table("all replicas have answered", {}, [
   ["a silent replica in sync is waited for until it is fenced", { partition: { isr: [2, 3] }, brokers: { 2: fenced }, silent: [3], isForced: true }, [LONG], undefined],
 ]);
 
-// prettier-ignore
-table("broker 1 is away", { brokers: { 1: fenced }, waitedMs: SOON }, [
-  ["it is waited for at first", { waitedMs: SOON - 1 }, [undefined, LONG, SHORT], undefined],
-  ["then the best of the others leads, if the last leader is among them", {}, [undefined, LONG, SHORT], 2],
-  ["it is not waited for longer without a registration", { unregistered: [1] }, [undefined, LONG, SHORT], 2],
-  ["it is waited for if it led last", { waitedMs: LATE, partition: { lastKnownElr: [1] } }, [undefined, LONG, SHORT], undefined],
-  ["it is waited for if the last leader has lost its disk", { waitedMs: LATE, partition: { lastKnownElr: [] } }, [undefined, LONG, EMPTY], undefined],
-  ["it is waited for if the last leader is one of several", { partition: { lastKnownElr: [3, 1] } }, [undefined, LONG, SHORT], undefined],
-  ["it is waited for if it is eligible", { waitedMs: LATE, partition: { eligibleLeaderReplicas: [1] } }, [undefined, LONG, SHORT], undefined],
-  ["it is waited for if it is in sync", { waitedMs: LATE, partition: { isr: [1] } }, [undefined, LONG, SHORT], undefined],
-  ["it is waited for longer while it recovers its logs", { before: {}, brokers: { 1: { fenced: true, epoch: 900 } }, waitedMs: LATE - 1 }, [undefined, LONG, SHORT], undefined],
-  ["it is waited for longer if it is new to this controller", { before: { unregistered: [1] }, waitedMs: LATE - 1 }, [undefined, LONG, SHORT], undefined],
-  ["its start is not waited for for ever", { before: {}, brokers: { 1: { fenced: true, epoch: 900 } }, waitedMs: LATE }, [undefined, LONG, SHORT], 2],
-]);
+for (const [absence, cluster] of [
+  ["is fenced", { brokers: { 1: fenced } }],
+  ["is not registered", { unregistered: [1] }],
+  ["has a failed directory", { brokers: { 1: { logDirs: [directoryOf(7)] } } }],
+] as const) {
+  const others = [undefined, LONG, SHORT];
+  // prettier-ignore
+  table(`broker 1 ${absence}, and no timer passes it over`, { ...cluster, waitedMs: Infinity }, [
+    ["if it is in sync", { partition: { isr: [1] } }, others, undefined],
+    ["if it is eligible", { partition: { eligibleLeaderReplicas: [1] } }, others, undefined],
+    ["if it led last", { partition: { lastKnownElr: [1] } }, others, undefined],
+    ["if it is out of sync, and the last leader has answered", {}, others, undefined],
+    ["if it is being added", { partition: { addingReplicas: [1] } }, others, undefined],
+  ]);
+}
 
 // prettier-ignore
-table("an active broker does not answer", { waitedMs: LATE }, [
-  ["it is waited for five minutes", { waitedMs: LATE - 1 }, [undefined, LONG, SHORT], undefined],
-  ["then the best of the others leads, if the last leader is among them", {}, [undefined, LONG, SHORT], 2],
+table("an active broker does not answer", { waitedMs: Infinity }, [
+  ["it is waited for, although the last leader has answered", {}, [undefined, LONG, SHORT], undefined],
   ["the last leader does not lead without an answer", {}, [], undefined],
   ["the others do not lead without the answer of the last leader", {}, [LONG, LONG], undefined],
-  ["the answer of the last leader does not count without its directory", { brokers: { 3: { logDirs: [directoryOf(7)] } } }, [undefined, SHORT, EMPTY], undefined],
 ]);
 
 const unproven = { isr: [3], lastKnownElr: [], leaderRecovering: true };
-const withoutDirectories = { directories: Array(3).fill(DIRECTORY_MIGRATING) };
 
 // prettier-ignore
 table("without eligible leader replicas the last one in sync has crashed", { features: {}, partition: unproven }, [
   ["a replica with more records wins", {}, [SHORT, LONG, SHORT], 2],
   ["it does not lead before the others have answered", {}, [undefined, undefined, SHORT], undefined],
   ["it leads at once after a clean stop", { partition: { leaderRecovering: false } }, [], 3],
-  ["it leads when absent replicas have been waited for", { brokers: { 1: fenced, 2: fenced }, waitedMs: SOON }, [undefined, undefined, SHORT], 3],
-  ["it leads then without records, if it has its directory", { brokers: { 1: fenced, 2: fenced }, waitedMs: SOON }, [undefined, undefined, EMPTY], 3],
-  ["it does not lead then on a new disk", { brokers: { 1: fenced, 2: fenced, 3: { logDirs: [directoryOf(7)] } }, waitedMs: LATE }, [undefined, undefined, EMPTY], undefined],
-  ["it does not lead then without records, if its directory is unknown", { brokers: { 1: fenced, 2: fenced }, partition: withoutDirectories, waitedMs: LATE }, [undefined, undefined, EMPTY], undefined],
+  ["it never leads while the others are down", { brokers: { 1: fenced, 2: fenced }, waitedMs: Infinity }, [undefined, undefined, SHORT], undefined],
   ["it wins a forced election without answers", { isForced: true }, [], 3],
-]);
-
-const minIsr = (count: number) => ({ "min.insync.replicas": String(count) });
-const was = (partition: Partial<PartitionImage>) => ({ before: { orders: [partition] } });
-const twoBack = [SHORT, LONG];
-
-// prettier-ignore
-table("all nodes have crashed, and broker 3 is still away", { ...was({}), silent: [1, 2, 3], configs: minIsr(2), brokers: { 1: { epoch: 901 }, 2: { epoch: 902 }, 3: fenced }, partition: eligible, waitedMs: SOON }, [
-  ["it is waited for at first", { waitedMs: SOON - 1 }, twoBack, undefined],
-  ["then the better of the two leads", {}, twoBack, 2],
-  ["one replica is no majority", { configs: minIsr(1), brokers: { 1: { epoch: 901 }, 2: fenced, 3: fenced } }, [LONG], undefined],
-  ["two of four replicas are no majority", { ...was({ replicas: [1, 2, 3, 4] }) }, twoBack, undefined],
-  ["two replicas are too few for a min.insync.replicas of three", { configs: minIsr(3) }, twoBack, undefined],
-  ["a replica that was out of sync does not count", was({ isr: [1, 3] }), twoBack, undefined],
-  ["a replica that was eligible counts", was({ isr: [1], eligibleLeaderReplicas: [2, 3] }), twoBack, 2],
-  ["a replica on a new disk does not count", { brokers: { 1: { epoch: 901, logDirs: [directoryOf(7)] }, 2: { epoch: 902 }, 3: fenced } }, [EMPTY, LONG], undefined],
-  ["it is waited for if the leader has outlived the former controller", { silent: [2, 3] }, twoBack, undefined],
-  ["it is waited for if another broker has led since", { partition: { leaderEpoch: 7 } }, twoBack, undefined],
-  ["it is waited for if the partition is newer than this controller", { before: {} }, twoBack, undefined],
-  ["a partition that had no leader before counts", was({ leader: -1, leaderEpoch: 6 }), twoBack, 2],
-  ["a partition that had no leader before, but one since, does not", was({ leader: -1, leaderEpoch: 4 }), twoBack, undefined],
 ]);
 
 // prettier-ignore

@@ -45,12 +45,14 @@ export function recoverPartition(
   { rules, findingsOf, isForced }: RecoveryOptions,
 ): PartitionChange | undefined {
   const partition = topic.partitions[partitionId]!;
-  const subject = { topicId: topic.id, partitionId, partition, rules };
   const record = partitionChange({
-    ...subject,
+    topicId: topic.id,
+    partitionId,
+    partition,
+    rules,
     isAcceptableLeader: (id) => isAcceptableLeader(state, partition, id),
     uncleanLeader: needsRecovery(state, partition)
-      ? recoveredLeader(state, { ...subject, ...findingsOf(topic, partitionId), isForced })
+      ? recoveredLeader(state, { partition, rules, ...findingsOf(topic, partitionId), isForced })
       : undefined,
   });
   return record !== undefined && record.value.leader >= 0 ? record : undefined;

@@ -9,30 +9,17 @@ const next = { ...old, epoch: 900 };
 
 test("a broker from before the takeover is heard from with its first heartbeat", () => {
   const takeover = new Takeover(image);
-  const known = (): boolean[] => [takeover.hasHeardFrom(old), takeover.hasVanished(1)];
-  assert.deepEqual(known(), [false, true]);
+  assert.equal(takeover.hasHeardFrom(old), false);
   assert.deepEqual([takeover.heard(old), takeover.heard(old)], [true, false]);
-  assert.deepEqual(known(), [true, false]);
+  assert.equal(takeover.hasHeardFrom(old), true);
 });
 
 test("a new process is heard from by its registration, and says nothing about the one before", () => {
   const takeover = new Takeover(image);
   assert.deepEqual(
-    [takeover.hasHeardFrom(next), takeover.heard(next), takeover.hasVanished(1)],
-    [true, false, true],
-  );
-});
-
-test("a new process is starting until it sends a heartbeat while it is unfenced", () => {
-  const takeover = new Takeover(image);
-  const fenced = { ...next, fenced: true };
-  takeover.heard(fenced);
-  assert.deepEqual(
-    [fenced, next, { ...old, fenced: true }].map((one) => takeover.isStarting(one)),
+    [takeover.hasHeardFrom(next), takeover.heard(next), takeover.hasHeardFrom(old)],
     [true, false, false],
   );
-  takeover.heard(next);
-  assert.equal(takeover.isStarting(fenced), false);
 });
 
 test("a broker that was heard from does not seem alive while the signs say that it is gone", () => {

@@ -1,12 +1,11 @@
 import type { BrokerImage, MetadataImage } from "../../metadata/image.ts";
 
-/** The metadata with which a controller became active, and what it has heard from brokers since. */
+/** What a controller has heard from brokers since it became active. */
 export class Takeover {
-  readonly image: MetadataImage;
-  /** By broker id, the epochs of the processes in {@link image} that have sent no heartbeat. */
+  /** The offset of the metadata with which the controller became active. */
+  readonly #startOffset: number;
+  /** By broker id, the epochs of the processes from before the takeover that have sent no heartbeat. */
   readonly #silent = new Map<number, number>();
-  /** By broker id, the epoch of the last process that sent a heartbeat while it was unfenced. */
-  readonly #served = new Map<number, number>();
   /** By broker id, the metadata offset in its last heartbeat. */
   readonly #applied = new Map<number, number>();
   /** By broker id, the offset of the last record with which its controlled shutdown began. */
@@ -15,7 +14,7 @@ export class Takeover {
 
   /** `seemsGone` tells whether the process of a broker has ended since, by all signs. */
   constructor(image: MetadataImage, seemsGone: (broker: BrokerImage) => boolean = () => false) {
-    this.image = image;
+    this.#startOffset = image.provenance.offset;
     this.#seemsGone = seemsGone;
     for (const { id, epoch } of image.brokers.values()) this.#silent.set(id, epoch);
   }
@@ -23,7 +22,6 @@ export class Takeover {
   /** The registered process of a broker has sent a heartbeat. Returns whether that is its first sign of life. */
   heard(broker: BrokerImage, metadataOffset = -1): boolean {
     this.#applied.set(broker.id, metadataOffset);
-    if (!broker.fenced) this.#served.set(broker.id, broker.epoch);
     return !this.hasHeardFrom(broker) && this.#silent.delete(broker.id);
   }
 
@@ -44,17 +42,7 @@ export class Takeover {
 
   /** Whether a broker has applied the records that moved the leaderships of one that stops. */
   knowsOfShutdown(brokerId: number, stoppingId: number): boolean {
-    const offset = this.#shutdowns.get(stoppingId) ?? this.image.provenance.offset;
+    const offset = this.#shutdowns.get(stoppingId) ?? this.#startOffset;
     return (this.#applied.get(brokerId) ?? -1) >= offset;
-  }
-
-  /** Whether the process that a broker had at the takeover has never been heard from. */
-  hasVanished(brokerId: number): boolean {
-    return this.#silent.has(brokerId);
-  }
-
-  /** Whether a process has registered with this controller and does not serve yet: it recovers its logs. */
-  isStarting({ id, epoch, fenced }: BrokerImage): boolean {
-    return fenced && this.image.brokers.get(id)?.epoch !== epoch && this.#served.get(id) !== epoch;
   }
 }

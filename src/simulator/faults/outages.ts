@@ -1,4 +1,3 @@
-import { RUNNING_REPLICA_WAIT_MS } from "../../controller/rules/unclean-recovery.ts";
 import { logEndsOnDisk, metadataEndOnDisk } from "../cluster/cluster-observer.ts";
 import { whyNotWhole } from "../cluster/whole-cluster.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
@@ -21,7 +20,7 @@ const BETWEEN_MS_MAX = 1500;
 const LATE_MS = 25_000;
 /** Longest gaps between two nodes that return: within each wait of the controller for a replica, and beyond it. */
 const GAPS_MS_MAX = [0, 0, 3000, 3000, 30_000, 30_000] as const;
-const LONGEST_GAP_MS = RUNNING_REPLICA_WAIT_MS + 30_000;
+const LONGEST_GAP_MS = 330_000;
 const LONGEST_GAP_PROBABILITY = 0.01;
 const LAG_MS_MAX = 1000;
 
