@@ -1,3 +1,4 @@
+import { pushAll } from "../core/lists.ts";
 import { Admin } from "./admin/admin.ts";
 import { Cluster, type ClusterOptions, type ConnectCall } from "./cluster/cluster.ts";
 import { consumerCloseOptions, type ConsumerCloseOptions } from "./reading/consumer-arguments.ts";
@@ -141,7 +142,7 @@ export class Kafka implements AsyncDisposable {
       one instanceof Consumer || one instanceof ShareConsumer;
     // Producers close last, because a program may send records while its consumer finishes one.
     const failures = await closeAll(made.filter(isReader), options);
-    failures.push(...(await closeAll(made.filter((one) => !isReader(one)))));
+    pushAll(failures, await closeAll(made.filter((one) => !isReader(one))));
     this.#made.clear();
     await this.cluster.shutdown();
     // Only a record that was not written is lost. Records without a committed offset are read again, and the

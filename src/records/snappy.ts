@@ -1,3 +1,4 @@
+import { pushAll } from "../core/lists.ts";
 import { nativeModule } from "../core/native-module.ts";
 import { CompressionError } from "./errors.ts";
 import { CappedOutput, copyWords, OVERRUN_BYTES, viewOf, WORD_BYTES } from "./output.ts";
@@ -20,7 +21,7 @@ export const XERIAL_BLOCK_BYTES = 32 * 1024;
 export function compressXerial(bytes: Buffer): Buffer {
   const parts: Buffer[] = [xerialHeader()];
   for (let at = 0; at < bytes.length; at += XERIAL_BLOCK_BYTES) {
-    parts.push(...xerialBlock(bytes.subarray(at, at + XERIAL_BLOCK_BYTES)));
+    pushAll(parts, xerialBlock(bytes.subarray(at, at + XERIAL_BLOCK_BYTES)));
   }
   return Buffer.concat(parts);
 }

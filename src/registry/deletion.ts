@@ -1,4 +1,5 @@
 /** Decides what a request to delete does. A version is deleted softly first, and then permanently. */
+import { pushAll } from "../core/lists.ts";
 import { checkWritable } from "./modes.ts";
 import { RegistryError, subjectNotFound, versionNotFound } from "./registry-error.ts";
 import type { Change } from "./registry-log.ts";
@@ -33,7 +34,7 @@ export function decideVersionDeletion(
   const records: RegistryRecord[] = [
     { key, value: permanent ? null : { ...schema, deleted: true } },
   ];
-  if (permanent && all.length === 1) records.push(...settingsOf(state, subject));
+  if (permanent && all.length === 1) pushAll(records, settingsOf(state, subject));
   return { records, result: version };
 }
 

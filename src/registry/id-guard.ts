@@ -1,3 +1,4 @@
+import { largest } from "../core/lists.ts";
 import type { Logger } from "../logging/logger.ts";
 import { DiskError, writeFileAtomicallyAsync, type Disk } from "../platform/disk.ts";
 import { objectOf } from "./data-contract.ts";
@@ -78,7 +79,7 @@ export class IdGuard {
   nextId(state: RegistryState, subject: string, attempted: ReadonlyMap<string, number>): number {
     const context = contextOf(subject);
     const known = [state.highestIds, this.#highest, attempted].map((ids) => ids.get(context) ?? 0);
-    const id = Math.max(this.#floor, state.markOf(ALL_CONTEXTS), ...known) + 1;
+    const id = largest(known, Math.max(this.#floor, state.markOf(ALL_CONTEXTS))) + 1;
     if (id <= INT32_MAX) return id;
     throw notPermitted(`The context ${context} has no ids left`);
   }

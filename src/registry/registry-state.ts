@@ -88,7 +88,8 @@ export class RegistryState {
     const at = placeOf(versions, version);
     const before = versions[at]?.version === version ? versions[at] : undefined;
     if (before !== undefined) this.#index(before, "remove");
-    versions.splice(at, before === undefined ? 0 : 1, ...(schema === null ? [] : [schema]));
+    if (before !== undefined) versions.splice(at, 1);
+    if (schema !== null) versions.splice(at, 0, schema);
     put(this.#subjects, subject, versions.length === 0 ? null : versions);
     if (schema === null) return;
     const first = before?.id === schema.id ? this.#arrivals.get(before) : undefined;

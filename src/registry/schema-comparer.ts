@@ -1,3 +1,4 @@
+import { pushAll } from "../core/lists.ts";
 import { INCOMPATIBILITIES_MAX } from "../schemas/compatibility/incompatibility.ts";
 import type { SchemaText } from "../schemas/schema-format.ts";
 import { metadataProperty, type Contract } from "./data-contract.ts";
@@ -116,8 +117,9 @@ export class SchemaComparer {
           source,
           previous: storedSource(state, version),
         });
-        found.push(
-          ...reasons.map(
+        pushAll(
+          found,
+          reasons.map(
             ({ type, path, message }) =>
               `{errorType:"${type}", description:"${message}", path:"${path}"}`,
           ),

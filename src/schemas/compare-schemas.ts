@@ -1,3 +1,4 @@
+import { pushAll } from "../core/lists.ts";
 import type { ComparableSchema, ParseOptions } from "./comparable-schema.ts";
 import type { Incompatibility } from "./compatibility/incompatibility.ts";
 import type { CompatibilityLevel } from "./registry-client.ts";
@@ -51,8 +52,8 @@ export function levelIncompatibilities(
       found.push({ type: "SCHEMA_TYPE_CHANGED", path: "/", message });
       continue;
     }
-    if (!level.startsWith("FORWARD")) found.push(...schema.incompatibilities(other));
-    if (!level.startsWith("BACKWARD")) found.push(...other.incompatibilities(schema));
+    if (!level.startsWith("FORWARD")) pushAll(found, schema.incompatibilities(other));
+    if (!level.startsWith("BACKWARD")) pushAll(found, other.incompatibilities(schema));
   }
   return found;
 }

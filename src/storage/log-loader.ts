@@ -1,5 +1,6 @@
 import { basename, dirname } from "node:path";
 import { UnsafeIntegerError } from "../core/bytes.ts";
+import { pushAll } from "../core/lists.ts";
 import type { TopicPartition } from "../core/topic-partition.ts";
 import type { Uuid } from "../core/uuid.ts";
 import type { LogConfig } from "../config/log-config.ts";
@@ -351,7 +352,7 @@ class Loading {
       logger.warn(
         `put aside segment ${segment.baseOffset} of ${this.#log.folder}: it follows lost records`,
       );
-      paths.push(...segment.renameToDeleted());
+      pushAll(paths, segment.renameToDeleted());
       const snapshot = this.#producers.snapshots.renameToDeleted(segment.baseOffset);
       if (snapshot !== undefined) paths.push(snapshot);
     }

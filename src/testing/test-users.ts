@@ -4,6 +4,7 @@ import type { Kind } from "../client/options/kind.ts";
 import { anyOf, listOf, mapOf, text, unchecked } from "../client/options/kinds.ts";
 import { declareOptions } from "../client/options/options.ts";
 import { MoldauError } from "../core/errors.ts";
+import { pushAll } from "../core/lists.ts";
 
 /** An ACL of a {@link TestUser}, who is its principal. */
 export type TestAcl = Omit<NewAcl, "principal">;
@@ -87,7 +88,7 @@ export class TestUsers {
         mechanism,
         password,
       }));
-      outcomes.push(...(await admin.alterUserScramCredentials(passwords)));
+      pushAll(outcomes, await admin.alterUserScramCredentials(passwords));
     }
     for (const { error } of outcomes) if (error !== undefined) throw error;
   }

@@ -8,6 +8,7 @@ import type {
   RecordMetadata,
   TopicLike,
 } from "../client/producer/records/producer-record.ts";
+import { pushAll } from "../core/lists.ts";
 
 /** Runs a function with a client that faults do not affect, while time passes. */
 export type Observer = <T>(look: (kafka: Kafka) => Promise<T>) => Promise<T>;
@@ -67,7 +68,7 @@ export class TopicView<T extends TopicLike> {
     return this.#observe(async (kafka) => {
       const consumer = kafka.consume(this.#topic, { from: "earliest", until: "end" });
       const found: RecordOf<T>[] = [];
-      for await (const batch of consumer.batches()) found.push(...batch);
+      for await (const batch of consumer.batches()) pushAll(found, batch);
       await consumer.close();
       return found.sort(byPlace);
     });

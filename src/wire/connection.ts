@@ -1,4 +1,5 @@
 import { MoldauError } from "../core/errors.ts";
+import { pushAll, smallest } from "../core/lists.ts";
 import { moldauVersion } from "../core/version.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import { TlsError, type Connection, type Network } from "../platform/network.ts";
@@ -257,7 +258,7 @@ export class BrokerConnection {
     this.#usedMs = this.#clock.monotonicMs();
     this.#posted = true;
     this.#renewSessionIfDue();
-    if (this.#held !== undefined) this.#heldChunks.push(...chunks);
+    if (this.#held !== undefined) pushAll(this.#heldChunks, chunks);
     else this.#write(chunks);
   }
 
@@ -447,7 +448,7 @@ export class BrokerConnection {
       return;
     }
     this.#held.push(exchange);
-    this.#heldChunks.push(...chunks);
+    pushAll(this.#heldChunks, chunks);
     this.#watchUntil(exchange.deadlineMs);
   }
 
@@ -610,7 +611,7 @@ export class BrokerConnection {
     for (let one = this.#waiting.shift(); one !== undefined; one = this.#waiting.shift()) {
       failed.push(one);
     }
-    if (this.#held !== undefined) failed.push(...this.#held);
+    if (this.#held !== undefined) pushAll(failed, this.#held);
     this.#held = undefined;
     this.#heldChunks = [];
     this.#outgoing = [];
@@ -634,8 +635,7 @@ export class BrokerConnection {
       for (const exchange of failed) this.#failExchange(exchange, error);
     };
     // Finding a better reason must not take longer than the requests may.
-    const leftMs =
-      Math.min(...failed.map(({ deadlineMs }) => deadlineMs)) - this.#clock.monotonicMs();
+    const leftMs = smallest(failed.map(({ deadlineMs }) => deadlineMs)) - this.#clock.monotonicMs();
     const timer = this.#clock.setTimer(Math.max(0, leftMs), () => failWith(reason));
     void explainClosed(this.where, target, this.#options, reason).then((explained) => {
       timer.cancel();

@@ -1,3 +1,4 @@
+import { largest } from "../../core/lists.ts";
 import { moldauVersion } from "../../core/version.ts";
 import { catalog, SECTIONS, type CatalogEntry, type Section } from "./catalog.ts";
 import {
@@ -162,7 +163,7 @@ class Page {
   /** Terms in one column, their explanations in another. */
   terms(rows: readonly (readonly [term: string, about: string])[], least = 0): void {
     const widths = rows.map(([term]) => displayWidth(term)).filter((one) => one <= TERM_WIDTH_MAX);
-    const width = Math.max(least, ...widths);
+    const width = largest(widths, least);
     const gap = " ".repeat(width + INDENT + GAP);
     for (const [term, about] of rows) {
       const [first = "", ...more] = wrap(about, this.#width - gap.length);

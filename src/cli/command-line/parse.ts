@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import { catalog, entryOf, type CatalogEntry } from "./catalog.ts";
 import {
   argumentBounds,
@@ -244,7 +245,7 @@ class Reading {
     const arg = this.#argv[this.#at] ?? "";
     this.#at++;
     if (arg === "--") {
-      this.args.push(...this.#argv.slice(this.#at));
+      pushAll(this.args, this.#argv.slice(this.#at));
       this.#at = this.#argv.length;
     } else if (!isFlag(arg)) {
       this.args.push(arg);

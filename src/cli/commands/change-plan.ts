@@ -1,3 +1,4 @@
+import { largest } from "../../core/lists.ts";
 import { canAsk, confirm } from "../terminal/prompt.ts";
 import type { ChangeOptions } from "../specs/common.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -173,7 +174,10 @@ function plannedText(paint: Paint, item: ChangeItem): string {
   const head = `${kind} ${paint.bold(name)}`;
   if (result === "unchanged") return `${head}  ${paint.dim("unchanged")}\n`;
   if (result === "failed") return "";
-  const width = Math.max(0, ...differences.map(({ field }) => displayWidth(field)));
+  const width = largest(
+    differences.map(({ field }) => displayWidth(field)),
+    0,
+  );
   const lines = differences.map((one) => {
     const [mark, color] = markOf(one);
     const space = " ".repeat(width - displayWidth(one.field));

@@ -8,6 +8,7 @@ import {
 } from "../../client/admin/acls.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import { groupBy } from "../../client/partitions.ts";
+import { pushAll } from "../../core/lists.ts";
 import { aclOperation, type AclOperationWord, type AclResourceWord } from "../resources/acls.ts";
 import { confirm } from "../terminal/prompt.ts";
 import type { Options } from "../specs/command-spec.ts";
@@ -63,8 +64,9 @@ async function listed(
   const found: AclBinding[] = [];
   for (const filter of filters) {
     const acls = await describeAcls(cluster, filter);
-    found.push(
-      ...acls.filter(({ principal }) => principals.length === 0 || principals.includes(principal)),
+    pushAll(
+      found,
+      acls.filter(({ principal }) => principals.length === 0 || principals.includes(principal)),
     );
   }
   return found;

@@ -3,6 +3,7 @@ import {
   unregisterBroker,
   unregisterController,
 } from "../../client/admin/brokers.ts";
+import { largest } from "../../core/lists.ts";
 import { apiOf } from "../../protocol/apis.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type {
@@ -45,7 +46,10 @@ export function runListEndpoints(
     const brokers = isOfControllers
       ? Array.from(cluster.brokers, ([id, node]) => ({ id, ...node, isFenced: false }))
       : (await describeCluster(cluster, { includeFencedBrokers })).brokers;
-    const hostWidth = Math.max("HOST".length, ...brokers.map(({ host }) => host.length));
+    const hostWidth = largest(
+      brokers.map(({ host }) => host.length),
+      "HOST".length,
+    );
     const columns = [
       { title: "ID", width: 10 },
       { title: "HOST", width: hostWidth },

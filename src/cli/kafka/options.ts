@@ -1,4 +1,5 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
+import { largest } from "../../core/lists.ts";
 import type { ConnectionOptions } from "../specs/common.ts";
 import type { common } from "../specs/kafka-common.ts";
 import { givenOf, type Values } from "../specs/option.ts";
@@ -114,7 +115,10 @@ export function kafkaTable(
   rows: readonly (readonly string[])[],
 ): string {
   const widths = columns.map(({ title, width }, index) =>
-    Math.max(width, title.length, ...rows.map((row) => row[index]?.length ?? 0)),
+    largest(
+      rows.map((row) => row[index]?.length ?? 0),
+      Math.max(width, title.length),
+    ),
   );
   const isFilled = (columns.at(-1)?.width ?? 0) > 0;
   const lines = [columns.map(({ title }) => title), ...rows].map((cells) =>
@@ -129,7 +133,10 @@ export function kafkaTable(
 /** Formats columns as wide as their widest cell, with a tab after each. */
 export function tabTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = header.map((title, index) =>
-    Math.max(title.length, ...rows.map((row) => row[index]?.length ?? 0)),
+    largest(
+      rows.map((row) => row[index]?.length ?? 0),
+      title.length,
+    ),
   );
   return [header, ...rows]
     .map(

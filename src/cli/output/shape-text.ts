@@ -1,3 +1,4 @@
+import { largest } from "../../core/lists.ts";
 import { stringifyJson, type OutputFormat } from "./listing.ts";
 import type { Field, Fields, Shape } from "../shapes/shape.ts";
 import { stringifyYaml } from "./yaml.ts";
@@ -24,7 +25,7 @@ export async function printShape(
 /** The shape as a TypeScript interface, with a comment for each field. */
 export function shapeText({ name, about, fields }: Shape, dim = (text: string) => text): string {
   const lines = [...linesOf(fields, "  ")];
-  const width = Math.min(Math.max(...lines.map(([code]) => code.length)), COMMENT_COLUMN_MAX);
+  const width = Math.min(largest(lines.map(([code]) => code.length)), COMMENT_COLUMN_MAX);
   const body = lines.map(([code, comment]) =>
     comment === "" ? code : `${code.padEnd(width)}  ${dim(`// ${comment}`)}`,
   );

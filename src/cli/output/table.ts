@@ -1,4 +1,5 @@
 import { csvField } from "../../core/csv.ts";
+import { largest } from "../../core/lists.ts";
 import { paintFor, widthOf, type Paint, type Terminal } from "../terminal/terminal.ts";
 
 export type Cell = string | number | boolean | null | undefined;
@@ -44,7 +45,10 @@ export function renderTable<T>(
   );
   const titles = columns.map((column) => column.title.toUpperCase());
   const widths = columns.map((_, index) =>
-    Math.max(displayWidth(titles[index]!), ...rows.map((row) => displayWidth(row[index]!))),
+    largest(
+      rows.map((row) => displayWidth(row[index]!)),
+      displayWidth(titles[index]!),
+    ),
   );
   if (!wide) shrink(columns, widths, widthOf(terminal, Infinity));
   const line = (

@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -197,7 +198,7 @@ async function describeInPages(
       const described = topic.partitions.map(partitionOf);
       const before = partitions.get(name);
       if (before === undefined) partitions.set(name, described);
-      else before.push(...described);
+      else pushAll(before, described);
     }
     const next: DescribeTopicPartitionsResponse["nextCursor"] = response.nextCursor;
     if (next !== null) left = left.filter((name) => name >= next.topicName);

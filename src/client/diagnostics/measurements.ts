@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import type {
   ClientMetrics,
   ConsumerMetrics,
@@ -108,7 +109,7 @@ export class Measurer {
       if (node.nodeId < 0) continue;
       const own = this.#list(node, prefix, options, kind, { node_id: String(node.nodeId) });
       own.distribution("node.request.latency", latencyOf(node, kind));
-      metrics.push(...own.done());
+      pushAll(metrics, own.done());
     }
     return { attributes: options.common, metrics };
   }

@@ -1,3 +1,4 @@
+import { smallest } from "../../core/lists.ts";
 import type { SharedBroker } from "./share-broker.ts";
 
 /** While one broker has a backlog, the others are asked this often. */
@@ -32,7 +33,7 @@ export function nextTurn(
   }
   if (broker === undefined) {
     const pauses = leaders.map(({ retryAtMs }) => retryAtMs).filter((atMs) => atMs > nowMs);
-    return { broker, againAtMs: Math.min(...pauses) };
+    return { broker, againAtMs: smallest(pauses) };
   }
   if (broker.working !== undefined) return { broker: undefined, againAtMs: broker.overdueAtMs };
   if (leaders.length === 1) return { broker, waitMs: fetchWaitMs };

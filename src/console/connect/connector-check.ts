@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import type { ConnectorCheck, ConnectorSetting } from "../shared/connect-api.ts";
 
 /** A setting in the response of `PUT /connector-plugins/:class/config/validate`. */
@@ -33,7 +34,10 @@ export function checkOf(answer: unknown, secrets: readonly string[]): ConnectorC
   for (const { definition, value } of configs) {
     const errors = value.errors.map(withoutSecrets);
     if (definition === null || (!value.visible && errors.length === 0)) {
-      otherErrors.push(...errors.map((error) => `${value.name}: ${error}`));
+      pushAll(
+        otherErrors,
+        errors.map((error) => `${value.name}: ${error}`),
+      );
       continue;
     }
     settings.push({

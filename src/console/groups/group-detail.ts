@@ -5,6 +5,7 @@ import {
   type StreamsGroupDescription,
   type StreamsNode,
 } from "../../client/admin/streams-groups.ts";
+import { largest } from "../../core/lists.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type {
   GroupDetail,
@@ -350,7 +351,7 @@ async function fetchesOf(
 }
 
 function lastFetchMs({ place }: FetchAnswer): number {
-  return Math.max(0, ...(place?.readers.map(({ lastMs }) => lastMs) ?? []));
+  return largest(place?.readers.map(({ lastMs }) => lastMs) ?? [], 0);
 }
 
 /**

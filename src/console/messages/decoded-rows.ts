@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import type { MessageRow } from "../shared/api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { rowOf, type RawRecord } from "./message-row.ts";
@@ -23,7 +24,7 @@ export async function decoded(
     bytes += key.bytes + value.bytes;
     const isLast = index === rows.length - 1;
     if (!isLast && bytes < SLICE_BYTES && index - from < SLICE_ROWS) continue;
-    done.push(...(await schemas.decode(rows.slice(from, index + 1), charactersMax)));
+    pushAll(done, await schemas.decode(rows.slice(from, index + 1), charactersMax));
     if (!isLast && turns.isOverAfter(bytes)) await turns.next();
     from = index + 1;
     bytes = 0;

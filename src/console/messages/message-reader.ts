@@ -1,5 +1,6 @@
 import { listLogBounds } from "../../client/admin/log-positions.ts";
 import type { Kafka } from "../../client/kafka.ts";
+import { largest, pushAll } from "../../core/lists.ts";
 import type { DecodedTexts } from "../schemas/decoded-texts.ts";
 import type { MessagePage, MessageRow } from "../shared/api.ts";
 import { writeCursor, type Beginning, type Cursor } from "../shared/message-cursor.ts";
@@ -387,7 +388,7 @@ export class MessageReader {
         continue;
       }
       scanned += outcome.scanned;
-      found.push(...kept);
+      pushAll(found, kept);
       for (const [partition, { from }] of ranges) lowers.set(partition, from);
       const tookMs = Math.max(1, leftMs - budget.msLeft);
       step = Math.max(
@@ -414,7 +415,10 @@ export class MessageReader {
     take,
     rows,
     signal,
-    needed = Math.max(0, ...[...ranges.values()].map(({ from, to }) => to - from)),
+    needed = largest(
+      [...ranges.values()].map(({ from, to }) => to - from),
+      0,
+    ),
   }: Scan): Promise<ScanResult> {
     const reached = new Map([...ranges].map(([partition, { from }]) => [partition, from]));
     if (ranges.size === 0) return { reached, scanned: 0, isComplete: true };

@@ -1,5 +1,6 @@
 import type { Admin } from "../../client/admin/admin.ts";
 import type { Kafka } from "../../client/kafka.ts";
+import { largest, smallest } from "../../core/lists.ts";
 import type { Timeline } from "../shared/api.ts";
 import type { Bounds, MessageReader } from "./message-reader.ts";
 
@@ -20,8 +21,8 @@ export async function timelineOf(
   const firsts = await Promise.all(
     chosen.map(([partition, { start }]) => reader.record(topic, partition, start)),
   );
-  const fromMs = Math.min(
-    ...firsts.flatMap((record) =>
+  const fromMs = smallest(
+    firsts.flatMap((record) =>
       record === undefined || record.timestamp < 0 ? [] : record.timestamp,
     ),
   );
@@ -72,7 +73,10 @@ async function lastTime(
     at: "maxTimestamp" as const,
   }));
   const found = await admin.listOffsets(queries, { timeoutMs: CALL_MAX_MS });
-  return Math.max(-1, ...found.map(({ value }) => value?.timestamp ?? -1));
+  return largest(
+    found.map(({ value }) => value?.timestamp ?? -1),
+    -1,
+  );
 }
 
 function everyNth<T>(items: readonly T[]): readonly T[] {

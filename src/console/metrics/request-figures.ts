@@ -1,3 +1,4 @@
+import { largest } from "../../core/lists.ts";
 import { apiName } from "../../protocol/apis.ts";
 import type { RequestFigures } from "../shared/api.ts";
 import type {
@@ -17,7 +18,10 @@ export function requestFigures(
   const processes = insight.processes();
   const sum = (valueOf: (one: BrokerProcess) => number | undefined): number =>
     processes.reduce((all, one) => all + (valueOf(one) ?? 0), 0);
-  const keys = Math.max(0, ...processes.map(({ requests }) => requests.length));
+  const keys = largest(
+    processes.map(({ requests }) => requests.length),
+    0,
+  );
   for (let key = 0; key < keys; key++) {
     const count = sum(({ requests }) => requests[key]);
     if (count === 0) continue;

@@ -1,4 +1,5 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
+import { pushAll } from "../../core/lists.ts";
 import { isRegistryOutage, type RegistryClient } from "../../schemas/registry-client.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
@@ -148,8 +149,12 @@ export class ConsoleSchemas {
     const subjects: SubjectList["subjects"][number][] = [];
     for (let at = 0; at < names.length; at += REQUESTS_MAX) {
       const some = names.slice(at, at + REQUESTS_MAX);
-      if (at >= DETAILED_MAX) subjects.push(...some.map((name) => ({ name })));
-      else subjects.push(...(await Promise.all(some.map((name) => this.#latest(name)))));
+      if (at >= DETAILED_MAX)
+        pushAll(
+          subjects,
+          some.map((name) => ({ name })),
+        );
+      else pushAll(subjects, await Promise.all(some.map((name) => this.#latest(name))));
     }
     const live = new Set(names);
     return {

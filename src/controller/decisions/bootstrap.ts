@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import {
   defaultFeatureLevel,
@@ -31,7 +32,7 @@ export function decideBootstrap(
   if (transactional) {
     records.push({ kind: "BeginTransactionRecord", version: 0, value: { name: TRANSACTION_NAME } });
   }
-  records.push(...bootstrap);
+  pushAll(records, bootstrap);
   if ((levelIn(bootstrap, ELIGIBLE_LEADER_REPLICAS_VERSION) ?? 0) > 0) {
     records.push(clusterMinInsyncReplicas(state));
   }

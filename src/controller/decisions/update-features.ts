@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import {
   ELIGIBLE_LEADER_REPLICAS_VERSION,
@@ -69,7 +70,7 @@ export function decideUpdateFeatures(
   for (const update of request.featureUpdates) {
     const reason = refusal(state, update, apiVersion, proposed);
     if (reason !== undefined) return { records: [], reply: refusedUpdate(update, reason) };
-    records.push(...recordsOf(state, update));
+    pushAll(records, recordsOf(state, update));
   }
   const results = request.featureUpdates.map(({ feature }) => {
     return { feature, errorCode: ErrorCode.NONE, errorMessage: null };

@@ -1,3 +1,4 @@
+import { pushAll } from "../../core/lists.ts";
 import { TimelineCell, TimelineMap, type Timeline } from "../runtime/timeline.ts";
 
 /** Epoch of a group before its first record. */
@@ -200,7 +201,7 @@ export abstract class EpochGroup<
     for (const entry of this.#targets.keys()) records.push({ part: "target", entry });
     if (this.#assignment.get() !== undefined) records.push({ part: "target-metadata", entry: "" });
     for (const entry of this.#members.keys()) records.push({ part: "member", entry });
-    records.push(...others);
+    pushAll(records, others);
     if (this.#metadata.get() !== undefined) records.push({ part: "metadata", entry: "" });
     return records;
   }

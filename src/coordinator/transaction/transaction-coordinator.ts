@@ -1,4 +1,5 @@
 import { assert } from "../../core/assert.ts";
+import { pushAll } from "../../core/lists.ts";
 import type { MetadataDelta } from "../../metadata/delta.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
@@ -183,7 +184,7 @@ export class TransactionCoordinator {
     const all: TransactionMetadata[] = [];
     for (const partition of this.#runtime.partitions) {
       const machine = this.#runtime.read(partition);
-      if (machine instanceof TransactionMachine) all.push(...machine.committed());
+      if (machine instanceof TransactionMachine) pushAll(all, machine.committed());
       else if (machine !== ErrorCode.NOT_COORDINATOR) return machine;
     }
     return all;

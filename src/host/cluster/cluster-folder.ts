@@ -1,5 +1,6 @@
 import { basename, join, resolve } from "node:path";
 import { MoldauError } from "../../core/errors.ts";
+import { largest } from "../../core/lists.ts";
 import { isReservedUuid, uuidBytes } from "../../core/uuid.ts";
 import { writeFileAtomically, type Disk } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
@@ -53,7 +54,7 @@ export function openClusterFolder(
   const isGrown = known.nodes[0]?.folder === ".";
   const nodes = [...known.nodes];
   while (nodes.length < brokers) {
-    const id = Math.max(...nodes.map((node) => node.id)) + 1;
+    const id = largest(nodes.map((node) => node.id)) + 1;
     const path = isGrown ? `../${basename(resolve(folder))}-node-${id}` : `node-${id}`;
     nodes.push({ id, folder: path, isController: false });
   }

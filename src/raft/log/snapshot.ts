@@ -1,5 +1,6 @@
 import { assert } from "../../core/assert.ts";
 import { MoldauError, messageOf } from "../../core/errors.ts";
+import { pushAll } from "../../core/lists.ts";
 import { BatchBuilder } from "../../records/build.ts";
 import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
 import { buildControlRecords, readControlRecords, type ControlRecord } from "./control-records.ts";
@@ -147,7 +148,7 @@ export function readSnapshot(bytes: Buffer, id: OffsetAndEpoch, path: string): S
   try {
     for (const batch of batchesIn(bytes)) {
       if (!batch.verifyChecksum()) throw new Error(`the checksum at byte ${batch.at} is wrong`);
-      if (batch.isControl) control.push(...readControlRecords(batch));
+      if (batch.isControl) pushAll(control, readControlRecords(batch));
       else readValues(batch, values);
       consumed = batch.at + batch.sizeBytes;
     }

@@ -1,5 +1,6 @@
 /** Reads Java's own formats, JKS and JCEKS. */
 import { hash, X509Certificate } from "node:crypto";
+import { pushAll } from "../../core/lists.ts";
 import { decryptKey, secretsOf } from "./decryption.ts";
 import { utf16BigEndian } from "./key-derivation.ts";
 import {
@@ -37,7 +38,7 @@ export function readJks(bytes: Buffer, password: string | undefined, pacer: Pace
       const chain: X509Certificate[] = [];
       for (let count = input.number(4); count > 0; count--) chain.push(certificate());
       locked.push({ alias, encrypted, chain });
-      trusted.push(...chain.slice(0, 1));
+      pushAll(trusted, chain.slice(0, 1));
     } else if (tag === EntryTag.trustedCertificate) trusted.push(certificate());
     else if (tag === EntryTag.secretKey) skipSecretKey(input);
     else throw new Error(`an entry has the unknown type ${tag}`);

@@ -1,6 +1,7 @@
 /** Reads PKCS #12 files (RFC 7292). */
 import { X509Certificate } from "node:crypto";
 import { Der, DerTag } from "../../core/der.ts";
+import { pushAll } from "../../core/lists.ts";
 import { decrypt, decryptKey, privateKeyOf, secretsOf } from "./decryption.ts";
 import { isMacValid, unknownAlgorithm, type Secret } from "./key-derivation.ts";
 import {
@@ -87,7 +88,7 @@ async function bagsOf(file: Der, password: string | undefined, pacer: Pacer): Pr
   const bags: Bag[] = [];
   for (const part of Der.parse(content).items) {
     const opened = await openPart(part, secrets);
-    if (opened !== undefined) bags.push(...opened);
+    if (opened !== undefined) pushAll(bags, opened);
     else if (password !== undefined) throw wrongStorePassword();
     else throw new StoreFault("store password", "it is encrypted, and no password is set");
   }

@@ -1,3 +1,4 @@
+import { largest } from "../../core/lists.ts";
 import type { Plan, RepartitionPlan, StagePlan } from "../topology/plan.ts";
 import { refusal } from "./refusal.ts";
 
@@ -5,7 +6,7 @@ import { refusal } from "./refusal.ts";
 export type PartitionCounts = ReadonlyMap<string, number>;
 
 export function tasksOfStage(stage: StagePlan, counts: PartitionCounts): number {
-  return Math.max(...stage.inputs.map(({ topic }) => counts.get(topic)!));
+  return largest(stage.inputs.map(({ topic }) => counts.get(topic)!));
 }
 
 /**
@@ -21,16 +22,16 @@ export function partitionCounts(
     if (partitions !== undefined) counts.set(topic, partitions);
   for (const group of plan.copartitions) refuseUnequal(group, counts);
   const widthOf = ({ upstream }: RepartitionPlan): number =>
-    Math.max(1, ...upstream.map((topic) => counts.get(topic) ?? 1));
+    largest(
+      upstream.map((topic) => counts.get(topic) ?? 1),
+      1,
+    );
   for (const { topic } of plan.repartitions) {
     const group = plan.copartitions.find((topics) => topics.includes(topic)) ?? [topic];
     const firstIn = (given: PartitionCounts): number | undefined =>
       group.map((member) => given.get(member)).find((found) => found !== undefined);
     const members = plan.repartitions.filter((member) => group.includes(member.topic));
-    counts.set(
-      topic,
-      firstIn(counts) ?? firstIn(known.existing) ?? Math.max(...members.map(widthOf)),
-    );
+    counts.set(topic, firstIn(counts) ?? firstIn(known.existing) ?? largest(members.map(widthOf)));
   }
   return counts;
 }

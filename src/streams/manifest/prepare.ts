@@ -1,6 +1,7 @@
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { assert } from "../../core/assert.ts";
+import { largest } from "../../core/lists.ts";
 import type { Changelog } from "../state/state.ts";
 import type { Plan } from "../topology/plan.ts";
 import { decideManifest, sourcesOf } from "./decide-manifest.ts";
@@ -131,7 +132,7 @@ export class PreparedProgram {
 
   tasksOf(stage: string): number {
     const { inputs } = this.#plan.stages.find(({ name }) => name === stage)!;
-    return Math.max(...inputs.map(({ topic }) => this.partitionsOf(this.topicOf(topic))));
+    return largest(inputs.map(({ topic }) => this.partitionsOf(this.topicOf(topic))));
   }
 
   changelogOf(store: string): Changelog {

@@ -1,5 +1,6 @@
 import { MIB } from "../../client/options/kinds.ts";
 import { WakeTimer } from "../../client/reading/wake-timer.ts";
+import { smallest } from "../../core/lists.ts";
 import type { PreparedProgram } from "../manifest/prepare.ts";
 import type { InstanceState } from "../state/state.ts";
 import type { QueryPlan } from "../topology/plan.ts";
@@ -170,7 +171,7 @@ export class TaskManager {
     const { clock } = this.#context.cluster.platform;
     const { active } = this.tasks;
     if (this.#committer.isReady) this.#commitIfDue(active.filter(({ isTouched }) => isTouched));
-    const wallMs = Math.min(...active.map(({ processor }) => processor.nextWallMs));
+    const wallMs = smallest(active.map(({ processor }) => processor.nextWallMs));
     if (wallMs < Infinity) {
       // The wall clock may jump, and a task may have no room for a timer that is due.
       const leftMs = wallMs - clock.nowMs();

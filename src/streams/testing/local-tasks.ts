@@ -1,6 +1,7 @@
 import { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { assert } from "../../core/assert.ts";
 import { MoldauError } from "../../core/errors.ts";
+import { smallest } from "../../core/lists.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { BatchBuilder } from "../../records/build.ts";
 import { RecordBatchView } from "../../records/record-batch.ts";
@@ -74,7 +75,7 @@ export class LocalTasks {
   }
 
   get nextWallMs(): number {
-    return Math.min(...this.#tasks.map(({ processor }) => processor.nextWallMs));
+    return smallest(this.#tasks.map(({ processor }) => processor.nextWallMs));
   }
 
   stateOf(stage: string): TaskState {

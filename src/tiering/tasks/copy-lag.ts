@@ -1,4 +1,5 @@
 import type { LogConfig } from "../../config/log-config.ts";
+import { smallest } from "../../core/lists.ts";
 
 type LagConfig = Pick<
   LogConfig,
@@ -25,5 +26,5 @@ export function isCopyDue(config: LagConfig, segment: ClosedSegment): boolean {
 }
 
 function leastLimit(...limits: number[]): number {
-  return Math.min(...limits.filter((limit) => limit >= 0));
+  return smallest(limits.filter((limit) => limit >= 0));
 }

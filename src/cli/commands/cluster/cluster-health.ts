@@ -3,6 +3,7 @@ import { healthOf } from "../../../client/admin/health/cluster-health.ts";
 import type { HealthProblem } from "../../../client/admin/health/health-check.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { KafkaError } from "../../../client/errors.ts";
+import { largest } from "../../../core/lists.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { clusterHealth } from "../../specs/cluster.ts";
 import { connectCall, timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
@@ -95,7 +96,7 @@ const COLUMNS_MIN = 20;
 
 function inWords(terminal: Terminal, items: readonly HealthItem[], wide: boolean): string {
   const paint = paintFor(terminal, terminal.stdout);
-  const width = Math.max(...items.map(({ check }) => check.length));
+  const width = largest(items.map(({ check }) => check.length));
   const lines = items.map(({ check, status, detail, items: of }) => {
     const mark = paint[COLORS[status]](MARKS[status]);
     const named = wide ? of : of.slice(0, NAMED_MAX);

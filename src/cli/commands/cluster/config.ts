@@ -8,6 +8,7 @@ import {
 import type { ConfigEntry } from "../../../client/admin/config-values.ts";
 import { valueOf } from "../../../client/admin/outcome.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { pushAll } from "../../../core/lists.ts";
 import { carryOut, difference, type Change } from "../change-plan.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { ChangeOptions, ConnectionOptions } from "../../specs/common.ts";
@@ -95,9 +96,9 @@ async function describeAll(
   const resources = await listConfigResources(cluster, [wireType]);
   const rows: ConfigRow[] = [];
   const sorted = [...resources].sort((a, b) => (a.name < b.name ? -1 : 1));
-  for (const resource of sorted) rows.push(...(await configRows(cluster, type, resource)));
+  for (const resource of sorted) pushAll(rows, await configRows(cluster, type, resource));
   if (type === "broker")
-    rows.push(...(await configRows(cluster, type, configResource(type, "default"))));
+    pushAll(rows, await configRows(cluster, type, configResource(type, "default")));
   const own = new Set<string>([sourceText(ownSource(configResource(type, "0"))), "all brokers"]);
   const set = rows.filter(({ source }) => own.has(source));
   await printRows(terminal, options, set, `No ${type} has changed settings.`);

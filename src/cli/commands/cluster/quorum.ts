@@ -3,6 +3,7 @@ import {
   type QuorumDescription,
   type QuorumReplica,
 } from "../../../client/admin/quorum.ts";
+import { largest } from "../../../core/lists.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { quorumDescribe, quorumReplication } from "../../specs/cluster.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -47,8 +48,16 @@ export function quorumItem(quorum: QuorumDescription, clusterId: string | null):
     leaderId: quorum.leaderId,
     leaderEpoch: quorum.leaderEpoch,
     highWatermark: quorum.highWatermark,
-    maxFollowerLag: Math.max(0, ...followers.map(({ lag }) => lag)),
-    maxFollowerLagTimeMs: isUnknown ? null : Math.max(0, ...times.map((time) => time ?? 0)),
+    maxFollowerLag: largest(
+      followers.map(({ lag }) => lag),
+      0,
+    ),
+    maxFollowerLagTimeMs: isUnknown
+      ? null
+      : largest(
+          times.map((time) => time ?? 0),
+          0,
+        ),
     voters: rows.filter(({ role }) => role !== "observer"),
     observers: rows.filter(({ role }) => role === "observer"),
   };

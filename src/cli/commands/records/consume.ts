@@ -2,6 +2,7 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { ConsumeOptions } from "../../../client/consumer/consumer-options.ts";
 import { Consumer } from "../../../client/consumer/consumer.ts";
 import { KafkaError } from "../../../client/errors.ts";
+import { pushAll } from "../../../core/lists.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { ConnectionOptions } from "../../specs/common.ts";
 import { givenOf } from "../../specs/option.ts";
@@ -445,7 +446,7 @@ class NewestFirst implements RecordSink {
 
   async take(records: readonly PrintableRecord[]): Promise<void> {
     if (this.#held === undefined) await this.#output.print(records);
-    else this.#held.push(...records);
+    else pushAll(this.#held, records);
   }
 
   async afterPoll(atEnd: boolean): Promise<void> {

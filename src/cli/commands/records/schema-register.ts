@@ -1,3 +1,4 @@
+import { pushAll } from "../../../core/lists.ts";
 import { comparableSchema, levelIncompatibilities } from "../../../schemas/compare-schemas.ts";
 import {
   COMPATIBILITY_LEVELS,
@@ -186,7 +187,10 @@ export async function runCheck(
       text === undefined
         ? await comparedHere(client, entry, upload)
         : await client.incompatibilities(entry.name, text);
-    items.push(...problems.map((problem) => ({ subject: entry.name, problem })));
+    pushAll(
+      items,
+      problems.map((problem) => ({ subject: entry.name, problem })),
+    );
   }
   await printItems<SchemaProblemRow>(terminal, options, {
     items,

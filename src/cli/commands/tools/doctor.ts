@@ -1,3 +1,4 @@
+import { largest } from "../../../core/lists.ts";
 import { addressText } from "../../../wire/address.ts";
 import {
   parseAddress,
@@ -217,7 +218,7 @@ function linesOf(paint: Paint, checks: readonly Check[], width: number): string 
   const names = checks.map(({ target, brokerId }) =>
     brokerId === null ? target : `${brokerId}  ${target}`,
   );
-  const column = Math.max(...names.map(displayWidth));
+  const column = largest(names.map(displayWidth));
   return checks
     .map((check, index) => {
       const name = names[index]!.padEnd(column);

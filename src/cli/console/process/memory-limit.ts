@@ -1,3 +1,4 @@
+import { smallest } from "../../../core/lists.ts";
 import { CONSOLE_MEMORY_MB_MIN } from "../../specs/start.ts";
 
 /** Enough for the console and for both threads of the schema registry at their own limits. */
@@ -9,6 +10,6 @@ const MB = 1024 * 1024;
  * @param limitsBytes the memory of the machine and of the container; 0 stands for no limit
  */
 export function defaultMemoryMb(limitsBytes: readonly number[]): number {
-  const halfMb = Math.floor(Math.min(...limitsBytes.filter((bytes) => bytes > 0)) / MB / 2);
+  const halfMb = Math.floor(smallest(limitsBytes.filter((bytes) => bytes > 0)) / MB / 2);
   return Math.max(CONSOLE_MEMORY_MB_MIN, Math.min(MEMORY_MB, halfMb));
 }

@@ -1,4 +1,5 @@
 /** Moves replicas between brokers: what to move, the start, the progress, and the end. */
+import { largest } from "../../../core/lists.ts";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { kafkaError, type KafkaError } from "../../errors.ts";
@@ -223,10 +224,10 @@ export async function movesUnderWay(
   return ongoing.map((one): MovingPartition => {
     const found = sizes?.get(nameOf(one));
     if (found === undefined) return { ...one, copiedBytes: null, totalBytes: null };
-    const largest = Math.max(0, ...found.values());
+    const largestBytes = largest(found.values(), 0);
     let copiedBytes = 0;
     for (const id of one.addingReplicas) copiedBytes += found.get(id) ?? 0;
-    return { ...one, copiedBytes, totalBytes: largest * one.addingReplicas.length };
+    return { ...one, copiedBytes, totalBytes: largestBytes * one.addingReplicas.length };
   });
 }
 

@@ -1,4 +1,5 @@
 /** Limits the replication of partitions that move, with the settings of KIP-73. */
+import { smallest } from "../../../core/lists.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { describeCluster } from "../brokers.ts";
@@ -82,7 +83,7 @@ export async function throttleOf(
     .flatMap(({ value }) => value ?? [])
     .filter(({ isDefault }) => !isDefault)
     .map(({ value }) => Number(value));
-  return rates.length === 0 ? null : Math.min(...rates);
+  return rates.length === 0 ? null : smallest(rates);
 }
 
 /** Removes the limits of all brokers and of some topics. Call it when no partition moves any more. */

@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { largest } from "../../../core/lists.ts";
 import type { FlowSample } from "../../shared/api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { GettingStarted } from "../parts/topics/getting-started.tsx";
@@ -124,7 +125,11 @@ function Picture({
     Math.min(BOX_PX.widthMax, Math.floor((width - 2 * between) / 3)),
   );
   const step = BOX_PX.height + BOX_PX.gap;
-  const height = Math.max(...columns.map(({ length }) => length), 1) * step;
+  const height =
+    largest(
+      columns.map(({ length }) => length),
+      1,
+    ) * step;
   const boxes = columns.flatMap((column, index) =>
     column.map((box, row): Placed => ({
       ...box,
@@ -191,7 +196,10 @@ function Edges({
   connected: ReadonlySet<string> | undefined;
 }): JSX.Element {
   const byId = new Map(boxes.map((box) => [box.id, box]));
-  const busiest = Math.max(1, ...sample.edges.map(({ records }) => records));
+  const busiest = largest(
+    sample.edges.map(({ records }) => records),
+    1,
+  );
   return (
     <svg width={size.width} height={size.height} aria-hidden="true">
       {sample.edges.map((edge) => {

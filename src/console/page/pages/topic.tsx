@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { largest } from "../../../core/lists.ts";
 import type { MorePartitions, PartitionRow, TopicDetail, TopicRow } from "../../shared/api.ts";
 import { ConfigComparison } from "../parts/topics/config-comparison.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
@@ -296,7 +297,10 @@ function PartitionsTab({
   onChanged: () => void;
 }): JSX.Element {
   const [isAdding, setAdding] = useState(false);
-  const most = Math.max(1, ...detail.partitionRows.map((row) => recordsIn(row) ?? 0));
+  const most = largest(
+    detail.partitionRows.map((row) => recordsIn(row) ?? 0),
+    1,
+  );
   return (
     <Card
       title={format.plural(detail.partitionRows.length, "partition")}

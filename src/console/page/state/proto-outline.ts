@@ -1,3 +1,4 @@
+import { pushAll } from "../../../core/lists.ts";
 import type { Field, OutlineType } from "./schema-field.ts";
 import { tokensOf } from "./schema-tokens.ts";
 
@@ -34,7 +35,8 @@ export function protoOutline(schema: string): readonly OutlineType[] {
     const block = blocks.at(-1);
     if (text === "{") blocks.push(blockOf(words, block, types, doc));
     else if (text === "}") blocks.pop();
-    else block?.fields?.push(...fieldOf(words.join(" "), block, doc));
+    else if (block?.fields !== undefined)
+      pushAll(block.fields, fieldOf(words.join(" "), block, doc));
     words = [];
     doc = undefined;
     isAfterStatement = true;

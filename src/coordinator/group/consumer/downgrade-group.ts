@@ -29,7 +29,7 @@ export function downgradeIfClassic(
     groupId: group.groupId,
     members: classic.memberCount,
   });
-  change.write(...group.tombstones());
+  for (const tombstone of group.tombstones()) change.write(tombstone);
   machine.addClassicGroup(classic);
   const assignmentOf = (memberId: string) =>
     classic.member(memberId)?.assignment ?? EMPTY_ASSIGNMENT;

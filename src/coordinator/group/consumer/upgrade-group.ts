@@ -99,7 +99,8 @@ export function upgradeGroup(
     groupId,
     members: members.length,
   });
-  change.write(groupTombstone(groupId), ...recordsOf(groupId, epoch, members));
+  change.write(groupTombstone(groupId));
+  for (const record of recordsOf(groupId, epoch, members)) change.write(record);
   // Members in a rebalance start again; they find the group of the new kind.
   for (const member of classic.members()) {
     classic.answerJoin(member, failedJoin(ErrorCode.REBALANCE_IN_PROGRESS, member.memberId));

@@ -3,6 +3,7 @@
  * its state is. Tasks with state are spread by themselves, because they cost the most.
  */
 
+import { largest } from "../../../core/lists.ts";
 import type { SubtopologyTasks } from "./configure-topology.ts";
 import { LeastLoaded } from "./least-loaded.ts";
 import type { TargetTasks } from "./streams-group-records.ts";
@@ -116,7 +117,10 @@ class StickyAssignment {
   tasksOf(matches: (part: SubtopologyTasks) => boolean): number[] {
     const parts = this.#subtopologies.filter(matches);
     const tasks: number[] = [];
-    const last = Math.max(0, ...parts.map(({ taskCount }) => taskCount));
+    const last = largest(
+      parts.map(({ taskCount }) => taskCount),
+      0,
+    );
     for (let partition = 0; partition < last; partition++) {
       for (const { first, taskCount } of parts) {
         if (partition < taskCount) tasks.push(first + partition);

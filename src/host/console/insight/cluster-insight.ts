@@ -11,6 +11,7 @@ import type {
   GroupInsight,
   Observations,
 } from "../../../console/sampling/broker-insight.ts";
+import { largest, pushAll } from "../../../core/lists.ts";
 import type { Clock } from "../../../platform/clock.ts";
 import type {
   ClientPair,
@@ -108,7 +109,10 @@ export class ClusterInsight implements BrokerInsight {
   }
 
   brokerCount(): number {
-    return Math.max(this.#nodes.length, ...this.#nodes.map(({ last }) => last?.brokerCount ?? 0));
+    return largest(
+      this.#nodes.map(({ last }) => last?.brokerCount ?? 0),
+      this.#nodes.length,
+    );
   }
 
   covers(brokerId: number): boolean {
@@ -156,7 +160,7 @@ export class ClusterInsight implements BrokerInsight {
   async fetches(asked: readonly FetchQuestion[]): Promise<readonly FetchAnswer[]> {
     const answers: FetchAnswer[] = [];
     for (let from = 0; from < asked.length; from += FETCHES_CHUNK) {
-      answers.push(...(await this.#fetchesOf(asked.slice(from, from + FETCHES_CHUNK))));
+      pushAll(answers, await this.#fetchesOf(asked.slice(from, from + FETCHES_CHUNK)));
     }
     return answers;
   }
@@ -218,5 +222,8 @@ function placeOf([, begunAt, begins, readers]: FoundPlace): FetchPlace {
 }
 
 function lastOf({ readers }: FetchPlace): number {
-  return Math.max(0, ...readers.map(({ lastMs }) => lastMs));
+  return largest(
+    readers.map(({ lastMs }) => lastMs),
+    0,
+  );
 }

@@ -5,6 +5,7 @@ import type {
   GroupCommit,
   QuotaUsage,
 } from "../../../console/sampling/broker-insight.ts";
+import { smallest } from "../../../core/lists.ts";
 import type { ProcessMeter } from "../../../platform/process-meter.ts";
 import type { RunningNode } from "../../../server/node.ts";
 import { standingOf } from "../../node-standing.ts";
@@ -165,7 +166,7 @@ export class NodeAnswers {
     const observer = broker.observe();
     const nowMs = broker.clock.nowMs();
     // Rows can change places between two messages, so one may be missed once. The clock may have been set back.
-    const fromMs = Math.min(...this.#comparedMs, nowMs) - OVERLAP_MS;
+    const fromMs = smallest(this.#comparedMs, nowMs) - OVERLAP_MS;
     this.#comparedMs = [this.#comparedMs[1], nowMs];
     yield* this.#produced.among(recent(observer.produced.values(), fromMs));
     yield* this.#fetched.among(recent(observer.fetched.values(), fromMs));

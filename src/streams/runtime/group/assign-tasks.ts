@@ -7,6 +7,7 @@ import {
 import type { TypeOf } from "../../../client/options/kind.ts";
 import { count, listOf, text } from "../../../client/options/kinds.ts";
 import { declareData } from "../../../client/options/options.ts";
+import { largest } from "../../../core/lists.ts";
 import type { TaskSpec } from "../layout.ts";
 import { shortKey } from "../offsets/offset-metadata.ts";
 import { nameOf } from "../reading/partition-map.ts";
@@ -77,7 +78,10 @@ export function assignTasks(
       warm: new Set(data?.warm),
       stored: new Set(data?.stored),
     })),
-    Math.max(0, ...able.map(({ data }) => data?.standbys ?? 0)),
+    largest(
+      able.map(({ data }) => data?.standbys ?? 0),
+      0,
+    ),
   );
   const shares = all.map((member) => {
     const { active = [], standby = [], warming = [] } = placements[able.indexOf(member)] ?? {};

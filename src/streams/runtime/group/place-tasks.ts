@@ -1,3 +1,5 @@
+import { largest } from "../../../core/lists.ts";
+
 export interface PlacedTask {
   readonly id: string;
   readonly stage: string;
@@ -76,7 +78,7 @@ export function placeTasks(
   if (instances.length === 0) return [];
   const ranked = tasks.map((task) => ({
     task,
-    best: Math.max(...instances.map((one) => one.closeness(task))),
+    best: largest(instances.map((one) => one.closeness(task))),
   }));
   const held = ranked
     .sort((a, b) => b.best - a.best)

@@ -1,4 +1,5 @@
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
+import { largest } from "../../../core/lists.ts";
 import { changelogLoss } from "../../manifest/refusal.ts";
 import type { ChangelogOffset, ChangelogRecord, TaskState } from "../../state/state.ts";
 import type { Output, Processor, TimeBounds } from "../../task/contract.ts";
@@ -85,7 +86,10 @@ export class ActiveTask {
     this.#state = state;
     this.#written = written;
     this.#order = new RecordOrder(context, inputs, closed);
-    this.#commits = Math.max(0, ...inputs.map(({ start }) => start.metadata?.commit ?? 0));
+    this.#commits = largest(
+      inputs.map(({ start }) => start.metadata?.commit ?? 0),
+      0,
+    );
     this.#busyAtMs = context.cluster.platform.clock.monotonicMs();
     for (const { topic, isInformed } of inputs)
       if (!isInformed) processor.setTime(topic, { limit: -1, reached: -1 });
@@ -215,7 +219,7 @@ export class ActiveTask {
   #sentTime(topic: string): TimeBounds {
     const { limit, reached } = this.processor.sentTime(topic);
     const before = this.inputs.map(({ start }) => start.metadata?.sent[shortKey(topic)]?.[1] ?? -1);
-    return { limit, reached: Math.max(reached, ...before) };
+    return { limit, reached: largest(before, reached) };
   }
 
   /**

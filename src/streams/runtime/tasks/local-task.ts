@@ -1,4 +1,5 @@
 import { MoldauError } from "../../../core/errors.ts";
+import { largest } from "../../../core/lists.ts";
 import { changelogLoss, resetRemedy } from "../../manifest/refusal.ts";
 import type { TaskState } from "../../state/state.ts";
 import type { RuntimeContext } from "../context.ts";
@@ -175,9 +176,7 @@ export class LocalTask {
     await follower.listEnds(signal, ({ changelog }) =>
       context.settings.acceptOffsets
         ? 0
-        : Math.max(
-            ...starts.map(({ metadata }) => metadata?.ends[shortKey(changelog.topicId)] ?? 0),
-          ),
+        : largest(starts.map(({ metadata }) => metadata?.ends[shortKey(changelog.topicId)] ?? 0)),
     );
     signal.throwIfAborted();
     this.#onRestored = () => this.#activate(starts, signal);

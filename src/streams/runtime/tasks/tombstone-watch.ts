@@ -1,3 +1,4 @@
+import { smallest } from "../../../core/lists.ts";
 import type { Changelog } from "../../state/state.ts";
 import type { RuntimeContext } from "../context.ts";
 
@@ -17,7 +18,7 @@ export class TombstoneWatch {
   #isReadingAgain = false;
 
   constructor(context: RuntimeContext, stores: readonly { readonly changelog: Changelog }[]) {
-    const retentionMs = Math.min(...stores.map(({ changelog }) => changelog.deleteRetentionMs));
+    const retentionMs = smallest(stores.map(({ changelog }) => changelog.deleteRetentionMs));
     this.#context = context;
     this.#topics = stores.map(({ changelog }) => changelog.topic).join(", ");
     // The rows may have been behind for the other half when reading began.

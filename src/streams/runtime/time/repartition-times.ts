@@ -1,3 +1,4 @@
+import { largest } from "../../../core/lists.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { TimeBounds } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
@@ -65,9 +66,9 @@ export class RepartitionTimes {
 
   /** The ends of the topic count only if they come from leaders that are as new as those to which senders wrote. */
   leaderEpochSum(commitOf: CommitOf): number {
-    return Math.max(
+    return largest(
+      this.#senders.map((one) => this.#reportOf(one, commitOf)?.leaderEpochSum ?? 0),
       0,
-      ...this.#senders.map((one) => this.#reportOf(one, commitOf)?.leaderEpochSum ?? 0),
     );
   }
 
@@ -82,11 +83,11 @@ export class RepartitionTimes {
     if (reports.length === 1 && reports[0]?.limit === Infinity) return reports[0];
     // The wall clock of an idle sender must not close the windows of one that is busy with older records.
     const areIdle = reports.every((one) => one?.isIdle === true);
-    const reached = Math.max(...reports.map((one) => (one?.isIdle === areIdle ? one.reached : -1)));
+    const reached = largest(reports.map((one) => (one?.isIdle === areIdle ? one.reached : -1)));
     // A quiet topic must not hold back the streams that it is joined with.
-    const time = Math.max(
+    const time = largest(
+      this.#neighbours.map((one) => commitOf(one)?.metadata?.time ?? -1),
       reached,
-      ...this.#neighbours.map((one) => commitOf(one)?.metadata?.time ?? -1),
     );
     let limit = time;
     for (const [index, sender] of this.#senders.entries()) {

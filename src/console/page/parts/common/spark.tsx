@@ -1,4 +1,5 @@
 import type { JSX } from "preact";
+import { largest } from "../../../../core/lists.ts";
 
 const WIDTH = 240;
 const HEIGHT = 52;
@@ -17,7 +18,10 @@ export function Spark({
   const ageMs = endMs - (points[0]?.atMs ?? 0);
   const windowMs = Math.min(WINDOW_MS.max, Math.max(WINDOW_MS.min, ageMs));
   const shown = points.filter(({ atMs }) => endMs - atMs <= windowMs);
-  const max = Math.max(1, ...shown.map(({ value }) => value));
+  const max = largest(
+    shown.map(({ value }) => value),
+    1,
+  );
   const coordinates = shown.map(({ atMs, value }) => {
     const x = WIDTH * (1 - (endMs - atMs) / windowMs);
     return `${x.toFixed(1)} ${(HEIGHT - 2 - (value / max) * (HEIGHT - 6)).toFixed(1)}`;

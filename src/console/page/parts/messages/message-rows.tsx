@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { largest } from "../../../../core/lists.ts";
 import type { MessageRow } from "../../../shared/api.ts";
 import { readCursor } from "../../../shared/message-cursor.ts";
 import * as format from "../../state/format.ts";
@@ -128,7 +129,7 @@ function headersText({ headers }: MessageRow): string {
 /** Characters of the longest offset, time and key. These columns are no wider, so that the value gets the rest. */
 function widthsOf(rows: readonly MessageRow[]): Readonly<Record<string, string>> {
   const longest = (lengthOf: (row: MessageRow) => number): string =>
-    String(Math.max(0, ...rows.map(lengthOf)));
+    String(largest(rows.map(lengthOf), 0));
   return {
     "--offset": longest(({ offset }) => format.count(offset).length),
     "--time": longest(({ timestamp }) => format.time(timestamp).length),

@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { largest } from "../../../../core/lists.ts";
 import type { Timeline } from "../../../shared/api.ts";
 import { apiPath, useGet, useReloadOnChange } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
@@ -26,7 +27,7 @@ export function TimeSlider({
   const [moving, setMoving] = useState<number | undefined>(undefined);
   if (timeline === undefined || timeline.toMs <= timeline.fromMs) return null;
   const { fromMs, toMs, counts } = timeline;
-  const most = Math.max(1, ...counts);
+  const most = largest(counts, 1);
   const asked = from.startsWith("time:") ? Number(from.slice(5)) : toMs;
   const chosenMs = Number.isNaN(asked) ? toMs : asked;
   const step = Math.round(((chosenMs - fromMs) / (toMs - fromMs)) * STEPS);

@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { StreamStep } from "../../../../client/admin/stream-programs/program-types.ts";
+import { largest } from "../../../../core/lists.ts";
 import * as format from "../../state/format.ts";
 import { isNarrow } from "../../state/narrow.ts";
 import { setQuery } from "../../state/router.ts";
@@ -17,7 +18,10 @@ export function TopologyPicture({ steps }: { steps: readonly StreamStep[] }): JS
     () => frame.current?.scrollTo((boxes[0]?.x ?? 0) - frame.current.clientWidth / 2, 0),
     [placed],
   );
-  const busiest = Math.max(1, ...steps.map(({ figures }) => figures.rate ?? 0));
+  const busiest = largest(
+    steps.map(({ figures }) => figures.rate ?? 0),
+    1,
+  );
   return (
     <div class="flow topology" ref={frame} role="group" aria-label="Topology">
       <div class="flow-picture" style={{ width: `${width}px`, height: `${height}px` }}>

@@ -1,0 +1,23 @@
+/**
+ * These functions replace calls that spread a list into arguments. Each argument takes room on the
+ * stack, so such a call throws a RangeError if the list has more than about 100,000 items.
+ */
+
+/** The largest of `values` and `floor`. */
+export function largest(values: Iterable<number>, floor = -Infinity): number {
+  let result = floor;
+  for (const value of values) result = Math.max(result, value);
+  return result;
+}
+
+/** The smallest of `values` and `ceiling`. */
+export function smallest(values: Iterable<number>, ceiling = Infinity): number {
+  let result = ceiling;
+  for (const value of values) result = Math.min(result, value);
+  return result;
+}
+
+/** Appends `items` to `list`. They must not be the same array. */
+export function pushAll<Item>(list: Item[], items: Iterable<NoInfer<Item>>): void {
+  for (const item of items) list.push(item);
+}
