@@ -4,6 +4,7 @@ import type { Uuid } from "../../core/uuid.ts";
 export const CLAIMS_PREFIX = "moldau/claims/";
 export const HEARTBEATS_PREFIX = "moldau/heartbeats/";
 export const POINTS_PREFIX = "moldau/points/";
+export const HOLDS_PREFIX = "moldau/holds/";
 export const DATA_PREFIX = "moldau/data/";
 
 /** That of a cluster that was not restored. */
@@ -55,6 +56,11 @@ export function parseNumberedKey(key: string): (PointNumber & { readonly id: str
   const [, generation, sequence, id] = NUMBERED_KEY.exec(key) ?? [];
   if (id === undefined) return undefined;
   return { generation: Number(generation), sequence: Number(sequence), id };
+}
+
+/** The name under which users know a point: `GENERATION.SEQUENCE`. */
+export function pointName({ generation, sequence }: PointNumber): string {
+  return `${generation}.${sequence}`;
 }
 
 function numberText({ generation, sequence }: PointNumber): string {

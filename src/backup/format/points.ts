@@ -1,16 +1,19 @@
 /** Reads recovery points. Each function rejects as `readObject` does. */
 import { crc32c } from "../../core/crc32c.ts";
+import type { Uuid } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
+import { ConfigResourceType } from "../../metadata/image.ts";
 import { decodeClusterRecord } from "../../metadata/record-codec.ts";
 import { listObjects, type CallOptions, type ObjectStore } from "../../platform/object-store.ts";
 import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
-import { damagedBackup, readObject } from "./framing.ts";
+import { damagedBackup, readObject, type ReadOptions } from "./framing.ts";
 import { parseNumberedKey, POINTS_PREFIX } from "./keys.ts";
 import {
   contentsSchema,
   metadataSchema,
   partSchema,
   pointSchema,
+  type PartEntry,
   type PartitionBackup,
   type RecordCopy,
   type RecoveryPoint,
@@ -39,7 +42,35 @@ export async function readMetadata(
   call: CallOptions = {},
 ): Promise<ClusterRecord[]> {
   const { records } = await readObject(store, metadataSchema, point.metadataKey, call);
-  return records.map((record) => decodeClusterRecord(record));
+  const decoded = records.map((record) => decodeClusterRecord(record));
+  return withoutTopics(decoded, new Set(point.forgottenTopicIds));
+}
+
+function withoutTopics(records: ClusterRecord[], topicIds: ReadonlySet<Uuid>): ClusterRecord[] {
+  const names = new Set(
+    records.flatMap(({ kind, value }) =>
+      kind === "TopicRecord" && topicIds.has(value.topicId) ? value.name : [],
+    ),
+  );
+  return records.filter(({ kind, value }) =>
+    kind === "ConfigRecord"
+      ? value.resourceType !== ConfigResourceType.TOPIC || !names.has(value.resourceName)
+      : !("topicId" in value && topicIds.has(value.topicId)),
+  );
+}
+
+/** The parts of a point, without the partitions of forgotten topics. */
+export async function readParts(
+  store: ObjectStore,
+  point: RecoveryPoint,
+  call: ReadOptions = {},
+): Promise<PartEntry[]> {
+  const { parts } = await readObject(store, contentsSchema, point.contentsKey, call);
+  const forgotten = new Set(point.forgottenTopicIds);
+  return parts.map((part) => ({
+    ...part,
+    partitions: part.partitions.filter(({ topicId }) => !forgotten.has(topicId)),
+  }));
 }
 
 /** The partitions of a point, with one part in memory at a time. */
@@ -48,8 +79,7 @@ export async function* readPartitions(
   point: RecoveryPoint,
   call: CallOptions = {},
 ): AsyncGenerator<PartitionBackup> {
-  const { parts } = await readObject(store, contentsSchema, point.contentsKey, call);
-  for (const entry of parts) {
+  for (const entry of await readParts(store, point, call)) {
     const wanted = new Set(entry.partitions.map(partitionKey));
     const { partitions } = await readObject(store, partSchema, entry.key, call);
     yield* partitions.filter((one) => wanted.delete(partitionKey(one)));

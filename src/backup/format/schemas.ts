@@ -1,4 +1,5 @@
 /** The objects of a backup. docs/formats.md says how they fit together. */
+import { historyEvent } from "../../protocol/backup-request.ts";
 import {
   array,
   bool,
@@ -46,6 +47,14 @@ const earlierPoint = struct("EarlierPoint", {
   isComplete: bool("0+"),
   /** When the cluster was found to have lost records that this point has, or −1. */
   lossFoundMs: int64("0+"),
+  /** The `historyMs` of the next point. The retention counts from there. */
+  replacedAtMs: int64("0+", { tag: 1, taggedVersions: "0+" }),
+  /** The retention that was in force when the point was made. */
+  retentionMs: int64("0+", { tag: 2, taggedVersions: "0+" }),
+  /** What happened between this point and the next. A point with events is not thinned out. */
+  events: array("0+", historyEvent, { tag: 3, taggedVersions: "0+" }),
+  /** The next point drops it, so it is too late for a new hold. */
+  isExpiring: bool("0+", { tag: 4, taggedVersions: "0+" }),
 });
 export type EarlierPoint = ValueOf<typeof earlierPoint>;
 
@@ -75,6 +84,14 @@ export const pointSchema = message("RecoveryPoint", traits(2), {
   earlier: array("0+", earlierPoint),
   /** The last offset of the metadata log that the point has; 0 if it is unknown. */
   metadataOffset: int64("0+", { tag: 0, taggedVersions: "0+" }),
+  /** The time for which points have been made. Pauses and jumps of the clock do not count. */
+  historyMs: int64("0+", { tag: 1, taggedVersions: "0+" }),
+  /** `rsm.config.backup.retention.ms`; −1 if the writer was a version without a history. */
+  retentionMs: int64("0+", { tag: 2, taggedVersions: "0+", default: -1 }),
+  /** Topics that were erased from this point afterwards. Readers leave them out. */
+  forgottenTopicIds: array("0+", "uuid", { tag: 3, taggedVersions: "0+" }),
+  /** Rises after topics were erased from earlier points, so that brokers read those again. */
+  erasures: int32("0+", { tag: 4, taggedVersions: "0+" }),
 });
 export type RecoveryPoint = ValueOf<typeof pointSchema>;
 
@@ -158,6 +175,12 @@ export const partSchema = message("BackupPart", traits(5), {
   packs: array("0+", struct("Pack", { key: string("0+"), sizeBytes: int32("0+") })),
 });
 
+/** Keeps the recovery point that its key names. */
+export const holdSchema = message("BackupHold", traits(6), {
+  /** The `historyMs` at which the hold ends, or −1 if it lasts until its release. */
+  untilMs: int64("0+"),
+});
+
 export const backupSchemas = [
   claimSchema,
   heartbeatSchema,
@@ -165,4 +188,5 @@ export const backupSchemas = [
   metadataSchema,
   contentsSchema,
   partSchema,
+  holdSchema,
 ];

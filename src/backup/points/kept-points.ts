@@ -66,7 +66,15 @@ export function earlierPoints(
 ): EarlierPoint[] {
   if (previous === undefined) return [];
   const all = [
-    { key: previous.key, isComplete: isComplete(previous.point), lossFoundMs: -1 },
+    {
+      key: previous.key,
+      isComplete: isComplete(previous.point),
+      lossFoundMs: -1,
+      replacedAtMs: 0,
+      retentionMs: 0,
+      events: [],
+      isExpiring: false,
+    },
     ...previous.point.earlier,
   ];
   const lastComplete = all.findIndex((one) => one.isComplete);

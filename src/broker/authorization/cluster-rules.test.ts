@@ -1,4 +1,6 @@
 import { test } from "node:test";
+import { BackupAction } from "../../protocol/backup-request.ts";
+import { logDirsAndBucketRequest, logDirsAndBucketResponse } from "../../protocol/bucket-report.ts";
 import { AclOperation, CoordinatorType } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -22,10 +24,6 @@ import {
   describeDelegationTokenResponse,
 } from "../../protocol/messages/describe-delegation-token.ts";
 import {
-  describeLogDirsRequest,
-  describeLogDirsResponse,
-} from "../../protocol/messages/describe-log-dirs.ts";
-import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
 } from "../../protocol/messages/describe-user-scram-credentials.ts";
@@ -42,11 +40,14 @@ import { assertOutcome, exchange, needs } from "./rules.fixture.ts";
 const errorCode = ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
 const refused = { errorCode, errorMessage: "Cluster authorization failed." };
 
-needs(
-  exchange(describeLogDirsRequest, describeLogDirsResponse, { version: 4, request: {} }),
-  "DESCRIBE CLUSTER",
-  { response: { errorCode } },
-);
+for (const [name, action] of Object.entries({ ...BackupAction, UNKNOWN: 99 })) {
+  const request = { backup: { action } };
+  needs(
+    exchange(logDirsAndBucketRequest, logDirsAndBucketResponse, { version: 4, request }),
+    name === "NONE" || name === "DESCRIBE" ? "DESCRIBE CLUSTER" : "ALTER CLUSTER",
+    { response: { errorCode } },
+  );
+}
 
 needs(
   exchange(alterReplicaLogDirsRequest, alterReplicaLogDirsResponse, {

@@ -1,3 +1,5 @@
+import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
+import { logDirsAndBucketRequest, logDirsAndBucketResponse } from "../../protocol/bucket-report.ts";
 import { AclOperation, CoordinatorType } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -20,10 +22,6 @@ import {
   describeDelegationTokenRequest,
   describeDelegationTokenResponse,
 } from "../../protocol/messages/describe-delegation-token.ts";
-import {
-  describeLogDirsRequest,
-  describeLogDirsResponse,
-} from "../../protocol/messages/describe-log-dirs.ts";
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
@@ -65,8 +63,8 @@ export const clusterRules: readonly Rule[] = [
       : undefined,
   ),
 
-  rule(describeLogDirsRequest, describeLogDirsResponse, (_request, access) =>
-    access.toCluster(AclOperation.DESCRIBE)
+  rule(logDirsAndBucketRequest, logDirsAndBucketResponse, ({ backup }, access) =>
+    access.toCluster(operationFor(backup))
       ? undefined
       : { response: { errorCode: clusterFailed.errorCode, results: [] } },
   ),
@@ -136,6 +134,11 @@ export const clusterRules: readonly Rule[] = [
 
   rule(findCoordinatorRequest, findCoordinatorResponse, findCoordinator),
 ];
+
+function operationFor({ action }: BackupRequest): AclOperation {
+  const onlyReads = action === BackupAction.NONE || action === BackupAction.DESCRIBE;
+  return onlyReads ? AclOperation.DESCRIBE : AclOperation.ALTER;
+}
 
 type FindVerdict = Verdict<FindCoordinatorRequest, FindCoordinatorResponseInput>;
 

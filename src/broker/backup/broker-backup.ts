@@ -13,6 +13,7 @@ import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import { BrokerPeers, type BrokerPeersOptions } from "../peers/broker-peers.ts";
 import type { BrokerTiering } from "../tiering/broker-tiering.ts";
 import type { BackupContext } from "./backup-context.ts";
+import { BackupRequests } from "./backup-requests.ts";
 import type { SendStep } from "./cut-coordinator.ts";
 import { PointMaker } from "./point-maker.ts";
 import { PointSchedule } from "./point-schedule.ts";
@@ -59,6 +60,7 @@ export interface BackupFigures {
 /** The backup on one broker: its heartbeats, its share of each recovery point, and the points that it coordinates. */
 export class BrokerBackup {
   readonly steps: StepServer;
+  readonly requests: BackupRequests;
   readonly #options: BrokerBackupOptions;
   readonly #context: BackupContext;
   readonly #heartbeatMs: number;
@@ -98,6 +100,7 @@ export class BrokerBackup {
     });
     this.#group = new TaskGroup(options, "the backup");
     this.steps = new StepServer(context);
+    this.requests = new BackupRequests(context);
     tiering.policy = {
       checkWritable: async () => void (await this.#claim.check()),
       keeps: (segment) => this.#maker.neededSegments.keeps(segment),
@@ -176,6 +179,7 @@ export class BrokerBackup {
   close(): void {
     for (const task of this.#tasks) task.stop();
     this.steps.close();
+    this.requests.close();
     this.#peers.close();
   }
 

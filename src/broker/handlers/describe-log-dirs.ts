@@ -1,3 +1,4 @@
+import { BackupAction } from "../../protocol/backup-request.ts";
 import { logDirsAndBucketRequest, logDirsAndBucketResponse } from "../../protocol/bucket-report.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type {
@@ -10,6 +11,7 @@ import type { Partition } from "../partition/partition.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
 
+type Answer = InputOf<typeof logDirsAndBucketResponse>;
 type DirectoryAnswer = NonNullable<DescribeLogDirsResponseInput["results"]>[number];
 type TopicAnswer = NonNullable<DirectoryAnswer["topics"]>[number];
 type ReplicaAnswer = NonNullable<TopicAnswer["partitions"]>[number];
@@ -19,12 +21,15 @@ type ReplicasByTopic = Map<string, ReplicaAnswer[]>;
  * DescribeLogDirs, versions 1 to 5.
  *
  * v2 flexible. v3 top-level error. v4 size of the volume (KIP-827). v5 cordoned directories.
+ * A tagged field carries requests about the backup.
  */
 function handle(
   request: ValueOf<typeof logDirsAndBucketRequest>,
   _context: RequestContext,
   broker: Uses<"logManager" | "replicaMoves" | "replicas" | "tiering" | "backup">,
-): InputOf<typeof logDirsAndBucketResponse> {
+): Answer | Promise<Answer> {
+  if (request.backup.action !== BackupAction.NONE)
+    return broker.backup?.requests.serve(request.backup).then((backup) => ({ backup })) ?? {};
   const wanted = wantedPartitions(request);
   const byDirectory = new Map<string, ReplicasByTopic>();
   const add = (partition: Partition, log: Log, offsetLag: number, isFutureKey: boolean): void => {

@@ -17,6 +17,7 @@ export interface CatalogEntry {
 }
 
 const node = async () => (await import("../loaders/node.ts")).nodeCommands;
+const backup = async () => (await import("../loaders/backup.ts")).backupCommands;
 const record = async () => (await import("../loaders/record.ts")).recordCommands;
 const topic = async () => (await import("../loaders/topic.ts")).topicCommands;
 const group = async () => (await import("../loaders/group.ts")).groupCommands;
@@ -47,6 +48,7 @@ const rows: readonly Row[] = [
     from: node,
   },
   { section: "broker", words: "format", about: "format data folders", from: node },
+  { section: "broker", words: "backup backups", about: "list, hold, release", from: backup },
   { section: "broker", words: "restore", about: "restore from a bucket", from: node },
   { section: "broker", words: "log", about: "show files of a data folder", from: node },
   { section: "records", words: "produce", about: "send records", from: record },

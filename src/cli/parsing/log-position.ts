@@ -14,13 +14,26 @@ export function parsePosition(text: string, nowMs: number, flag: string): LogPos
   if (text === "latest" || text === "end") return { kind: "latest" };
   if (/^\d+$/.test(text)) return { kind: "offset", offset: checkedOffset(text, flag) };
   if (/^-\d+$/.test(text)) return { kind: "last", count: Number(text.slice(1)) };
-  const milliseconds = /^[se]@(\d+)$/.exec(text);
-  if (milliseconds !== null) return { kind: "time", timestampMs: Number(milliseconds[1]) };
-  const agoMs = /[a-z]$/.test(text) ? parseDuration(text) : undefined;
-  if (agoMs !== undefined) return { kind: "time", timestampMs: Math.round(nowMs - agoMs) };
-  const timestampMs = parseTime(text);
+  const timestampMs = parseTimeOrAge(text, nowMs);
   if (timestampMs !== undefined) return { kind: "time", timestampMs };
   throw usageProblem(`--${flag} does not understand "${text}"`, SYNTAX);
+}
+
+/** Reads a time: `15m` (ago), `2026-01-31T12:00` or `s@MILLISECONDS`. */
+export function parseInstant(text: string, nowMs: number, flag: string): number {
+  const timestampMs = parseTimeOrAge(text, nowMs);
+  if (timestampMs !== undefined) return timestampMs;
+  throw usageProblem(
+    `--${flag} does not understand "${text}"`,
+    "use 15m (ago), 2026-01-31T12:00, or s@milliseconds",
+  );
+}
+
+function parseTimeOrAge(text: string, nowMs: number): number | undefined {
+  const milliseconds = /^[se]@(\d+)$/.exec(text);
+  if (milliseconds !== null) return Number(milliseconds[1]);
+  const agoMs = /[a-z]$/.test(text) ? parseDuration(text) : undefined;
+  return agoMs === undefined ? parseTime(text) : Math.round(nowMs - agoMs);
 }
 
 function checkedOffset(text: string, flag: string): number {

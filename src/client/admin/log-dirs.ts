@@ -27,7 +27,7 @@ import { brokerIds, byBroker } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
 
-const describeLogDirsCall = apiCall(
+export const describeLogDirsCall = apiCall(
   ApiKey.DESCRIBE_LOG_DIRS,
   logDirsAndBucketRequest,
   logDirsAndBucketResponse,

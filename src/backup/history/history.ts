@@ -1,0 +1,79 @@
+import { MoldauError } from "../../core/errors.ts";
+import type { CallOptions, ObjectStore } from "../../platform/object-store.ts";
+import type { HistoryEvent } from "../../protocol/backup-request.ts";
+import { unlessLost } from "../format/framing.ts";
+import { pointName } from "../format/keys.ts";
+import { listPointKeys, readPoint } from "../format/points.ts";
+import { isComplete, type RecoveryPoint } from "../format/schemas.ts";
+import { remainingMs } from "./retention.ts";
+
+/** A recovery point, with what the newest point says about it. */
+export interface HistoryPoint extends RecoveryPoint {
+  readonly key: string;
+  /** `GENERATION.SEQUENCE` */
+  readonly name: string;
+  /** What happened between this point and the next. */
+  readonly events: readonly HistoryEvent[];
+  /** It has records that the cluster has lost since. */
+  readonly hasLostRecords: boolean;
+  /** It leaves the bucket with the next point, and can no longer be held. */
+  readonly isExpiring: boolean;
+  /** What is left of its retention. A point without events or holds may be thinned out earlier. */
+  readonly remainingMs: number;
+}
+
+/** Reads the kept points one at a time, newest first. It skips missing and damaged ones. */
+export async function* readHistory(
+  store: ObjectStore,
+  call: CallOptions = {},
+): AsyncGenerator<HistoryPoint, undefined> {
+  let newest: RecoveryPoint | undefined;
+  for (const key of await listPointKeys(store, call)) {
+    const entry = newest?.earlier.find((earlier) => earlier.key === key);
+    if (newest !== undefined && entry === undefined) continue;
+    const point = await unlessLost(readPoint(store, key, call));
+    if (point === undefined) continue;
+    newest ??= point;
+    yield {
+      ...point,
+      key,
+      name: pointName(point),
+      events: entry?.events ?? [],
+      hasLostRecords: entry !== undefined && entry.lossFoundMs >= 0,
+      isExpiring: entry?.isExpiring === true,
+      remainingMs: Math.max(
+        0,
+        entry === undefined ? point.retentionMs : remainingMs(entry, newest),
+      ),
+    };
+  }
+}
+
+/** All points of {@link readHistory}. */
+export async function listHistory(
+  store: ObjectStore,
+  call: CallOptions = {},
+): Promise<HistoryPoint[]> {
+  const points: HistoryPoint[] = [];
+  for await (const point of readHistory(store, call)) points.push(point);
+  return points;
+}
+
+/**
+ * The last complete point at or before a time. It goes by the times and not by the order of the
+ * points, so that a point of a clock that was far behind does not hide all earlier ones.
+ */
+export function pointAt<
+  Point extends Pick<HistoryPoint, "timeMs" | "areTransactionsWhole" | "stale" | "isExpiring">,
+>(points: readonly Point[], timeMs: number): Point | undefined {
+  return points
+    .filter((point) => point.timeMs <= timeMs && isComplete(point) && !point.isExpiring)
+    .sort((a, b) => b.timeMs - a.timeMs)[0];
+}
+
+export function notInBackup(message: string): MoldauError {
+  return new MoldauError(message, {
+    code: "BACKUP_NOT_FOUND",
+    remedy: 'Run "moldau backup list" to see the recovery points and their holds.',
+  });
+}

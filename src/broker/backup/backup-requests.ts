@@ -1,0 +1,83 @@
+import { describePoints, findPoints } from "../../backup/history/described-points.ts";
+import { notInBackup } from "../../backup/history/history.ts";
+import { checkHoldName, holdPoint, releaseHold } from "../../backup/history/holds.ts";
+import { MoldauError } from "../../core/errors.ts";
+import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
+import type { BackupContext } from "./backup-context.ts";
+import { RunningOperations, type BackupAnswer } from "./running-operations.ts";
+
+/** Serves the requests of clients about the backup. They are authorized before they get here. */
+export class BackupRequests {
+  readonly #context: BackupContext;
+  readonly #operations: RunningOperations;
+
+  constructor(context: BackupContext) {
+    this.#context = context;
+    this.#operations = new RunningOperations(context.clock);
+  }
+
+  serve(request: BackupRequest): Promise<BackupAnswer> {
+    const id = `${request.action} ${request.operationId}`;
+    return this.#operations.answer(id, (signal) => this.#run(request, signal));
+  }
+
+  close(): void {
+    this.#operations.close();
+  }
+
+  async #run(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
+    switch (request.action) {
+      case BackupAction.DESCRIBE:
+        return this.#describe(signal);
+      case BackupAction.HOLD:
+        return this.#hold(request, signal);
+      case BackupAction.RELEASE:
+        return this.#release(request, signal);
+      default:
+        throw new MoldauError(`this broker does not know the backup action ${request.action}`, {
+          code: "BACKUP_REFUSED",
+          remedy: "Use the same version of Moldau for the brokers and the command line.",
+        });
+    }
+  }
+
+  async #describe(signal: AbortSignal): Promise<BackupAnswer> {
+    const { store, periodMs } = this.#context;
+    const points = await describePoints(store, { signal });
+    return { bucket: store.url, intervalMs: 2 * periodMs, points };
+  }
+
+  async #hold(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
+    const { store, policy, logger } = this.#context;
+    const { holdName: name, holdMs } = request;
+    checkHoldName(name);
+    const points = findPoints(await describePoints(store, { signal }), request.points);
+    for (const point of request.isDryRun ? [] : points) {
+      await policy.checkWritable();
+      await holdPoint(store, point.key, {
+        name,
+        durationMs: holdMs > 0 ? holdMs : undefined,
+        signal,
+      });
+      logger.info(`recovery point ${point.name} has the hold ${name}, as a client asked`);
+    }
+    return { points };
+  }
+
+  async #release(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
+    const { store, policy, logger } = this.#context;
+    const name = request.holdName;
+    const points = findPoints(await describePoints(store, { signal }), request.points);
+    const unheld = points.find(({ holds }) => !holds.includes(name));
+    if (unheld !== undefined)
+      throw notInBackup(`recovery point ${unheld.name} has no hold ${name}`);
+    for (const point of request.isDryRun ? [] : points) {
+      await policy.checkWritable();
+      await releaseHold(store, { pointKey: point.key, name }, { signal });
+      logger.info(
+        `the hold ${name} of recovery point ${point.name} is released, as a client asked`,
+      );
+    }
+    return { points };
+  }
+}

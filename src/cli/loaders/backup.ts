@@ -1,0 +1,11 @@
+import * as specs from "../specs/backup.ts";
+import { withCode, type CommandSpec } from "../specs/command-spec.ts";
+
+export const backupCommands: readonly CommandSpec[] = [
+  withCode(specs.backupList, async () => (await import("../commands/backup/list.ts")).run),
+  withCode(specs.backupHold, async () => (await import("../commands/backup/hold.ts")).runHold),
+  withCode(
+    specs.backupRelease,
+    async () => (await import("../commands/backup/hold.ts")).runRelease,
+  ),
+];

@@ -1,0 +1,40 @@
+import { command } from "./command-spec.ts";
+import { changeOptions, connectionOptions, outputOptions } from "./common.ts";
+import { duration, text } from "./option.ts";
+
+const changeShape = async () => (await import("../shapes/change.ts")).changeShape;
+const changing = { ...changeOptions, ...outputOptions, ...connectionOptions };
+const holdName = text({ takes: "name", about: "the name of the hold (default: manual)" });
+
+export const backupList = command({
+  name: "backup list",
+  about: "List the recovery points, with what happened after each",
+  args: [],
+  options: { ...outputOptions, ...connectionOptions },
+  examples: [["moldau backup list", "the points of the running cluster"]],
+  shape: async () => (await import("../shapes/backup.ts")).pointShape,
+});
+
+export const backupHold = command({
+  name: "backup hold",
+  about: "Keep a recovery point beyond its retention",
+  args: [{ name: "[point]", about: "such as 1.42 (default: the newest complete one)" }],
+  options: {
+    name: holdName,
+    for: duration({ takes: "duration", about: "end the hold after this time (default: never)" }),
+    ...changing,
+  },
+  examples: [["moldau backup hold 1.42 --name audit --for 90d", "keep a point for 90 days"]],
+  changes: true,
+  shape: changeShape,
+});
+
+export const backupRelease = command({
+  name: "backup release",
+  about: "Release the hold of a recovery point",
+  args: [{ name: "<point>", about: "such as 1.42" }],
+  options: { name: holdName, ...changing },
+  examples: [["moldau backup release 1.42 --name audit", "let the point expire"]],
+  changes: true,
+  shape: changeShape,
+});

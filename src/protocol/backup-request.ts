@@ -1,0 +1,79 @@
+/**
+ * Requests about the backup. They travel in a tagged field of DescribeLogDirs, so other clients see
+ * no further API, and Apache Kafka answers without the field.
+ */
+import { array, bool, int32, int64, int8, string, struct, uuid, type ValueOf } from "./schema.ts";
+
+/** `DESCRIBE` needs the permission to describe the cluster, and all others that to alter it. */
+export const BackupAction = {
+  NONE: 0,
+  DESCRIBE: 1,
+  MAKE_POINT: 2,
+  HOLD: 3,
+  RELEASE: 4,
+  FORGET: 5,
+} as const;
+
+export const BackupStatus = {
+  /** The field is absent, because the broker makes no backups. */
+  UNSUPPORTED: 0,
+  DONE: 1,
+  /** The client sends the same request to the same broker again. */
+  RUNNING: 2,
+  FAILED: 3,
+} as const;
+
+export const backupRequest = struct("BackupRequest", {
+  action: int8("0+"),
+  /** Chosen by the client. A repeated request waits for the operation that is under way. */
+  operationId: uuid("0+"),
+  /** Checks the request and changes nothing. */
+  isDryRun: bool("0+"),
+  /** The names of the points to hold, release or forget. */
+  points: array("0+", "string"),
+  holdName: string("0+"),
+  /** 0 for a hold that lasts until its release. */
+  holdMs: int64("0+"),
+  /** The topics to erase from all earlier points. */
+  topics: array("0+", "string"),
+});
+export type BackupRequest = ValueOf<typeof backupRequest>;
+
+/** Something that happened right after a recovery point, and that a user may want to undo. */
+export const historyEvent = struct("HistoryEvent", {
+  /** Such as `topic-deleted`. docs/backup.md lists them. */
+  reason: string("0+"),
+  /** The first ten of the topics. */
+  topics: array("0+", "string"),
+  topicCount: int32("0+"),
+});
+export type HistoryEvent = ValueOf<typeof historyEvent>;
+
+const describedPoint = struct("DescribedPoint", {
+  name: string("0+"),
+  timeMs: int64("0+"),
+  isComplete: bool("0+"),
+  /** It leaves the bucket with the next point. */
+  isExpiring: bool("0+"),
+  /** What is left of its retention. A point without events or holds may be thinned out earlier. */
+  remainingMs: int64("0+"),
+  events: array("0+", historyEvent),
+  holds: array("0+", "string"),
+});
+export type DescribedPoint = ValueOf<typeof describedPoint>;
+
+export const backupResponse = struct("BackupResponse", {
+  status: int8("0+"),
+  /** After a failure: the code, message and remedy of the broker's error. */
+  code: string("0+"),
+  message: string("0+"),
+  remedy: string("0+"),
+  /** The URL of the bucket, without credentials. */
+  bucket: string("0+"),
+  intervalMs: int64("0+"),
+  retentionMs: int64("0+"),
+  /** Newest first: all points for `DESCRIBE`, and otherwise those that the action concerns. */
+  points: array("0+", describedPoint),
+  warnings: array("0+", "string"),
+});
+export type BackupResponse = ValueOf<typeof backupResponse>;
