@@ -6,6 +6,7 @@ import type { ConsoleState } from "./state/console-state.ts";
 import { TextStream } from "./http/event-stream.ts";
 import { below } from "./clusters/cluster-address.ts";
 import type { OnDemandConsole } from "./clusters/on-demand-console.ts";
+import { readDryRun } from "./http/dry-run.ts";
 import { exchangeOf } from "./http/exchange.ts";
 import { hostCheck, problem, refuseChanges, sameSite, withPolicy } from "./http/guard.ts";
 import { healthResponse, whyDown } from "./metrics/health-route.ts";
@@ -100,6 +101,7 @@ function onDemandRoutes(app: Hono, onDemand: OnDemandConsole): void {
 export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: string): Hono {
   const app = new Hono(below(cluster));
   if (state.audit !== undefined) app.use("/api/*", auditChanges(state));
+  app.use("/api/*", readDryRun);
   clusterRoutes(app, state);
   nodeRoutes(app, state);
   topicRoutes(app, state);

@@ -65,8 +65,7 @@ test("a line that a crash has cut does not hide the others", async (t) => {
   assert.deepEqual(targetsOf(await log.newest("a", { count: 9 })), ["four", "three", "one"]);
 });
 
-test("previews are no changes, and secrets are not recorded", () => {
-  assert.equal(describeChange("POST", "/api/moves", { dryRun: true, kind: "add" }), undefined);
+test("secrets are not recorded", () => {
   assert.deepEqual(
     describeChange("POST", "/api/users", {
       user: "ada",

@@ -3,6 +3,8 @@ import { isSecretName } from "../connect/secrets.ts";
 const NAME_CHARS_MAX = 300;
 /** Enough for most lists of names. */
 const DETAILS_CHARS_MAX = 8000;
+/** No route reads values that are nested deeper. */
+const DETAILS_DEPTH_MAX = 8;
 
 /** A request that changes something. */
 interface RecordedChange {
@@ -80,6 +82,16 @@ function isEmpty(value: unknown): boolean {
   return value === undefined || value === null || (Array.isArray(value) && value.length === 0);
 }
 
+/** A deeply nested value would overflow the stack, and the change would have no entry. */
+function limitDepth(value: unknown, depth: number): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (depth === 0) return "…";
+  if (Array.isArray(value)) return value.map((item) => limitDepth(item, depth - 1));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, item]) => [name, limitDepth(item, depth - 1)]),
+  );
+}
+
 /** Replaces secrets by their names, and logins within URLs. */
 function withoutSecrets(name: string, value: unknown): unknown {
   if (typeof value !== "string") return value;
@@ -95,14 +107,13 @@ export interface DescribedChange {
   readonly details?: string;
 }
 
-/** What a request changes; `undefined` if it only previews or checks a change. */
+/** What a request changes; `undefined` for a route that only checks its input. */
 export function describeChange(
   method: string,
   path: string,
   body: Readonly<Record<string, unknown>>,
 ): DescribedChange | undefined {
   if (CHECKS.has(`${method} ${path}`)) return undefined;
-  if ("dryRun" in body && body["dryRun"] !== false) return undefined;
   for (const one of CHANGES) {
     const match = one.method === method ? one.path.exec(path) : null;
     if (match === null) continue;
@@ -110,7 +121,9 @@ export function describeChange(
     const named = one.nameIn === undefined ? names.join(" ") : body[one.nameIn];
     const fields = one.fields.filter((field) => !isEmpty(body[field]));
     const details = JSON.stringify(
-      Object.fromEntries(fields.map((field) => [field, body[field]])),
+      Object.fromEntries(
+        fields.map((field) => [field, limitDepth(body[field], DETAILS_DEPTH_MAX)]),
+      ),
       withoutSecrets,
     );
     return {

@@ -78,6 +78,12 @@ export class Connectors {
     return checkOf(answer, Object.values(secrets));
   }
 
+  /** The dry run of {@link create} and {@link configure}. */
+  plan(connector: NewConnector, isNew: boolean): Promise<ConnectorCheck> {
+    this.#checkMayConfigure();
+    return this.check(connector, isNew);
+  }
+
   async create({ name, config }: NewConnector): Promise<void> {
     this.#checkMayConfigure();
     const body = { name, config: { ...config, name } };

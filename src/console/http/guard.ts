@@ -13,6 +13,11 @@ const FILTER_PATH = "/filter-worker.js";
 const SESSION_PATH = /^\/api\/session(?:\/provider)?$/;
 const changing: ReadonlySet<string> = new Set(["POST", "PUT", "PATCH", "DELETE"]);
 
+/** Whether the method of a request is one that may change something. */
+export function mayChange({ req }: Context): boolean {
+  return !["GET", "HEAD", "OPTIONS"].includes(req.method);
+}
+
 /** An error response. */
 export function problem(
   context: Context,
@@ -70,8 +75,7 @@ export function sameSite(isKnownHost: (host: string) => boolean): MiddlewareHand
 
 /** Refuses every change of a console that only reads; users still log in and out. */
 export const refuseChanges: MiddlewareHandler = async (context, next) => {
-  const { method, path } = context.req;
-  if (["GET", "HEAD", "OPTIONS"].includes(method) || SESSION_PATH.test(path)) return next();
+  if (!mayChange(context) || SESSION_PATH.test(context.req.path)) return next();
   return problem(context, 403, {
     code: "READ_ONLY",
     message: "This console only reads.",

@@ -25,6 +25,7 @@ export function wholeNumber(text: string | undefined, what: string): number {
 }
 
 const bodies = new WeakMap<Request, object>();
+const bodyTexts = new WeakMap<Request, Promise<string>>();
 
 /** The body that {@link readBody} has read for this request; empty without one. */
 export function bodyRead(context: Context): Readonly<Record<string, unknown>> {
@@ -39,6 +40,15 @@ export async function readBody<T extends object>(
   context: Context,
   ...fields: readonly (keyof T & string)[]
 ): Promise<T> {
+  const value = bodies.get(context.req.raw) ?? (await parseBody(context));
+  for (const field of fields) {
+    if (!Object.hasOwn(value, field)) throw new BadRequest(`The request has no "${field}".`);
+  }
+  // The type is only a claim of the caller. Code that uses a field must handle any JSON value.
+  return value as T;
+}
+
+async function parseBody(context: Context): Promise<object> {
   let value: unknown;
   try {
     const json = await bodyText(context);
@@ -52,11 +62,7 @@ export async function readBody<T extends object>(
     throw new BadRequest("The request body must be a JSON object.");
   }
   bodies.set(context.req.raw, value);
-  for (const field of fields) {
-    if (!Object.hasOwn(value, field)) throw new BadRequest(`The request has no "${field}".`);
-  }
-  // The type is only a claim of the caller. Code that uses a field must handle any JSON value.
-  return value as T;
+  return value;
 }
 
 /** Throws {@link BadRequest} beyond {@link BODY_CONTAINERS_MAX}. */
@@ -75,7 +81,13 @@ function checkContainers(json: string): void {
 }
 
 /** Reads the body up to {@link BODY_BYTES_MAX}. */
-async function bodyText(context: Context): Promise<string> {
+export function bodyText(context: Context): Promise<string> {
+  const reading = bodyTexts.get(context.req.raw) ?? receiveBody(context);
+  bodyTexts.set(context.req.raw, reading);
+  return reading;
+}
+
+async function receiveBody(context: Context): Promise<string> {
   const refusal = (): BadRequest =>
     new BadRequest(
       `The request body is larger than ${BODY_BYTES_MAX / 1024 / 1024} MiB.`,

@@ -1,7 +1,7 @@
 import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
-import type { RecordMetadata } from "../../client/producer/records/producer-record.ts";
+import type { RawRecord, RecordMetadata } from "../../client/producer/records/producer-record.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import { newUuid } from "../../platform/uuid-v4.ts";
 import type { Produced, ProduceProgress, ProduceRequest } from "../shared/api.ts";
@@ -11,7 +11,9 @@ import type { ConsoleSchemas } from "../schemas/console-schemas.ts";
 import { encodeJson } from "../schemas/topic-schema.ts";
 import type { SchemaChoice } from "../shared/schema-api.ts";
 import { Turns } from "./turns.ts";
+import { afterChanges } from "../audit/change-outcome.ts";
 
+const CALL_MAX_MS = 15_000;
 const REPEAT_MAX = 1_000_000;
 const RATE_MAX = 100_000;
 const PROGRESS_EVERY_MS = 250;
@@ -45,6 +47,48 @@ export async function produce(
 ): Promise<Produced> {
   const { kafka } = target;
   const { clock } = kafka.cluster.platform;
+  const makeRecord = await recordMaker(target, topic, request);
+  const { count, perSecond } = repetitionOf(request);
+  const writer = new TopicWriter({ producer: kafka.producer(), topic, clock, perSecond, signal });
+  let last: RecordMetadata | undefined;
+  try {
+    let progressMs = clock.monotonicMs();
+    for (let index = 0; index < count && writer.error === undefined; index++) {
+      if (!(await writer.write(await makeRecord(index)))) break;
+      const nowMs = clock.monotonicMs();
+      if (onProgress === undefined || nowMs - progressMs < PROGRESS_EVERY_MS) continue;
+      progressMs = nowMs;
+      await onProgress({ count: writer.sent, total: count });
+    }
+  } catch (thrown) {
+    throw afterChanges(writer.sent, thrown);
+  } finally {
+    last = await writer.close();
+  }
+  if (writer.error !== undefined) throw afterChanges(writer.written, writer.error);
+  return { partition: last?.partition ?? 0, offset: last?.offset ?? -1, count: writer.sent };
+}
+
+/** The dry run of {@link produce}: checks the topic and encodes the first message. */
+export async function planProduce(
+  target: Target,
+  topic: string,
+  request: ProduceRequest,
+): Promise<Pick<Produced, "count">> {
+  const makeRecord = await recordMaker(target, topic, request);
+  const { partition = 0 } = await makeRecord(0);
+  const { partitions } = await target.kafka.admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
+  if (partition >= partitions.length)
+    throw new BadRequest(`${topic} has no partition ${partition}.`);
+  return { count: repetitionOf(request).count };
+}
+
+/** Validates the request, and returns a function that makes the record with a given index. */
+async function recordMaker(
+  target: Target,
+  topic: string,
+  request: ProduceRequest,
+): Promise<(index: number) => Promise<RawRecord>> {
   const keys = await makerOf(target, topic, "key", request);
   const values = await makerOf(target, topic, "value", request);
   const headers = headersOf(request.headers).filter(
@@ -54,25 +98,12 @@ export async function produce(
     request.partition === undefined
       ? {}
       : { partition: wholeIn(request.partition, 0, INT32_MAX, "The partition") };
-  const { count, perSecond } = repetitionOf(request);
-  const writer = new TopicWriter({ producer: kafka.producer(), topic, clock, perSecond, signal });
-  let last: RecordMetadata | undefined;
-  try {
-    let progressMs = clock.monotonicMs();
-    for (let index = 0; index < count && writer.error === undefined; index++) {
-      const [key, value] = [await keys.make(index), await values.make(index)];
-      const record = { key, value, headers, ...partition };
-      if (!(await writer.write(record))) break;
-      const nowMs = clock.monotonicMs();
-      if (onProgress === undefined || nowMs - progressMs < PROGRESS_EVERY_MS) continue;
-      progressMs = nowMs;
-      await onProgress({ count: writer.sent, total: count });
-    }
-  } finally {
-    last = await writer.close();
-  }
-  if (writer.error !== undefined) throw writer.error;
-  return { partition: last?.partition ?? 0, offset: last?.offset ?? -1, count: writer.sent };
+  return async (index) => ({
+    key: await keys.make(index),
+    value: await values.make(index),
+    headers,
+    ...partition,
+  });
 }
 
 /** Number of messages and the limit per second. Throws {@link BadRequest} if one is out of range. */

@@ -6,6 +6,7 @@ import { copyOfRecord } from "../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/api.ts";
 import { BadRequest, wholeIn } from "../http/request.ts";
+import { afterChanges } from "../audit/change-outcome.ts";
 
 const CALL_MAX_MS = 15_000;
 const PROGRESS_EVERY_MS = 250;
@@ -34,7 +35,7 @@ export async function replay(
   const { clock } = kafka.cluster.platform;
   const { target, perSecond } = request;
   const ranges = await rangesOf(kafka, topic, request);
-  const total = [...ranges.values()].reduce((sum, { from, to }) => sum + to - from, 0);
+  const total = countOffsets(ranges);
   const partitions = await prepareTarget(kafka, topic, target);
   if (total === 0) return onProgress({ copied: 0, total: 0, done: true });
   const writer = new TopicWriter({
@@ -69,19 +70,40 @@ export async function replay(
       }
       if (open.size === 0) break;
     }
+  } catch (thrown) {
+    throw afterChanges(writer.sent, thrown);
   } finally {
     await Promise.all([consumer.close(), writer.close()]);
   }
-  if (writer.error !== undefined) throw writer.error;
+  if (writer.error !== undefined) throw afterChanges(writer.written, writer.error);
   if (!signal.aborted) await onProgress({ copied: writer.written, total, done: true });
+}
+
+/** The dry run of {@link replay}: counts the records in the range. */
+export async function planReplay(
+  kafka: Kafka,
+  topic: string,
+  request: ReplayRequest,
+): Promise<Pick<ReplayProgress, "total">> {
+  return { total: countOffsets(await rangesOf(kafka, topic, request)) };
+}
+
+function countOffsets(ranges: ReadonlyMap<number, OffsetRange>): number {
+  return [...ranges.values()].reduce((sum, { from, to }) => sum + to - from, 0);
 }
 
 /** The offsets to copy, by partition; partitions without a record in the range are left out. */
 async function rangesOf(
   kafka: Kafka,
   topic: string,
-  { partition, from, to }: ReplayRequest,
+  { target, partition, from, to }: ReplayRequest,
 ): Promise<Map<number, OffsetRange>> {
+  if (target === topic) {
+    throw new BadRequest(
+      "A topic cannot be replayed into itself, because the replay would never end.",
+      "Choose another target topic.",
+    );
+  }
   const wanted =
     partition === undefined ? undefined : wholeIn(partition, 0, PARTITION_MAX, "The partition");
   const [begin, end] = [positionOf(from), positionOf(to)];
@@ -124,12 +146,6 @@ function positionOf(place: ReplayRequest["from"] | ReplayRequest["to"]): LogPosi
 
 /** Creates the target if it does not exist; resolves with the number of its partitions. */
 async function prepareTarget({ cluster }: Kafka, source: string, target: string): Promise<number> {
-  if (target === source) {
-    throw new BadRequest(
-      "A topic cannot be replayed into itself, because the replay would never end.",
-      "Choose another target topic.",
-    );
-  }
   const bounds = { timeoutMs: CALL_MAX_MS };
   try {
     return (await cluster.topic(target, bounds)).partitions.length;

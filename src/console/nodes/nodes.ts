@@ -18,6 +18,8 @@ import type { Kafka } from "../../client/kafka.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { LogDirRow, MovePlan, MoveRow, NodeRow, NodesInfo } from "../shared/api.ts";
 import { healthInfoOf } from "../state/warnings.ts";
+import { BadRequest } from "../http/request.ts";
+import { throwFirstError } from "../audit/change-outcome.ts";
 
 const CALL_MAX_MS = 15_000;
 /** All open pages share an answer of this age. */
@@ -128,18 +130,19 @@ export class Nodes {
           partition,
           before,
           after: replicas,
-          ...(error === undefined ? {} : { error: error.message }),
+          ...(error === undefined ? {} : { error: error.message, code: error.code }),
         };
       }),
     };
   }
 
   /** Cancels all moves; returns their number. */
-  async cancel(): Promise<number> {
+  async cancel(dryRun: boolean): Promise<number> {
     const { cluster } = this.#kafka;
+    if (dryRun) return (await movesUnderWay(cluster, null, bounds)).length;
     const outcomes = await cancelMoves(cluster, null, bounds);
     this.#known = undefined;
-    for (const { error } of outcomes) if (error !== undefined) throw error;
+    throwFirstError(outcomes);
     return outcomes.length;
   }
 
@@ -163,14 +166,19 @@ export class Nodes {
   }
 
   /** Makes preferred leaders lead; returns the number of partitions whose leader changed. */
-  async electPreferred(): Promise<number> {
+  async electPreferred(dryRun: boolean): Promise<number> {
+    if (dryRun) return (await this.info()).awayFromPreferred;
     const outcomes = await this.#kafka.admin.electLeaders("preferred", null, bounds);
     this.#known = undefined;
-    for (const { error } of outcomes) if (error !== undefined) throw error;
+    throwFirstError(outcomes);
     return outcomes.filter(({ value }) => value?.elected === true).length;
   }
 
-  async unregister(id: number): Promise<void> {
+  async unregister(id: number, dryRun: boolean): Promise<void> {
+    if (dryRun) {
+      if ((await this.info()).nodes.some((node) => node.id === id)) return;
+      throw new BadRequest(`There is no node ${id}.`, undefined, "BROKER_ID_NOT_REGISTERED");
+    }
     await this.#kafka.admin.unregisterBroker(id, bounds);
     this.#known = undefined;
   }

@@ -74,14 +74,15 @@ export class TopicNotes {
    *
    * @throws BadRequest beyond the limits, or if another user has changed the note
    */
-  async set(topic: string, change: TopicNoteChange): Promise<void> {
+  async set(topic: string, change: TopicNoteChange, dryRun: boolean): Promise<void> {
     const note = checkedNote(change);
-    await this.#create();
+    if (!dryRun) await this.#create();
     await this.#refresh();
     if ((this.#notes.get(topic)?.noteOffset ?? -1) !== change.noteOffset) {
       const remedy = "Close the dialog and open it again to see the new text.";
       throw new BadRequest("Another user has changed the description.", remedy, "NOTE_CHANGED");
     }
+    if (dryRun) return;
     const isEmpty = note.description === "" && note.labels.length === 0;
     const value = isEmpty ? null : JSON.stringify(note);
     await this.#kafka.producer().send(NOTES_TOPIC, { key: topic, value });

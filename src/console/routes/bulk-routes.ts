@@ -5,6 +5,8 @@ import { problemOf } from "../http/problem.ts";
 import { deleteRecords } from "../messages/delete-records.ts";
 import type { BulkAction, BulkResults } from "../shared/api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
+import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
+import { checkGroupDeletion } from "../groups/check-deletion.ts";
 
 const CALL_MAX_MS = 15_000;
 /** Names in one request. The page sends more requests for more of them, and shows its progress. */
@@ -18,7 +20,8 @@ export function bulkRoutes(app: Hono, state: ConsoleState): void {
     if (names.length === 0 || names.length > NAMES_MAX) {
       throw new BadRequest(`"names" must have from 1 to ${NAMES_MAX} names.`);
     }
-    return context.json(await resultsOf(state, body.action, [...new Set(names)]));
+    const results = await resultsOf(state, body.action, [...new Set(names)], isDryRun(context));
+    return plannedOrDone(context, results);
   });
 }
 
@@ -26,30 +29,45 @@ async function resultsOf(
   state: ConsoleState,
   action: BulkAction["action"],
   names: readonly string[],
+  dryRun: boolean,
 ): Promise<BulkResults> {
   const { admin } = state.kafka;
   const bounds = { timeoutMs: CALL_MAX_MS };
   switch (action) {
     case "delete-topics":
-      return { results: (await admin.deleteTopics(names, bounds)).map(resultOf) };
+      return {
+        results: (
+          await (dryRun ? admin.describeTopics(names, bounds) : admin.deleteTopics(names, bounds))
+        ).map(resultOf),
+      };
     case "delete-groups":
+      if (dryRun)
+        return forEachName(names, (name) => checkGroupDeletion(state.kafka, name).then(() => ({})));
       return { results: (await admin.deleteGroups(names, bounds)).map(resultOf) };
-    case "empty-topics": {
-      const results: BulkResults["results"][number][] = [];
-      for (const name of names) {
-        try {
-          results.push({ name, ...(await deleteRecords(state.kafka, state.reader, name, {})) });
-        } catch (thrown) {
-          results.push({ name, problem: problemOf(thrown).body });
-        }
-      }
-      return { results };
-    }
+    case "empty-topics":
+      return forEachName(names, (name) =>
+        deleteRecords(state.kafka, state.reader, name, {}, dryRun),
+      );
     default:
       throw new BadRequest('"action" must be delete-topics, empty-topics or delete-groups.');
   }
 }
 
-function resultOf({ name, error }: Outcome): BulkResults["results"][number] {
+async function forEachName(
+  names: readonly string[],
+  act: (name: string) => Promise<object>,
+): Promise<BulkResults> {
+  const results: BulkResults["results"][number][] = [];
+  for (const name of names) {
+    try {
+      results.push({ name, ...(await act(name)) });
+    } catch (thrown) {
+      results.push({ name, problem: problemOf(thrown).body });
+    }
+  }
+  return { results };
+}
+
+function resultOf({ name, error }: Outcome<unknown>): BulkResults["results"][number] {
   return error === undefined ? { name } : { name, problem: problemOf(error).body };
 }

@@ -4,6 +4,7 @@ import type { Kafka } from "../../client/kafka.ts";
 import { readBody } from "../http/request.ts";
 import type { ConfigPatch } from "../shared/api.ts";
 import { configRows, patchConfig } from "./config-rows.ts";
+import { isDryRun, planned } from "../http/dry-run.ts";
 
 export interface ConfigRoutesOptions {
   readonly path: string;
@@ -21,7 +22,10 @@ export function configRoutes(
   app.get(path, async (context) => context.json(await configRows(kafka, resourceOf(context))));
   app.patch(path, async (context) => {
     const resource = resourceOf(context);
-    await patchConfig(kafka, resource, await readBody<ConfigPatch>(context, "changes"));
+    const { changes } = await readBody<ConfigPatch>(context, "changes");
+    const dryRun = isDryRun(context);
+    await patchConfig(kafka, resource, { changes, dryRun });
+    if (dryRun) return planned(context);
     onChanged?.(resource);
     return context.json({});
   });

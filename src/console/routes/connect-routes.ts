@@ -1,10 +1,11 @@
-import type { Hono } from "hono";
+import type { Context, Hono } from "hono";
 import { MoldauError } from "../../core/errors.ts";
 import type { Connectors } from "../connect/connectors.ts";
 import { BadRequest, object, readBody, text, wholeNumber } from "../http/request.ts";
 import type { ConnectorList } from "../shared/api.ts";
 import type { NewConnector } from "../shared/connect-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
+import { isDryRun, planned } from "../http/dry-run.ts";
 
 const ACTIONS = ["pause", "resume", "restart"] as const;
 
@@ -17,6 +18,11 @@ export function connectRoutes(app: Hono, { connectors }: ConsoleState): void {
       code: "CLUSTER_AUTHORIZATION_FAILED",
       remedy: "Connect does not know the users of the cluster, nor their rights.",
     });
+  };
+  /** The dry run of an action checks that the connector exists. */
+  const planAction = async (context: Context): Promise<Response> => {
+    await needed().detail(context.req.param("name") ?? "");
+    return planned(context);
   };
   app.get("/api/connectors", async (context) =>
     context.json(
@@ -39,26 +45,33 @@ export function connectRoutes(app: Hono, { connectors }: ConsoleState): void {
   });
   app.post("/api/connectors", async (context) => {
     const body = await readBody<{ name: unknown; config: unknown }>(context, "name", "config");
+    if (isDryRun(context)) return planned(context, await needed().plan(connectorIn(body), true));
     await needed().create(connectorIn(body));
     return context.json({}, 201);
   });
   app.put("/api/connectors/:name/config", async (context) => {
     const { config } = await readBody<{ config: unknown }>(context, "config");
-    await needed().configure(connectorIn({ name: context.req.param("name"), config }));
+    const connector = connectorIn({ name: context.req.param("name"), config });
+    if (isDryRun(context)) return planned(context, await needed().plan(connector, false));
+    await needed().configure(connector);
     return context.json({});
   });
   for (const action of ACTIONS) {
     app.post(`/api/connectors/:name/${action}`, async (context) => {
+      if (isDryRun(context)) return planAction(context);
       await needed().act(context.req.param("name"), action);
       return context.json({});
     });
   }
   app.post("/api/connectors/:name/tasks/:task/restart", async (context) => {
     const { name, task } = context.req.param();
-    await needed().restartTask(name, wholeNumber(task, "task"));
+    const taskId = wholeNumber(task, "task");
+    if (isDryRun(context)) return planAction(context);
+    await needed().restartTask(name, taskId);
     return context.json({});
   });
   app.delete("/api/connectors/:name", async (context) => {
+    if (isDryRun(context)) return planAction(context);
     await needed().delete(context.req.param("name"));
     return context.json({});
   });

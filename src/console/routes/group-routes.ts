@@ -9,6 +9,9 @@ import type { ConsoleState } from "../state/console-state.ts";
 import { groupDetail } from "../groups/group-detail.ts";
 import { BadRequest, list, object, readBody, text, wholeIn } from "../http/request.ts";
 import { groupOffsets } from "../groups/group-positions.ts";
+import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
+import { throwFirstError } from "../audit/change-outcome.ts";
+import { checkGroupDeletion } from "../groups/check-deletion.ts";
 
 const CALL_MAX_MS = 15_000;
 const OFFSET_MAX = Number.MAX_SAFE_INTEGER;
@@ -21,14 +24,19 @@ export function groupRoutes(app: Hono, state: ConsoleState): void {
     context.json(await groupDetail(state, context.req.param("name"))),
   );
   app.delete("/api/groups/:name", async (context) => {
-    await admin.deleteGroup(context.req.param("name"), { timeoutMs: CALL_MAX_MS });
-    return context.json({});
+    const group = context.req.param("name");
+    if (isDryRun(context)) await checkGroupDeletion(state.kafka, group);
+    else await admin.deleteGroup(group, { timeoutMs: CALL_MAX_MS });
+    return plannedOrDone(context);
   });
   app.get("/api/groups/:name/history", (context) =>
     context.json(state.history.of(context.req.param("name"))),
   );
   app.post("/api/groups/:name/offsets", async (context) => {
-    const reset = await readBody<OffsetsReset>(context, "to", "dryRun");
+    const dryRun = isDryRun(context);
+    // A real reset must say that it is not a dry run.
+    if (!dryRun) await readBody<OffsetsReset>(context, "dryRun");
+    const reset = { ...(await readBody<OffsetsReset>(context, "to")), dryRun };
     return context.json(await resetOffsets(state, context.req.param("name"), reset));
   });
 
@@ -75,7 +83,7 @@ async function resetOffsets(
   const outcomes = await (type === "Share"
     ? kafka.admin.alterShareGroupOffsets(group, starts, bounds)
     : kafka.admin.alterGroupOffsets(group, offsets, bounds));
-  for (const { error } of outcomes) if (error !== undefined) throw error;
+  throwFirstError(outcomes);
   return { applied: true, rows };
 }
 

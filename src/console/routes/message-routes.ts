@@ -24,9 +24,11 @@ import { readColumns } from "../shared/message-fields.ts";
 import { timelineOf } from "../messages/timeline.ts";
 import { LINE_BYTES_MAX, WHOLE_BYTES_MAX } from "../messages/payload.ts";
 import { problemOf } from "../http/problem.ts";
-import { produce } from "../messages/produce.ts";
-import { replay } from "../messages/replay.ts";
+import { planProduce, produce } from "../messages/produce.ts";
+import { planReplay, replay } from "../messages/replay.ts";
 import { BadRequest, numberIn, readBody, text, wholeNumber } from "../http/request.ts";
+import { isDryRun, planned } from "../http/dry-run.ts";
+import { continuing } from "../audit/change-outcome.ts";
 
 const LIMIT = 50;
 const LIMIT_MAX = 500;
@@ -133,6 +135,7 @@ function writingRoutes(app: Hono, state: ConsoleState): void {
   app.post("/api/topics/:name/messages", async (context) => {
     const request = await readBody<ProduceRequest>(context, "key", "value");
     const name = context.req.param("name");
+    if (isDryRun(context)) return planned(context, await planProduce(state, name, request));
     if (context.req.header("accept") !== "text/event-stream") {
       const done: Produced = await produce(state, name, request, context.req.raw.signal);
       return context.json(done);
@@ -142,7 +145,8 @@ function writingRoutes(app: Hono, state: ConsoleState): void {
       try {
         const onProgress = (progress: ProduceProgress): Promise<void> =>
           out.send("progress", progress);
-        await out.send("done", await produce(state, name, request, out.signal, onProgress));
+        const writing = produce(state, name, request, out.signal, onProgress);
+        await out.send("done", await continuing(context, out.signal, writing));
       } catch (thrown) {
         await out.send("problem", problemOf(thrown).body);
       }
@@ -160,13 +164,15 @@ function writingRoutes(app: Hono, state: ConsoleState): void {
       );
     }
     if (request.perSecond !== undefined) numberIn(request.perSecond, 1, 1_000_000, "The rate");
+    const name = context.req.param("name");
+    if (isDryRun(context)) return planned(context, await planReplay(state.kafka, name, request));
     const out = state.streams.open();
     return out.events(async () => {
       const onProgress = (progress: ReplayProgress): Promise<void> =>
         out.send("progress", progress);
       try {
-        const name = context.req.param("name");
-        await replay(state.kafka, name, { ...request, target }, onProgress, out.signal);
+        const copying = replay(state.kafka, name, request, onProgress, out.signal);
+        await continuing(context, out.signal, copying);
       } catch (thrown) {
         await onProgress({
           copied: 0,

@@ -3,6 +3,7 @@ import type { MoveRequest } from "../../client/admin/placement/partition-moves.t
 import { BadRequest, list, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
 import type { NewMoves } from "../shared/api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
+import { isDryRun, planned, plannedOrDone, readChange } from "../http/dry-run.ts";
 
 const NODE_ID_MAX = 2 ** 31 - 1;
 const RATE_MAX = Number.MAX_SAFE_INTEGER;
@@ -11,28 +12,31 @@ const RATE_MAX = Number.MAX_SAFE_INTEGER;
 export function nodeRoutes(app: Hono, { nodes }: ConsoleState): void {
   app.get("/api/nodes", async (context) => context.json(await nodes.info()));
   app.delete("/api/nodes/:id", async (context) => {
-    await nodes.unregister(wholeNumber(context.req.param("id"), "node id"));
-    return context.json({});
+    await nodes.unregister(wholeNumber(context.req.param("id"), "node id"), isDryRun(context));
+    return plannedOrDone(context);
   });
   app.post("/api/moves", async (context) => {
-    const body = await readBody<NewMoves>(context, "kind", "brokers", "dryRun");
+    const body = await readChange<NewMoves>(context, "kind", "brokers");
     const { dryRun } = body;
-    if (typeof dryRun !== "boolean") throw new BadRequest('"dryRun" must be true or false.');
     const bytesPerSecond =
       body.bytesPerSecond === undefined ? undefined : rateOf(body.bytesPerSecond);
     return context.json(await nodes.move(requestOf(body), { dryRun, bytesPerSecond }));
   });
-  app.delete("/api/moves", async (context) => context.json({ cancelled: await nodes.cancel() }));
+  app.delete("/api/moves", async (context) =>
+    plannedOrDone(context, { cancelled: await nodes.cancel(isDryRun(context)) }),
+  );
   app.put("/api/throttle", async (context) => {
     const { bytesPerSecond } = await readBody<{ readonly bytesPerSecond: unknown }>(
       context,
       "bytesPerSecond",
     );
-    await nodes.throttle(bytesPerSecond === null ? null : rateOf(bytesPerSecond));
+    const rate = bytesPerSecond === null ? null : rateOf(bytesPerSecond);
+    if (isDryRun(context)) return planned(context);
+    await nodes.throttle(rate);
     return context.json({});
   });
   app.post("/api/elections", async (context) =>
-    context.json({ elected: await nodes.electPreferred() }),
+    plannedOrDone(context, { elected: await nodes.electPreferred(isDryRun(context)) }),
   );
 }
 

@@ -7,9 +7,11 @@ import {
   registerSchema,
   schemaIn,
   setCompatibility,
+  versionsToDelete,
 } from "../schemas/schema-changes.ts";
 import type { CompatibilityChange, SubjectList } from "../shared/schema-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
+import { isDryRun, plannedOrDone, treatAsDryRun } from "../http/dry-run.ts";
 
 /** The subjects of the schema registry, and their versions. */
 export function schemaRoutes(app: Hono, { schemas }: ConsoleState): void {
@@ -32,11 +34,16 @@ export function schemaRoutes(app: Hono, { schemas }: ConsoleState): void {
       schema: unknown;
       references: unknown;
       dryRun: unknown;
-    }>(context, "type", "schema", "references", "dryRun");
+    }>(context, "type", "schema", "references");
+    if (body.dryRun === undefined && !isDryRun(context))
+      throw new BadRequest('The request has no "dryRun".');
     const client = needed().clientForChanges();
     const { subject } = context.req.param();
-    const isDryRun = body.dryRun !== false;
-    return context.json(await registerSchema(client, subject, schemaIn(body), isDryRun));
+    if (body.dryRun !== false) treatAsDryRun(context);
+    return plannedOrDone(
+      context,
+      await registerSchema(client, subject, schemaIn(body), isDryRun(context)),
+    );
   });
   app.post("/api/schemas/:subject/delete", async (context) => {
     const body = await readBody<{ version?: unknown; isPermanent: unknown }>(
@@ -44,17 +51,23 @@ export function schemaRoutes(app: Hono, { schemas }: ConsoleState): void {
       "isPermanent",
     );
     const client = needed().clientForChanges();
-    const deleted = await deleteSchema(client, context.req.param("subject"), deletionIn(body));
-    return context.json({ deleted });
+    const act = isDryRun(context) ? versionsToDelete : deleteSchema;
+    const deleted = await act(client, context.req.param("subject"), deletionIn(body));
+    return plannedOrDone(context, { deleted });
   });
   app.put("/api/schemas/:subject/compatibility", async (context) => {
     const { level } = await readBody<CompatibilityChange>(context, "level");
-    await setCompatibility(needed().clientForChanges(), context.req.param("subject"), level);
-    return context.json({});
+    await setCompatibility(
+      needed().clientForChanges(),
+      context.req.param("subject"),
+      level,
+      isDryRun(context),
+    );
+    return plannedOrDone(context);
   });
   app.put("/api/schema-compatibility", async (context) => {
     const { level } = await readBody<CompatibilityChange>(context, "level");
-    await setCompatibility(needed().clientForChanges(), undefined, level);
-    return context.json({});
+    await setCompatibility(needed().clientForChanges(), undefined, level, isDryRun(context));
+    return plannedOrDone(context);
   });
 }

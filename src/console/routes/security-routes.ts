@@ -1,5 +1,4 @@
 import type { Hono } from "hono";
-import { BadRequest, readBody } from "../http/request.ts";
 import { changeAcls } from "../security/acl-change.ts";
 import { changeQuotas } from "../security/quota-change.ts";
 import { changeUser, usersOf } from "../security/user-change.ts";
@@ -11,6 +10,7 @@ import type {
   UserChange,
 } from "../shared/security-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
+import { readChange } from "../http/dry-run.ts";
 
 const CALL_MAX_MS = 15_000;
 
@@ -22,26 +22,20 @@ export function securityRoutes(app: Hono, { kafka }: ConsoleState): void {
     return context.json(acls);
   });
   app.post("/api/acls", async (context) => {
-    const change = await readBody<AclChange>(context, "create", "delete", "dryRun");
-    return context.json(await changeAcls(kafka, checked(change)));
+    const change = await readChange<AclChange>(context, "create", "delete");
+    return context.json(await changeAcls(kafka, change));
   });
   app.get("/api/users", async (context) => context.json(await usersOf(kafka)));
   app.post("/api/users", async (context) => {
-    const change = await readBody<UserChange>(context, "user", "set", "delete", "dryRun");
-    return context.json(await changeUser(kafka, checked(change)));
+    const change = await readChange<UserChange>(context, "user", "set", "delete");
+    return context.json(await changeUser(kafka, change));
   });
   app.get("/api/quotas", async (context) => {
     const quotas = await kafka.admin.describeClientQuotas(undefined, bounds);
     return context.json(quotas satisfies readonly QuotaInfo[]);
   });
   app.post("/api/quotas", async (context) => {
-    const change = await readBody<QuotaChange>(context, "entity", "quotas", "dryRun");
-    return context.json(await changeQuotas(kafka, checked(change)));
+    const change = await readChange<QuotaChange>(context, "entity", "quotas");
+    return context.json(await changeQuotas(kafka, change));
   });
-}
-
-function checked<T extends { readonly dryRun: boolean }>(change: T): T {
-  // A wrong type must not turn a preview into a change.
-  if (typeof change.dryRun !== "boolean") throw new BadRequest('"dryRun" must be true or false.');
-  return change;
 }

@@ -1,6 +1,7 @@
 import type { Hono } from "hono";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";
 import type { TopicDescription } from "../../client/admin/describe-topics.ts";
+import type { NewTopic as TopicToCreate } from "../../client/admin/topics.ts";
 import type { FoundOffset } from "../../client/admin/offsets.ts";
 import {
   answeredOffsets,
@@ -24,6 +25,7 @@ import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { topicRowOf } from "../state/topic-row.ts";
 import { object, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
+import { isDryRun, planned, plannedOrDone } from "../http/dry-run.ts";
 
 const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
@@ -36,29 +38,11 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
 
   app.post("/api/topics", async (context) => {
     const topic = await readBody<NewTopic>(context, "name");
-    const created = await admin.createTopic(
-      {
-        name: text(topic.name, "The name"),
-        ...(topic.partitions === undefined
-          ? {}
-          : {
-              partitions: wholeIn(topic.partitions, 1, PARTITIONS_MAX, "The number of partitions"),
-            }),
-        ...(topic.replicationFactor === undefined
-          ? {}
-          : {
-              replicationFactor: wholeIn(
-                topic.replicationFactor,
-                1,
-                REPLICAS_MAX,
-                "The number of replicas",
-              ),
-            }),
-        configs: configOf(topic.config),
-      },
-      { timeoutMs: CALL_MAX_MS },
-    );
-    return context.json(created, 201);
+    const created = await admin.createTopic(checkNewTopic(topic), {
+      timeoutMs: CALL_MAX_MS,
+      validateOnly: isDryRun(context),
+    });
+    return isDryRun(context) ? planned(context, created) : context.json(created, 201);
   });
 
   app.get("/api/topics/:name", async (context) =>
@@ -66,8 +50,10 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
   );
 
   app.delete("/api/topics/:name", async (context) => {
-    await admin.deleteTopic(context.req.param("name"), { timeoutMs: CALL_MAX_MS });
-    return context.json({});
+    const topic = context.req.param("name");
+    if (isDryRun(context)) await admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
+    else await admin.deleteTopic(topic, { timeoutMs: CALL_MAX_MS });
+    return plannedOrDone(context);
   });
 
   app.post("/api/topics/:name/partitions", async (context) => {
@@ -75,16 +61,22 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
     await admin.createPartitions(
       context.req.param("name"),
       wholeIn(count, 1, PARTITIONS_MAX, "The number of partitions"),
-      { timeoutMs: CALL_MAX_MS },
+      { timeoutMs: CALL_MAX_MS, validateOnly: isDryRun(context) },
     );
-    return context.json({});
+    return plannedOrDone(context);
   });
 
   app.post("/api/topics/:name/delete-records", async (context) => {
     const records = await readBody<RecordsToDelete>(context);
-    return context.json(
-      await deleteRecords(state.kafka, state.reader, context.req.param("name"), records),
+    const topic = context.req.param("name");
+    const result = await deleteRecords(
+      state.kafka,
+      state.reader,
+      topic,
+      records,
+      isDryRun(context),
     );
+    return plannedOrDone(context, result);
   });
 
   app.get("/api/topics/:name/older", async (context) => {
@@ -100,6 +92,28 @@ export function topicRoutes(app: Hono, state: ConsoleState): void {
     }),
     onChanged: ({ name }) => state.forgetRetention(name),
   });
+}
+
+function checkNewTopic(topic: NewTopic): TopicToCreate {
+  return {
+    name: text(topic.name, "The name"),
+    ...(topic.partitions === undefined
+      ? {}
+      : {
+          partitions: wholeIn(topic.partitions, 1, PARTITIONS_MAX, "The number of partitions"),
+        }),
+    ...(topic.replicationFactor === undefined
+      ? {}
+      : {
+          replicationFactor: wholeIn(
+            topic.replicationFactor,
+            1,
+            REPLICAS_MAX,
+            "The number of replicas",
+          ),
+        }),
+    configs: configOf(topic.config),
+  };
 }
 
 async function olderThan(

@@ -73,18 +73,34 @@ export async function deleteSchema(
   throw new BadRequest(`${subject} does not have that version any more.`);
 }
 
+/** The dry run of {@link deleteSchema}. */
+export async function versionsToDelete(
+  client: RegistryClient,
+  subject: string,
+  { version, isPermanent }: SchemaDeletion,
+): Promise<readonly number[]> {
+  const versions = await client.versions(subject, { withDeleted: isPermanent });
+  if (version === undefined) return versions;
+  if (versions.includes(version)) return [version];
+  throw new BadRequest(`${subject} has no version ${version}.`);
+}
+
 /** Sets the level of a subject, or of all subjects without one; `null` takes away the subject's own. */
 export async function setCompatibility(
   client: RegistryClient,
   subject: string | undefined,
   asked: unknown,
+  dryRun: boolean,
 ): Promise<void> {
-  if (asked === null && subject !== undefined) return client.unsetCompatibility(subject);
+  if (asked === null && subject !== undefined) {
+    if (!dryRun) await client.unsetCompatibility(subject);
+    return;
+  }
   const level = COMPATIBILITY_LEVELS.find((one) => one === asked);
   if (level === undefined) {
     throw new BadRequest(`The level must be one of ${COMPATIBILITY_LEVELS.join(", ")}.`);
   }
-  return client.setCompatibility(subject, level);
+  if (!dryRun) await client.setCompatibility(subject, level);
 }
 
 /** The schema of a request. */

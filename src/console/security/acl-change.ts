@@ -1,8 +1,9 @@
 import { aclText, type AclBinding, type AclFilter, type NewAcl } from "../../client/admin/acls.ts";
-import { valueOf, valuesOf } from "../../client/admin/outcome.ts";
+import type { Outcome } from "../../client/admin/outcome.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { list, object, text } from "../http/request.ts";
 import type { AclChange, AclInfo, SecurityPlan } from "../shared/security-api.ts";
+import { throwFirstError } from "../audit/change-outcome.ts";
 
 const CALL_MAX_MS = 15_000;
 const fields = [
@@ -28,9 +29,13 @@ export async function changeAcls({ admin }: Kafka, change: AclChange): Promise<S
   const kept = new Set(wanted.map(aclText));
   const deleted = unwanted.filter((acl) => existing.has(aclText(acl)) && !kept.has(aclText(acl)));
   if (!change.dryRun) {
-    if (created.length > 0) valuesOf(await admin.createAcls(created, bounds));
+    if (created.length > 0) throwFirstError(await admin.createAcls(created, bounds));
     if (deleted.length > 0) {
-      for (const outcome of await admin.deleteAcls(deleted, bounds)) valuesOf(valueOf(outcome));
+      const outcomes = await admin.deleteAcls(deleted, bounds);
+      throwFirstError(
+        outcomes.flatMap<Outcome<unknown>>((outcome) => outcome.value ?? outcome),
+        created.length,
+      );
     }
   }
   return {

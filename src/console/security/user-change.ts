@@ -1,8 +1,9 @@
-import { valueOf, valuesOf } from "../../client/admin/outcome.ts";
+import { valueOf } from "../../client/admin/outcome.ts";
 import type { ScramMechanism } from "../../client/admin/scram-users.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { BadRequest, list, text } from "../http/request.ts";
 import type { SecurityPlan, UserChange, UserInfo } from "../shared/security-api.ts";
+import { throwFirstError } from "../audit/change-outcome.ts";
 
 const CALL_MAX_MS = 15_000;
 const MECHANISMS: readonly ScramMechanism[] = ["SCRAM-SHA-256", "SCRAM-SHA-512"];
@@ -34,8 +35,11 @@ export async function changeUser(kafka: Kafka, change: UserChange): Promise<Secu
       ...gone.map((mechanism) => ({ user, mechanism, password: null })),
     ];
     // A controller accepts one change per user in a request.
-    for (const one of alterations) {
-      valuesOf(await kafka.admin.alterUserScramCredentials([one], { timeoutMs: CALL_MAX_MS }));
+    for (const [index, one] of alterations.entries()) {
+      throwFirstError(
+        await kafka.admin.alterUserScramCredentials([one], { timeoutMs: CALL_MAX_MS }),
+        index,
+      );
     }
   }
   return {

@@ -199,6 +199,8 @@ export interface MovePlan {
     readonly before: readonly number[];
     readonly after: readonly number[];
     readonly error?: string;
+    /** The code of the error. */
+    readonly code?: string;
   }[];
 }
 

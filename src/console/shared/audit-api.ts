@@ -16,7 +16,10 @@ export interface AuditEntry {
   readonly target?: string;
   /** Fields of the request, as JSON. */
   readonly details?: string;
-  /** `started`: it went on after the response. `partly`: it failed for some of several names. */
+  /**
+   * `started`: the change continued after the response, and a later entry has its outcome.
+   * `partly`: a part of the change was made before it failed or was stopped.
+   */
   readonly result: "done" | "started" | "partly" | "failed";
   /** Why it failed, such as `TOPIC_AUTHORIZATION_FAILED`. */
   readonly code?: string;
