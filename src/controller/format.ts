@@ -56,6 +56,8 @@ export interface FormatOptions extends BootstrapContent {
   readonly quorum: InitialQuorum;
   /** Skips directories that are formatted already. */
   readonly ignoreFormatted: boolean;
+  /** Checks the options and the directories, and writes nothing. */
+  readonly isDryRun?: boolean;
 }
 
 export interface FormatResult {
@@ -87,6 +89,8 @@ export function formatStorage(options: FormatOptions): FormatResult {
     if (alreadyFormatted.includes(path)) continue;
     formatted.set(path, directoryIdFor(options, path));
   }
+  const result = { formatted, alreadyFormatted, metadataVersion: content.metadataVersion };
+  if (options.isDryRun === true) return result;
   for (const [path, directoryId] of formatted) {
     disk.makeDirectory(path);
     if (path === metadataLogDir && options.isController) {
@@ -96,7 +100,7 @@ export function formatStorage(options: FormatOptions): FormatResult {
   for (const [path, directoryId] of formatted) {
     writeMetaProperties(disk, path, { clusterId, nodeId, directoryId }, platform.clock.nowMs());
   }
-  return { formatted, alreadyFormatted, metadataVersion: content.metadataVersion };
+  return result;
 }
 
 function isFormatted(options: FormatOptions, path: string): boolean {

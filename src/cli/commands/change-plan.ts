@@ -8,6 +8,7 @@ import { printProblem, problemOf, usageProblem, type Problem } from "../terminal
 import type { ChangeAction, ChangeItem, ChangeResult, Difference } from "../shapes/change.ts";
 import { displayWidth } from "../output/table.ts";
 import { paintFor, write, type Paint, type Terminal } from "../terminal/terminal.ts";
+import { noteDryRun } from "../terminal/dry-run.ts";
 
 /** A planned change of one thing. */
 export interface Change {
@@ -74,12 +75,7 @@ export async function carryOut<C extends Change>(
     await showItems(terminal, options, { items, empty: plan.empty }, (wide) =>
       planText(terminal, plan, items, wide),
     );
-    if (forPeople && open.length > 0) {
-      await write(
-        terminal.stderr,
-        paintFor(terminal, terminal.stderr).dim("Nothing was changed: this is a dry run.\n"),
-      );
-    }
+    if (forPeople && open.length > 0) await noteDryRun(terminal);
     return conclude(terminal, options, plan.changes, []);
   }
   if (open.length > 0 && question !== undefined && !options.yes) {

@@ -17,6 +17,7 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { oneAction, withKafkaCluster } from "./options.ts";
+import { noteDryRun } from "../terminal/dry-run.ts";
 
 type Pattern = "literal" | "prefixed" | "any" | "match";
 
@@ -36,10 +37,15 @@ export function run(
     const resources = resourcesOf(options);
     if (action === "add") {
       const acls = newAcls(options, resources);
+      if (options["dry-run"]) return showPlanned(terminal, "Would add ACLs", acls.map(bindingOf));
       for (const outcome of await createAcls(cluster, acls)) valueOf(outcome);
       await write(terminal.stdout, aclsText("Adding ACLs", acls.map(bindingOf)));
     } else if (action === "remove") {
       const filters = removalFilters(options, resources);
+      if (options["dry-run"]) {
+        const found = await Promise.all(filters.map((filter) => describeAcls(cluster, filter)));
+        return showPlanned(terminal, "Would remove ACLs", found.flat());
+      }
       const question = "Are you sure you want to delete these ACLs?";
       if (!options.force && !(await confirm(terminal, question))) return ExitCode.failed;
       for (const outcome of await deleteAcls(cluster, filters)) valueOf(outcome);
@@ -48,6 +54,16 @@ export function run(
     await write(terminal.stdout, aclsText("Current ACLs", shown));
     return ExitCode.ok;
   });
+}
+
+async function showPlanned(
+  terminal: Terminal,
+  title: string,
+  acls: readonly AclBinding[],
+): Promise<ExitCode> {
+  await write(terminal.stdout, aclsText(title, acls));
+  await noteDryRun(terminal);
+  return ExitCode.ok;
 }
 
 async function listed(

@@ -17,6 +17,7 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { kafkaTable, withKafkaCluster } from "./options.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 
 /** `moldau kafka-cluster cluster-id`. */
 export function runClusterId(
@@ -78,6 +79,10 @@ export function runUnregister(
 ): Promise<ExitCode> {
   const id = options.id ?? 0;
   return withKafkaCluster(terminal, options, async (cluster) => {
+    if (options["dry-run"])
+      return reportDryRun(terminal, [
+        `unregister ${options.controller ? "controller" : "broker"} ${id}`,
+      ]);
     if (options.controller) {
       await unregisterController(cluster, id);
       await write(terminal.stdout, `Controller ${id} is no longer registered.\n`);

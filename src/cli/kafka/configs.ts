@@ -32,6 +32,7 @@ import { readProperties } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { oneAction, withKafkaCluster } from "./options.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 
 /** Types of entities with settings, by their names in this tool. */
 const RESOURCE_TYPES: Readonly<Record<string, ConfigResourceType>> = {
@@ -218,9 +219,12 @@ async function alterResource(
 ): Promise<void> {
   if (name === undefined) throw usageProblem("--alter needs --entity-name or --entity-default");
   const resource = { type, name: name ?? "" };
-  const [outcome] = await alterConfigs(cluster, [{ resource, changes: changesOf(options) }]);
+  const [outcome] = await alterConfigs(cluster, [{ resource, changes: changesOf(options) }], {
+    validateOnly: options["dry-run"],
+  });
   if (outcome !== undefined) valueOf(outcome);
-  await write(terminal.stdout, `Completed updating config for ${inWords(resource)}.\n`);
+  if (options["dry-run"]) await reportDryRun(terminal, [`update config for ${inWords(resource)}`]);
+  else await write(terminal.stdout, `Completed updating config for ${inWords(resource)}.\n`);
 }
 
 function changesOf(options: Options<typeof kafkaConfigs>): ConfigChange[] {
@@ -344,17 +348,22 @@ async function alterQuotas(
     const entity = Object.fromEntries(
       entities.map(({ type, name }) => [QUOTA_TYPES[type] ?? type, name]),
     );
-    for (const outcome of await alterClientQuotas(cluster, [{ entity, quotas }])) valueOf(outcome);
+    const outcomes = await alterClientQuotas(cluster, [{ entity, quotas }], {
+      validateOnly: options["dry-run"],
+    });
+    for (const outcome of outcomes) valueOf(outcome);
   }
   if (credentials.length > 0) {
     if (first?.type !== "users" || first.name === null)
       throw usageProblem("SCRAM credentials need a user name");
-    for (const outcome of await alterCredentials(cluster, credentials)) valueOf(outcome);
+    const outcomes = options["dry-run"] ? [] : await alterCredentials(cluster, credentials);
+    for (const outcome of outcomes) valueOf(outcome);
   }
   const last = entities.at(-1);
   const word = (last?.type ?? "").replace(/s$/, "");
   const name = last?.name === null ? `default ${word}s in the cluster` : `${word} ${last?.name}`;
-  await write(terminal.stdout, `Completed updating config for ${name}.\n`);
+  if (options["dry-run"]) await reportDryRun(terminal, [`update config for ${name}`]);
+  else await write(terminal.stdout, `Completed updating config for ${name}.\n`);
 }
 
 function numberOf(name: string, value: string): number {

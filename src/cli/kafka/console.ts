@@ -72,6 +72,7 @@ export async function runProducer(
     lingerMs: terminal.stdin.isTTY === true ? undefined : lingerMs,
     // As in Kafka's tool, the broker may create the topic.
     create: true,
+    "dry-run": options["dry-run"],
   } satisfies SendingOptions;
   const { produce } = await import("../commands/records/produce.ts");
   const position = new InputPosition();
@@ -127,6 +128,7 @@ export async function runConsumer(
     [topic],
     {
       group: partition === undefined ? (options.group ?? client.get("group.id")) : undefined,
+      "dry-run": options["dry-run"],
       partition,
       regex: include !== undefined,
       count: options["max-messages"],

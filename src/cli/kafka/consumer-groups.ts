@@ -13,7 +13,7 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { groupFilter } from "../resources/group-filter.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { deleteAll } from "./group-deletion.ts";
+import { deleteAll, planDeletion } from "./group-deletion.ts";
 import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import {
   column,
@@ -56,9 +56,10 @@ export async function run(
         await describe(terminal, cluster, groups, options);
         return ExitCode.ok;
       case "delete":
+        if (options["dry-run"]) return planDeletion(terminal, cluster, groups);
         return (await deleteAll(terminal, cluster, groups, "consumer")).exitCode;
       case "delete-offsets":
-        return deleteOffsets(terminal, cluster, onlyOne(groups), topicsOf(options));
+        return deleteOffsets(terminal, cluster, onlyOne(groups), options, topicsOf(options));
       case "reset-offsets":
         return resetOffsets(terminal, cluster, groups, options, topicsOf(options));
     }

@@ -2,6 +2,10 @@ import { deleteGroups } from "../../client/admin/groups.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
+import { describeGroups } from "../../client/admin/describe-groups.ts";
+import { valueOf } from "../../client/admin/outcome.ts";
+import { Problem } from "../terminal/problem.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 
 /** Deletes groups, and prints what Kafka's tools for groups of this type print. */
 export async function deleteAll(
@@ -32,4 +36,23 @@ export async function deleteAll(
   }
   const isMissing = failed.every(({ error }) => error?.code === "GROUP_ID_NOT_FOUND");
   return { exitCode: isMissing ? ExitCode.notFound : ExitCode.failed, deleted };
+}
+
+/** The dry run of a deletion. It fails if a group does not exist or has members. */
+export async function planDeletion(
+  terminal: Terminal,
+  cluster: Cluster,
+  groups: readonly string[],
+  internalTopics: readonly string[] = [],
+): Promise<ExitCode> {
+  for (const outcome of await describeGroups(cluster, groups)) {
+    if (valueOf(outcome).members.length === 0) continue;
+    throw new Problem("MLD3013", `the group ${outcome.name} has members`, {
+      remedy: "stop all members of the group first",
+    });
+  }
+  return reportDryRun(terminal, [
+    ...groups.map((group) => `delete group ${group}`),
+    ...internalTopics.map((topic) => `delete internal topic ${topic}`),
+  ]);
 }

@@ -21,6 +21,7 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { column, kafkaTable, oneAction, warn } from "./options.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 
 /** The topics that the flags of a tool name. */
 export interface NamedTopics {
@@ -39,10 +40,18 @@ export async function deleteOffsets(
   terminal: Terminal,
   cluster: Cluster,
   group: string,
+  options: Pick<Values<typeof offsetResets>, "dry-run">,
   named: NamedTopics,
 ): Promise<ExitCode> {
   const committed = await committedOf(cluster, group);
   const partitions = await chosenPartitions(cluster, named, group, committed);
+  if (options["dry-run"])
+    return reportDryRun(
+      terminal,
+      partitions.map(
+        ({ topic, partition }) => `delete the offset of group ${group} for ${topic}-${partition}`,
+      ),
+    );
   const outcomes = await deleteGroupOffsets(cluster, group, partitions);
   const isAllDone = outcomes.every(({ error }) => error === undefined);
   const said = isAllDone

@@ -1,4 +1,8 @@
-import { describeTopics, type TopicDescription } from "../../client/admin/describe-topics.ts";
+import {
+  describeTopics,
+  listTopics,
+  type TopicDescription,
+} from "../../client/admin/describe-topics.ts";
 import { describeLogDirs, type ReplicaMove } from "../../client/admin/log-dirs.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
 import {
@@ -25,6 +29,7 @@ import { write, type Terminal } from "../terminal/terminal.ts";
 import { logDirMoveLines, moveLogDirs } from "./log-dir-moves.ts";
 import { needed, oneAction, withKafkaCluster } from "./options.ts";
 import { clearThrottles } from "./reassignment-throttles.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 
 /** How long moves between directories may wait for their replicas, as in Kafka's tool. */
 const MOVE_TIMEOUT_MS = 10_000;
@@ -41,6 +46,8 @@ export function runElection(
   }
   const partitions = electionPartitions(options);
   return withKafkaCluster(terminal, options, async (cluster) => {
+    if (options["dry-run"])
+      return reportDryRun(terminal, await plannedElections(cluster, asked, partitions));
     const outcomes = await electLeaders(cluster, asked as ElectionType, partitions);
     const names = (wanted: (outcome: (typeof outcomes)[number]) => boolean): string[] =>
       outcomes.filter(wanted).map(({ topic, partition }) => topicPartitionName(topic, partition));
@@ -66,6 +73,33 @@ export function runElection(
     if (failed.length === 0) return ExitCode.ok;
     return failed.length < outcomes.length ? ExitCode.partial : ExitCode.failed;
   });
+}
+
+/** Describes an election for each of the partitions that needs one; `null` stands for all. */
+async function plannedElections(
+  cluster: Cluster,
+  type: ElectionType,
+  wanted: readonly TopicPartition[] | null,
+): Promise<string[]> {
+  const topics =
+    wanted === null
+      ? await listTopics(cluster, { includeInternal: true })
+      : (await describeTopics(cluster, [...new Set(wanted.map(({ topic }) => topic))])).map(
+          valueOf,
+        );
+  const chosen = new Set(
+    wanted?.map(({ topic, partition }) => topicPartitionName(topic, partition)),
+  );
+  return topics
+    .flatMap(({ name, partitions }) =>
+      partitions
+        .filter(({ leader, replicas }) =>
+          type === "unclean" ? leader === null : leader !== replicas[0],
+        )
+        .map(({ partition }) => topicPartitionName(name, partition)),
+    )
+    .filter((name) => wanted === null || chosen.has(name))
+    .map((name) => `request a leader election (${type.toUpperCase()}) for partition ${name}`);
 }
 
 function electionPartitions(options: Options<typeof kafkaLeaderElection>): TopicPartition[] | null {
@@ -263,6 +297,11 @@ async function execute(
     `Current partition replica assignment\n\n${before}\n\nSave this to use as the --reassignment-json-file option during rollback\n`,
   );
   const moves = logDirMovesOf(wanted);
+  if (options["dry-run"])
+    return reportDryRun(
+      terminal,
+      wanted.map((move) => `assign ${names([move])} to brokers ${move.replicas.join()}`),
+    );
   const rate = rateOf(options.throttle);
   const logDirsRate = rateOf(options["replica-alter-log-dirs-throttle"]);
   if (rate !== undefined || logDirsRate !== undefined) {
@@ -319,16 +358,23 @@ async function verify(
   const status = [...lines, ...moves.lines].join("\n");
   await write(terminal.stdout, `Status of partition reassignment:\n${status}\n`);
   const isOver = ongoing.length === 0 && !moves.isUnderWay;
-  if (isOver && !options["preserve-throttles"]) await clearThrottles(terminal, cluster, wanted);
+  if (!isOver || options["preserve-throttles"]) return ExitCode.ok;
+  if (options["dry-run"]) return reportDryRun(terminal, ["clear the throttles"]);
+  await clearThrottles(terminal, cluster, wanted);
   return ExitCode.ok;
 }
 
-async function cancel({ terminal, cluster }: Call, wanted: readonly Wanted[]): Promise<ExitCode> {
+async function cancel(
+  { terminal, cluster, options }: Call,
+  wanted: readonly Wanted[],
+): Promise<ExitCode> {
   const ongoing = await listPartitionReassignments(cluster, wanted);
   if (ongoing.length === 0) {
     await write(terminal.stdout, "None of the specified partition reassignments are active.\n");
     return ExitCode.ok;
   }
+  if (options["dry-run"])
+    return reportDryRun(terminal, [`cancel the reassignment of ${names(ongoing)}`]);
   const none = ongoing.map(({ topic, partition }): Reassignment => ({
     topic,
     partition,

@@ -14,6 +14,7 @@ import { withStop } from "../terminal/stop-signal.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { connectionOptions, needed, warn } from "./options.ts";
 import type { Random } from "../../platform/random.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 
 const MB = 1024 * 1024;
 const REPORT_EVERY_MS = 5000;
@@ -72,6 +73,7 @@ export async function runProducerTest(
   const count = needed(options, "num-records");
   const throughput = Number(needed(options, "throughput"));
   const payloads = payloadsOf(options, random);
+  if (options["dry-run"]) return reportDryRun(terminal, [`send ${count} records to ${topic}`]);
   const everyMs = options["reporting-interval"] ?? REPORT_EVERY_MS;
   return withStop((stop) =>
     withCluster(terminal, connectionOf(options, args), async (cluster, properties) => {
@@ -150,6 +152,8 @@ export async function runConsumerTest(
   const { clock, random } = terminal.platform;
   const topic = needed(options, "topic");
   const count = options["num-records"] ?? needed(options, "messages");
+  if (options["dry-run"])
+    return reportDryRun(terminal, [`read ${count} records of ${topic} and commit their offsets`]);
   const idleMs = options.timeout ?? IDLE_MS;
   const everyMs = options["reporting-interval"] ?? REPORT_EVERY_MS;
   const isDetailed = options["show-detailed-stats"];

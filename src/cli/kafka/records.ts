@@ -15,6 +15,7 @@ import { parseNumbers, wholeName } from "../parsing/name-patterns.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, withKafkaCluster } from "./options.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 
 const TIMES: Readonly<Record<string, OffsetPlace>> = {
   latest: "latest",
@@ -127,6 +128,15 @@ export function runDeleteRecords(
   const file = needed(options, "offset-json-file");
   const wanted = parseOffsetsJson(readText(file), file);
   return withKafkaCluster(terminal, options, async (cluster) => {
+    if (options["dry-run"]) {
+      for (const { topic } of wanted) await cluster.topic(topic);
+      const changes = wanted.map(({ topic, partition, at }) => {
+        const records =
+          at.kind === "offset" ? `the records before offset ${at.offset}` : "all records";
+        return `delete ${records} of ${topicPartitionName(topic, partition)}`;
+      });
+      return reportDryRun(terminal, changes);
+    }
     await write(terminal.stdout, "Executing records delete operation\n");
     const outcomes = await deleteRecords(
       cluster,

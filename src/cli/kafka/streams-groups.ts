@@ -17,7 +17,7 @@ import { groupFilter } from "../resources/group-filter.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
-import { deleteAll } from "./group-deletion.ts";
+import { deleteAll, planDeletion } from "./group-deletion.ts";
 import { deleteOffsets, resetOffsets, type NamedTopics } from "./group-offsets.ts";
 import { column, kafkaTable, oneAction, onlyOne, warn, withKafkaCluster } from "./options.ts";
 
@@ -39,11 +39,11 @@ export function run(
       ? (await listGroups(cluster, { types: ["Streams"] })).map(({ group }) => group)
       : options.group;
     if (groups.length === 0 && !options["all-groups"]) throw usageProblem("--group is missing");
-    if (action === "delete") return deleteWithTopics(terminal, cluster, groups);
+    if (action === "delete") return deleteWithTopics(terminal, cluster, groups, options["dry-run"]);
     if (action === "reset-offsets") return reset(terminal, cluster, groups, options);
     if (action === "delete-offsets") {
       const named = inputTopicsOf(options, await internalTopicsByGroup(cluster, groups));
-      return deleteOffsets(terminal, cluster, onlyOne(groups), named);
+      return deleteOffsets(terminal, cluster, onlyOne(groups), options, named);
     }
     for (const group of groups) await describe(terminal, cluster, group, options);
     return ExitCode.ok;
@@ -199,8 +199,10 @@ async function deleteWithTopics(
   terminal: Terminal,
   cluster: Cluster,
   groups: readonly string[],
+  isDryRun: boolean,
 ): Promise<ExitCode> {
   const topics = await internalTopicsByGroup(cluster, groups);
+  if (isDryRun) return planDeletion(terminal, cluster, groups, [...topics.values()].flat());
   const { exitCode, deleted } = await deleteAll(terminal, cluster, groups, "streams");
   const withTopics = deleted.filter((group) => (topics.get(group) ?? []).length > 0);
   if (withTopics.length === 0) return exitCode;

@@ -17,6 +17,7 @@ import { wholeName } from "../parsing/name-patterns.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, oneAction, warn, withKafkaCluster } from "./options.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 
 /** Filters of `--describe`. */
 const FILTERS = [
@@ -47,10 +48,10 @@ export function run(
         await create(terminal, cluster, options);
         break;
       case "delete":
-        await remove(cluster, options);
+        await remove(terminal, cluster, options);
         break;
       case "alter":
-        await alter(cluster, options);
+        await alter(terminal, cluster, options);
     }
     return ExitCode.ok;
   });
@@ -226,21 +227,35 @@ async function create(
   }
   if (/[._]/.test(name)) await warn(terminal, COLLISION_WARNING);
   const configs = Object.fromEntries(options.config);
-  const [created] = await createTopics(cluster, [
-    { name, partitions, replicationFactor, assignments, configs },
-  ]);
+  const [created] = await createTopics(
+    cluster,
+    [{ name, partitions, replicationFactor, assignments, configs }],
+    { validateOnly: options["dry-run"] },
+  );
   const { error } = created ?? {};
   if (error?.code === "TOPIC_ALREADY_EXISTS" && options["if-not-exists"]) return;
   if (error !== undefined) throw error;
-  await write(terminal.stdout, `Created topic ${name}.\n`);
+  if (options["dry-run"]) await reportDryRun(terminal, [`create topic ${name}`]);
+  else await write(terminal.stdout, `Created topic ${name}.\n`);
 }
 
-async function remove(cluster: Cluster, options: Options<typeof kafkaTopics>): Promise<void> {
+async function remove(
+  terminal: Terminal,
+  cluster: Cluster,
+  options: Options<typeof kafkaTopics>,
+): Promise<void> {
   needed(options, "topic");
   const topics = await matching(cluster, options);
   if (topics.length === 0) {
     if (options["if-exists"]) return;
     throw missing(options);
+  }
+  if (options["dry-run"]) {
+    await reportDryRun(
+      terminal,
+      topics.map(({ name }) => `delete topic ${name}`),
+    );
+    return;
   }
   for (const { error } of await deleteTopics(
     cluster,
@@ -250,7 +265,11 @@ async function remove(cluster: Cluster, options: Options<typeof kafkaTopics>): P
   }
 }
 
-async function alter(cluster: Cluster, options: Options<typeof kafkaTopics>): Promise<void> {
+async function alter(
+  terminal: Terminal,
+  cluster: Cluster,
+  options: Options<typeof kafkaTopics>,
+): Promise<void> {
   needed(options, "topic");
   const count = options.partitions;
   if (count === undefined) throw usageProblem("--alter needs --partitions");
@@ -266,7 +285,14 @@ async function alter(cluster: Cluster, options: Options<typeof kafkaTopics>): Pr
     // The list starts with the existing partitions, which stay where they are.
     assignments: all?.slice(partitions.length),
   }));
-  for (const { error } of await createPartitions(cluster, wanted)) {
+  for (const { error } of await createPartitions(cluster, wanted, {
+    validateOnly: options["dry-run"],
+  })) {
     if (error !== undefined) throw error;
   }
+  if (options["dry-run"])
+    await reportDryRun(
+      terminal,
+      topics.map(({ name }) => `increase topic ${name} to ${count} partitions`),
+    );
 }

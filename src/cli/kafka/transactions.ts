@@ -23,6 +23,7 @@ import { findHanging } from "../resources/hanging-transactions.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 import { needed, tabTable, withKafkaCluster } from "./options.ts";
+import { reportDryRun } from "../terminal/dry-run.ts";
 
 const MINUTE_MS = 60_000;
 const TRANSACTION_TIMEOUT_MAX_MINUTES = 15;
@@ -202,6 +203,8 @@ export function runAbort(
         }
       : { ...place, startOffset };
   return withKafkaCluster(terminal, options, async (cluster) => {
+    if (options["dry-run"])
+      return reportDryRun(terminal, [`abort the transaction in ${place.topic}-${place.partition}`]);
     await abortTransaction(cluster, spec);
     return ExitCode.ok;
   });
@@ -215,6 +218,8 @@ export function runForceTerminate(
 ): Promise<ExitCode> {
   const id = needed(options, "transactional-id");
   return withKafkaCluster(terminal, options, async (cluster) => {
+    if (options["dry-run"])
+      return reportDryRun(terminal, [`abort the open transaction of ${id} and fence its producer`]);
     for (const outcome of await fenceProducers(cluster, [id])) valueOf(outcome);
     return ExitCode.ok;
   });

@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { formatStorage } from "../../controller/format.ts";
 import { parseScramArgument } from "../../controller/scram-argument.ts";
@@ -22,6 +22,7 @@ export interface Issued {
 
 /** The machines for which the folder has folders. */
 export function machinesIn(folder: SecureFolder): readonly string[] {
+  if (!existsSync(folder.path)) return [];
   return readdirSync(folder.path, { withFileTypes: true })
     .filter(
       (entry) => entry.isDirectory() && new SecureFolder(join(folder.path, entry.name)).exists,

@@ -126,9 +126,17 @@ export const outputOptions = {
   schema: flag({ about: "print the fields of the output, and exit", section: "output" }),
 };
 
-/** Options of every command that changes something. */
+/** Every command that changes something has this option. */
+export const dryRunOption = { "dry-run": flag({ about: "show the changes without making them" }) };
+
+/** The dry run of the commands that read as a member of a group. */
+export const groupDryRunOption = {
+  "dry-run": flag({ about: "read from the offsets of the group, without joining or committing" }),
+};
+
+/** Options of the commands that may ask before a change. */
 export const changeOptions = {
-  "dry-run": flag({ about: "show the changes without making them" }),
+  ...dryRunOption,
   yes: flag({ short: "y", about: "do not ask for confirmation" }),
 };
 

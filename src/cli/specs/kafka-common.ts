@@ -47,6 +47,6 @@ export const offsetResets = {
     completes: "files",
   }),
   execute: flag({ about: "make the change; without it, the new offsets are only shown" }),
-  "dry-run": flag({ about: "only show the new offsets" }),
+  "dry-run": flag({ about: "only show the new offsets, or what would be deleted" }),
   export: flag({ about: "print the new offsets as lines for --from-file" }),
 };

@@ -1,5 +1,6 @@
 import { flag, pairs, text, whole } from "./option.ts";
 import { common, tool } from "./kafka-common.ts";
+import { dryRunOption } from "./common.ts";
 
 const RECORD_BYTES_MAX = 100 * 1024 * 1024;
 
@@ -43,6 +44,7 @@ export const kafkaProducerPerfTest = tool({
       hidden: true,
       completes: "files",
     }),
+    ...dryRunOption,
   },
 });
 
@@ -77,5 +79,6 @@ export const kafkaConsumerPerfTest = tool({
       hidden: true,
       completes: "files",
     }),
+    ...dryRunOption,
   },
 });

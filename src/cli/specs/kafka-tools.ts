@@ -1,6 +1,7 @@
 import { command } from "./command-spec.ts";
 import { flag, optionalText, pairs, text, texts, whole } from "./option.ts";
 import { common, offsetResets, tool } from "./kafka-common.ts";
+import { dryRunOption } from "./common.ts";
 
 /** The old name of `--command-config` in some of the tools. */
 const oldConfig = text({
@@ -111,6 +112,7 @@ export const kafkaDeleteRecords = tool({
       about: '{"partitions":[{"topic":"orders","partition":0,"offset":120}],"version":1}',
       completes: "files",
     }),
+    ...dryRunOption,
   },
 });
 
@@ -157,6 +159,7 @@ export const kafkaAcls = tool({
       completes: ["LITERAL", "PREFIXED", "MATCH", "ANY"],
     }),
     force: flag({ about: "do not ask for confirmation" }),
+    ...dryRunOption,
   },
 });
 
@@ -187,6 +190,7 @@ export const kafkaLeaderElection = tool({
       hidden: true,
       completes: "files",
     }),
+    ...dryRunOption,
   },
 });
 
@@ -221,6 +225,7 @@ export const kafkaReassignPartitions = tool({
     }),
     "preserve-throttles": flag({ about: "keep throttles with --verify" }),
     timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),
+    ...dryRunOption,
   },
 });
 
@@ -349,6 +354,7 @@ export const kafkaClusterUnregister = command({
     ...clusterFlags,
     id: whole({ short: "i", takes: "id", min: 0, about: "id of the broker" }),
     controller: flag({ about: "unregister a controller instead" }),
+    ...dryRunOption,
   },
 });
 
@@ -410,11 +416,12 @@ export const kafkaTransactionsAbort = command({
     "producer-id": whole({ takes: "id", min: 0, about: "id of its producer" }),
     "producer-epoch": whole({ takes: "epoch", min: 0, about: "epoch of its producer" }),
     "coordinator-epoch": whole({ takes: "epoch", min: -1, about: "epoch of its coordinator" }),
+    ...dryRunOption,
   },
 });
 
 export const kafkaTransactionsForceTerminateTransaction = command({
   name: "kafka-transactions forceTerminateTransaction",
   about: "Abort the open transaction of a transactional id",
-  options: { ...common, "transactional-id": transactionalId },
+  options: { ...common, "transactional-id": transactionalId, ...dryRunOption },
 });

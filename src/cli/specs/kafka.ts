@@ -1,6 +1,7 @@
 import { command } from "./command-spec.ts";
 import { flag, optionalText, pairs, text, texts, whole } from "./option.ts";
 import { common, offsetResets, tool } from "./kafka-common.ts";
+import { dryRunOption, groupDryRunOption } from "./common.ts";
 
 export const kafkaTopics = tool({
   name: "kafka-topics",
@@ -45,6 +46,7 @@ export const kafkaTopics = tool({
       min: 1,
       about: "partitions per response of a broker, at most",
     }),
+    ...dryRunOption,
   },
 });
 
@@ -119,6 +121,7 @@ export const kafkaConsoleProducer = tool({
       hidden: true,
     }),
     ...unneeded,
+    ...dryRunOption,
   },
 });
 
@@ -181,6 +184,7 @@ export const kafkaConsoleConsumer = tool({
     }),
     "skip-message-on-error": flag({ about: "accepted without effect", hidden: true }),
     "enable-systest-events": flag({ about: "accepted without effect", hidden: true }),
+    ...groupDryRunOption,
   },
 });
 
@@ -271,6 +275,7 @@ export const kafkaConfigs = tool({
       completes: "files",
     }),
     "delete-config": text({ takes: "name,…", about: "reset settings to their defaults" }),
+    ...dryRunOption,
   },
 });
 
@@ -299,6 +304,7 @@ export const kafkaStorageFormat = command({
       takes: "credential",
       about: "SCRAM-SHA-256=[name=…,password=…]",
     }),
+    ...dryRunOption,
   },
 });
 

@@ -1,5 +1,5 @@
 import { OUTPUT_FORMATS } from "../parsing/choices.ts";
-import { PORT_MAX } from "./common.ts";
+import { dryRunOption, PORT_MAX } from "./common.ts";
 import { command } from "./command-spec.ts";
 import { choice, flag, text, texts, whole } from "./option.ts";
 import { BROKERS_MAX } from "./start.ts";
@@ -30,6 +30,7 @@ export const secure = command({
       max: PORT_MAX,
       about: "port for clients (default: 9092)",
     }),
+    ...dryRunOption,
   },
   examples: [
     ["moldau secure --nodes one,two,three", "a cluster of three machines"],

@@ -2,6 +2,7 @@ import { COMPRESSIONS, RECORD_FORMATS } from "../parsing/choices.ts";
 import { command } from "./command-spec.ts";
 import { choice, duration, flag, text, texts, whole } from "./option.ts";
 import {
+  groupDryRunOption,
   changeOptions,
   connectionOptions,
   connectionOptionsBesideKey,
@@ -192,6 +193,7 @@ export const consume = command({
     ...recordOutput,
     ...connectionOptions,
     ...shownRegistry,
+    ...groupDryRunOption,
   },
   examples: [
     ["moldau consume orders -n 10", "the first ten"],

@@ -2,7 +2,13 @@ import { COMPATIBILITY_LEVELS } from "../../schemas/registry-client.ts";
 import { SCHEMA_TYPES } from "../../schemas/schema-format.ts";
 import { command, type ArgumentSpec } from "./command-spec.ts";
 import { choice, flag, texts, whole } from "./option.ts";
-import { changeOptions, connectionOptions, outputOptions, shownRegistry } from "./common.ts";
+import {
+  dryRunOption,
+  changeOptions,
+  connectionOptions,
+  outputOptions,
+  shownRegistry,
+} from "./common.ts";
 import { OUTPUT_FORMATS } from "../parsing/choices.ts";
 
 const changeShape = async () => (await import("../shapes/change.ts")).changeShape;
@@ -113,7 +119,7 @@ export const schemaCompatibility = command({
     { name: "[subject]", about: "such as orders-value; - for all subjects without a level" },
     { name: "[level]", about: COMPATIBILITY_LEVELS.join(", "), completes: COMPATIBILITY_LEVELS },
   ],
-  options: { ...outputOptions, ...registryOptions },
+  options: { ...outputOptions, ...registryOptions, ...dryRunOption },
   examples: [
     ["moldau schema compatibility orders-value", "show it"],
     ["moldau schema compatibility orders-value FULL", "set it"],

@@ -20,6 +20,7 @@ import { readNodeConfiguration } from "../../start/node-configuration.ts";
 import { isForPeople, outputFormat, stringifyJson } from "../../output/listing.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
+import { reportDryRun } from "../../terminal/dry-run.ts";
 
 /** `moldau format` has only some of the options of Kafka's tool. */
 type FormatOptions = Partial<Options<typeof kafkaStorageFormat>>;
@@ -65,6 +66,11 @@ export async function runKafkaStorage(
   }
   const { loaded } = readNodeConfiguration({ ...terminal, env: {} }, file, {});
   const result = formatNode(terminal.platform, loaded.config, clusterId, options);
+  if (options["dry-run"])
+    return reportDryRun(
+      terminal,
+      [...result.formatted.keys()].map((path) => `format ${path}`),
+    );
   const lines = [
     ...(result.alreadyFormatted.length > 0 && result.formatted.size === 0
       ? ["All of the log directories are already formatted."]
@@ -113,6 +119,7 @@ function formatNode(
     isController,
     quorum: quorumOf(config, options),
     ignoreFormatted: options["ignore-formatted"] === true,
+    isDryRun: options["dry-run"] === true,
     featureLevels,
     scramRecords: (options["add-scram"] ?? []).map((argument) =>
       parseScramArgument(argument, platform.random),

@@ -12,6 +12,8 @@ import { commandOf } from "../../start/banner.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { plannedChanges } from "../../secure/planned-changes.ts";
+import { reportDryRun } from "../../terminal/dry-run.ts";
 
 /** `moldau secure --nodes`: everything for a cluster of several machines, in a folder for each. */
 export async function secureMachines(
@@ -19,6 +21,7 @@ export async function secureMachines(
   folder: SecureFolder,
   machines: Machines,
   users: readonly string[],
+  isDryRun: boolean,
 ): Promise<ExitCode> {
   const { hosts, port } = machines;
   const { bold, cyan, dim } = paintFor(terminal, terminal.stdout);
@@ -43,6 +46,9 @@ export async function secureMachines(
       `create more in it: ${command} user set ${user} ${admin}`,
     );
   }
+  const all = known.length > 0 ? [] : [...new Set([ADMIN, ...users])];
+  if (isDryRun) return reportDryRun(terminal, plannedChanges(folder, known.length === 0, all));
+  folder.create();
   const nowMs = terminal.platform.clock.nowMs();
   const authority = await renewAuthority(folder, nowMs);
   const issued = { authority, nowMs, days: NODE_DAYS };
@@ -57,7 +63,6 @@ export async function secureMachines(
     await write(terminal.stdout, `${lines.join("\n")}\n`);
     return ExitCode.ok;
   }
-  const all = [...new Set([ADMIN, ...users])];
   const bootstrap = hosts.map((host) => `${host}:${port}`).join();
   for (const one of all) {
     writeClientFiles(folder, {

@@ -20,6 +20,8 @@ import { commandOf } from "../../start/banner.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { plannedChanges } from "../../secure/planned-changes.ts";
+import { reportDryRun } from "../../terminal/dry-run.ts";
 
 const PORT = 9092;
 const RIGHTS = [
@@ -43,15 +45,19 @@ export async function run(
   const port = options.port ?? PORT;
   const folder = SecureFolder.of(options.data ?? DATA_FOLDER);
   const isNew = !folder.exists;
-  folder.create();
   const nodes = options.nodes;
   const known = machinesIn(folder);
   if (nodes !== undefined || known.length > 0) {
     if (hosts.length > 0) throw usageProblem("--host is for one machine, --nodes for several");
     const wanted = nodes === undefined ? known : parseHosts(nodes);
     const { secureMachines } = await import("./secure-machines.ts");
-    return secureMachines(terminal, folder, { hosts: wanted, port }, users);
+    return secureMachines(terminal, folder, { hosts: wanted, port }, users, options["dry-run"]);
   }
+  const added = [...new Set([ADMIN, ...users])].filter(
+    (user) => !existsSync(folder.clientOf(user)),
+  );
+  if (options["dry-run"]) return reportDryRun(terminal, plannedChanges(folder, isNew, added));
+  folder.create();
   const nowMs = terminal.platform.clock.nowMs();
   const authority = await renewAuthority(folder, nowMs);
   const names = [...new Set([...hosts, ...folder.namesOfNode(), ...LOCAL_NAMES, hostname()])];
@@ -61,9 +67,6 @@ export async function run(
   // Later runs keep the settings, which the user may have changed.
   if (isNew) folder.write("server.properties", settingsText(folder, { hosts, port }));
   const bootstrap = bootstrapOf(folder) ?? `${hosts[0] ?? "localhost"}:${port}`;
-  const added = [...new Set([ADMIN, ...users])].filter(
-    (user) => !existsSync(folder.clientOf(user)),
-  );
   for (const user of added) {
     writeClientFiles(folder, { user, password: newPassword(terminal.platform.random), bootstrap });
   }

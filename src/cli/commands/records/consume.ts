@@ -25,7 +25,7 @@ import type { SchemaDecoder } from "../../records/schema-decoder.ts";
 import { readerGone } from "../../records/pipe-reader.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { matchingTopics, partitionNumbersOf } from "../../resources/topics.ts";
+import { matchingTopics, partitionNumbersOf, partitionsOf } from "../../resources/topics.ts";
 import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
 
 /** Output is written in pieces of this size. */
@@ -44,6 +44,7 @@ type ReadingOptions = Partial<
     | "count"
     | "idle"
     | "group"
+    | "dry-run"
     | "partition"
     | "regex"
     | "uncommitted"
@@ -58,6 +59,8 @@ export interface Reading {
   /** Topics are patterns. */
   readonly regex: boolean;
   readonly group: string | undefined;
+  /** In a dry run: the group at whose offsets the reading starts, without joining it. */
+  readonly previewedGroup: string | undefined;
   readonly partitions: readonly number[] | undefined;
   readonly from: LogPosition;
   readonly until: LogPosition | undefined;
@@ -131,7 +134,8 @@ export function readingOf(
   const reading = {
     topics,
     regex: options.regex === true,
-    group,
+    group: options["dry-run"] ? undefined : group,
+    previewedGroup: options["dry-run"] ? group : undefined,
     partitions: partition === undefined ? undefined : parseNumbers(partition),
     from: parsePosition(options.from ?? from, nowMs, "from"),
     until: until === undefined ? undefined : parsePosition(until, nowMs, "until"),
@@ -260,7 +264,12 @@ export async function read(
   const consumer = new Consumer(
     cluster,
     reading.regex ? wholeName(reading.topics.join("|")) : topics,
-    { ...soonAtEnd(reading), ...fetching, ...consumeOptions(reading) },
+    {
+      ...soonAtEnd(reading),
+      ...fetching,
+      ...consumeOptions(reading),
+      ...(await previewStart(cluster, reading, topics)),
+    },
   );
   try {
     const reader = new RecordReader(
@@ -346,6 +355,33 @@ function consumeOptions({ group, partitions, from, uncommitted }: Reading): Cons
     from: startOf(from),
     isolation: uncommitted ? "read_uncommitted" : "read_committed",
   };
+}
+
+/** Starts a dry run where a member of the group would start. */
+async function previewStart(
+  cluster: Cluster,
+  { previewedGroup, from }: Reading,
+  topics: readonly string[],
+): Promise<ConsumeOptions> {
+  if (previewedGroup === undefined) return {};
+  const { committedOf } = await import("../groups/group-reset.ts");
+  const partitions = await partitionsOf(cluster, topics);
+  const defaults = await resolvePositions(
+    cluster,
+    partitions.map((partition) => ({ ...partition, at: from })),
+  );
+  const committed = new Map(
+    (await committedOf(cluster, previewedGroup)).map(({ topic, partition, offset }) => [
+      topicPartitionName(topic, partition),
+      offset,
+    ]),
+  );
+  const offsets = defaults.map(({ topic, partition, offset }) => ({
+    topic,
+    partition,
+    offset: committed.get(topicPartitionName(topic, partition)) ?? offset,
+  }));
+  return { from: { offsets }, onOutOfRange: from.kind === "latest" ? "latest" : "earliest" };
 }
 
 function startOf(position: LogPosition): NonNullable<ConsumeOptions["from"]> {

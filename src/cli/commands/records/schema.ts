@@ -15,6 +15,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { write, writesToFile, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference } from "../change-plan.ts";
 import { parseExactJson } from "../../../core/exact-json.ts";
+import { noteDryRun } from "../../terminal/dry-run.ts";
 
 /** Requests at the same time. */
 const REQUESTS_MAX = 20;
@@ -133,17 +134,24 @@ export async function runCompatibility(
 ): Promise<ExitCode> {
   const client = await neededRegistry(terminal, options);
   const subject = name === "-" ? undefined : name;
+  const level = COMPATIBILITY_LEVELS.find((one) => one === asked?.toUpperCase());
   if (asked !== undefined) {
-    const level = COMPATIBILITY_LEVELS.find((one) => one === asked.toUpperCase());
     if (level === undefined) {
       throw usageProblem(
         `there is no level "${asked}"`,
         `use one of ${COMPATIBILITY_LEVELS.join(", ")}`,
       );
     }
-    await client.setCompatibility(subject, level);
+    if (options["dry-run"]) {
+      const before = await client.compatibility(subject);
+      await write(terminal.stderr, `Would change the level from ${before} to ${level}.\n`);
+      await noteDryRun(terminal);
+    } else await client.setCompatibility(subject, level);
   }
-  const row = { subject: subject ?? "", compatibility: await client.compatibility(subject) };
+  const row = {
+    subject: subject ?? "",
+    compatibility: level ?? (await client.compatibility(subject)),
+  };
   await printItems<LevelRow>(terminal, options, {
     items: [row],
     single: true,
