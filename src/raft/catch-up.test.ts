@@ -16,6 +16,7 @@ import {
   staticVoters,
   voteRequest,
   voteResponse,
+  voterSet,
 } from "./node.fixture.ts";
 import type { Raft } from "./raft.ts";
 
@@ -93,4 +94,13 @@ test("a voter on a new disk that has elected a log with records stays careful un
   assert.ok(ask(raft, [3, 3, 20], { epoch: 6 }));
   raft.receive(beginRequest({ epoch: 6, leaderId: 3 }), NOW);
   assert.equal(ask(raft, [2, 3, 10], { epoch: 7 }), false);
+});
+
+test("the first controller does not elect itself from the part of the log in which it was alone", () => {
+  const voters = staticVoters();
+  voters.add({ offset: 2, voters: voterSet(1), kraftVersion: 1 });
+  const raft = startNode({ voters, election: election(), isCatchingUp: true });
+  assert.equal(stateOf(raft), "unattached 5");
+  raft.tick(NOW + ELECTION_MS);
+  assert.equal(stateOf(raft), "prospective 5");
 });

@@ -6,6 +6,10 @@ import {
   beginQuorumEpochResponse,
 } from "../protocol/messages/begin-quorum-epoch.ts";
 import {
+  describeQuorumRequest,
+  describeQuorumResponse,
+} from "../protocol/messages/describe-quorum.ts";
+import {
   endQuorumEpochRequest,
   endQuorumEpochResponse,
 } from "../protocol/messages/end-quorum-epoch.ts";
@@ -172,6 +176,11 @@ export class QuorumMember {
     this.#running = { driver, log, register };
     const listener = await FakeBroker.start(network, hostOf(this.id), PORT);
     serveQuorum(driver, listener);
+    listener.serve(describeQuorumRequest, describeQuorumResponse, () => {
+      const currentVoters = driver.voters.ids.map((replicaId) => ({ replicaId }));
+      const partitions = [{ leaderEpoch: driver.epoch, currentVoters }];
+      return { errorCode: this.#quorum.describeQuorumError, topics: [{ partitions }] };
+    });
     this.asked = listener.asked;
   }
 
@@ -277,6 +286,8 @@ export class Quorum {
   readonly timeouts: RaftTimeouts;
   /** Whether followers notice the end of the leader's process. */
   readonly watches: boolean;
+  /** The error code with which all members answer DescribeQuorum. */
+  describeQuorumError = 0;
 
   constructor(
     world: SimWorld,

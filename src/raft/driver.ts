@@ -1,5 +1,5 @@
 import { assert } from "../core/assert.ts";
-import { MoldauError, messageOf } from "../core/errors.ts";
+import { messageOf } from "../core/errors.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Random } from "../platform/random.ts";
@@ -29,6 +29,7 @@ import type {
   RaftResponse,
 } from "./messages.ts";
 import { MetadataDirectory } from "./log/metadata-directory.ts";
+import { checkMayStart, refuseOtherQuorum, type LocalReplica } from "./only-voter.ts";
 import { describeQuorum, type QuorumDescription } from "./quorum-description.ts";
 import type { AnsweredFetch, FetchedSnapshotBytes } from "./peers/peer-fetch-messages.ts";
 import type { AnsweringReplica } from "./peers/peer-requests.ts";
@@ -194,11 +195,11 @@ export class RaftDriver<T> implements AnsweringReplica {
   /**
    * Loads the newest snapshot and the log after it into the listener, and joins the quorum. An only voter
    * leads when this returns; its log is committed once its first entry is on disk.
-   * @throws MoldauError for damaged files, and without `peers` for a quorum with other voters
+   * @throws MoldauError for damaged files, and for the reasons of {@link checkMayStart}
    */
   static open<T>(options: RaftDriverOptions<T>): RaftDriver<T> {
     const driver = new RaftDriver(options);
-    if (options.peers === undefined) driver.#refuseOtherQuorums();
+    checkMayStart(driver.#replica);
     driver.#raft.start(driver.#clock.monotonicMs());
     driver.#checkHistory();
     driver.#pump();
@@ -271,6 +272,11 @@ export class RaftDriver<T> implements AnsweringReplica {
   /** The leader's addresses. A broker may know no voters, and has them from the leader's answers. */
   get leaderEndpoints(): readonly VoterEndpoint[] {
     return this.#raft.leaderView().leaderEndpoints;
+  }
+
+  /** Whether the process at the leader's address may belong to another quorum. */
+  get isLeaderInDoubt(): boolean {
+    return this.#historyCheck?.isLeaderInDoubt ?? false;
   }
 
   /** Whether this node has not had all committed records since it started with an empty log. */
@@ -413,7 +419,9 @@ export class RaftDriver<T> implements AnsweringReplica {
     const starting = this.#historyCheck?.starting;
     if (starting !== undefined) return starting.then(() => this.answer(request));
     return this.#answerInTurn((answer) => {
-      const response = this.#raft.receive(request, this.#clock.monotonicMs());
+      const response =
+        refuseOtherQuorum(this.#replica, request) ??
+        this.#raft.receive(request, this.#clock.monotonicMs());
       assert(response !== undefined, "only fetches wait", { kind: request.kind });
       this.#pump();
       if (!this.#isOver) answer(response);
@@ -443,7 +451,11 @@ export class RaftDriver<T> implements AnsweringReplica {
   async #answerInTurn<R>(run: (answer: (response: R) => void) => void): Promise<R> {
     const response = await new Promise<R>((resolve, reject) => {
       this.#events.run(() => {
-        if (!this.#isOver) run(resolve);
+        try {
+          if (!this.#isOver) run(resolve);
+        } catch (thrown) {
+          this.#fail(thrown);
+        }
         if (this.#isOver) reject(new NotLeaderError("this controller stops"));
       });
     });
@@ -517,19 +529,9 @@ export class RaftDriver<T> implements AnsweringReplica {
     return this.#closed || this.#failure !== undefined;
   }
 
-  /** Without connections only a quorum of one works. */
-  #refuseOtherQuorums(): void {
-    const { self } = this.#options;
-    const { voters } = this.#history;
-    if (voters.isOnlyVoter(self)) return;
-    throw new MoldauError(
-      `node ${self.id} is not the only voter of its quorum: the voters are ` +
-        `${voters.size === 0 ? "not known" : voters.ids.join(", ")}`,
-      {
-        code: "QUORUM_NOT_SUPPORTED",
-        remedy: "Run one node whose controller.quorum.voters names itself alone.",
-      },
-    );
+  get #replica(): LocalReplica {
+    const hasPeers = this.#options.peers !== undefined;
+    return { raft: this.#raft, directory: this.#directory, hasPeers };
   }
 
   // ---- carrying out what the consensus decides

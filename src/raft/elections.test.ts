@@ -241,6 +241,16 @@ for (const [name, what, changes, outcome, state] of votes) {
   });
 }
 
+test("a voter that has not read its own addition grants pre-votes once its leader is silent", () => {
+  const raft = nodes["following observer"]();
+  const grantsAfter = (silenceMs: number): boolean => {
+    raft.tick(NOW + silenceMs);
+    const answer = raft.receive(voteRequest(pre), NOW + silenceMs);
+    return answer?.kind === "vote" && answer.granted;
+  };
+  assert.deepEqual([grantsAfter(FETCH_MS - 1), grantsAfter(FETCH_MS)], [false, true]);
+});
+
 test("a node on a new disk, which knows no voters yet, does not vote as the lost voter", () => {
   const log = new LogOutline({ startOffset: 0, endOffset: 0, epochs: [] });
   const raft = startNode({ self: onNewDisk(1), voters: staticVoters(), log });

@@ -219,7 +219,8 @@ export class Elections {
     }
     if (!this.#isMe(request.voter)) return answer("INVALID_VOTER_KEY");
     if (!this.#mayElect(request.lastEpoch, request.lastOffset)) return answer("NONE", false);
-    if (request.preVote) return answer("NONE", answerPreVote(this.#state, this.#log, request));
+    if (request.preVote)
+      return answer("NONE", answerPreVote(this.#state, this.#log, request, nowMs));
     const granted = answerVote(this.#state, this.#log, request);
     if (granted && this.election.voted === undefined) {
       this.#catchUp?.voted(epoch, candidate.id, request.lastOffset);
@@ -463,7 +464,12 @@ export class Elections {
     );
   }
 
+  /**
+   * The first controller of a dynamic quorum is the only voter at the start of the log. While it
+   * fetches that log again, it must not elect itself, because it lacks all later records.
+   */
   get #isOnlyVoter(): boolean {
+    if (this.isCatchingUp && this.#voters.votersOffset >= 0) return false;
     return this.#voters.voters.isOnlyVoter(this.#self);
   }
 

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MoldauError } from "../core/errors.ts";
+import { ErrorCode } from "../protocol/error-code.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
 import { Quorum, type QuorumMember } from "./driver.fixture.ts";
+import { staticVoters } from "./node.fixture.ts";
 
 /** Three voters that have committed `texts`, after some more elections. */
 async function quorumWith(texts: readonly string[], elections = 0): Promise<Quorum> {
@@ -140,5 +142,73 @@ for (const retentionBytes of [-1, 0]) {
     assert.equal(await refusalOf(quorum, former), undefined);
     assert.deepEqual(former.register.committed, ["a", ...texts]);
     assert.equal(former.register.loadedSnapshots.length, retentionBytes < 0 ? 0 : 1);
+  });
+}
+
+/** Gives a member an empty disk, on which it leads a quorum of one in `epoch`. */
+async function startAlone(member: QuorumMember, epoch: number): Promise<void> {
+  member.loseDisk();
+  for (let start = 0; start < epoch; start++) {
+    member.kill();
+    await member.start({
+      staticVoters: staticVoters(member.id).voters,
+      onFatal: () => member.kill(),
+    });
+  }
+}
+
+for (const [when, epochsAhead] of [
+  ["an earlier", -1],
+  ["the same", 0],
+  ["the next", 1],
+  ["a much later", 9],
+] as const) {
+  for (const [what, restarts] of [
+    ["keep running", false],
+    ["restart", true],
+  ] as const) {
+    test(`voters and an observer that ${what} ignore their former leader, which leads alone in ${when} epoch`, async () => {
+      const quorum = new Quorum(new SimWorld({ seed: 1 }), 3, { observerCount: 1 });
+      await quorum.start();
+      await restartLeader(quorum, 1);
+      await commit(quorum, ["a"]);
+      const lost = await quorum.elected();
+      const { epoch } = lost.driver;
+      const healthy = quorum.members.filter((member) => member !== lost);
+      if (restarts) for (const member of healthy) member.kill();
+      await startAlone(lost, epoch + epochsAhead);
+      await quorum.start();
+      await quorum.world.clock.advance(500);
+      for (const { driver, lines } of healthy) {
+        assert.deepEqual([driver.epoch, driver.isLeaderInDoubt], [epoch, true]);
+        assert.equal(lines.filter((line) => line.includes(`Stop node ${lost.id}`)).length, 1);
+      }
+
+      await quorum.world.clock.advance(6000);
+      assert.deepEqual(quorum.running, healthy);
+      await commit(quorum, ["b"]);
+      for (const { register, driver } of healthy) {
+        assert.deepEqual(register.committed, ["a", "b"]);
+        assert.ok(driver.isLeader || !driver.isLeaderInDoubt, "the new leader must be trusted");
+      }
+    });
+  }
+}
+
+for (const [what, voterCount, error, refusal] of [
+  ["one of three voters", 3, ErrorCode.NONE, undefined],
+  ["one of two voters", 2, ErrorCode.NONE, "QUORUM_FORMED_ANEW"],
+  ["voters that its ACLs hide", 3, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "QUORUM_FORMED_ANEW"],
+] as const) {
+  test(`a single voter ${refusal ? "exits" : "waits"} beside a separate quorum of ${what}`, async () => {
+    const quorum = new Quorum(new SimWorld({ seed: 1 }), voterCount);
+    await quorum.start();
+    await commit(quorum, ["a"]);
+    for (const member of quorum.members) member.kill();
+    const [lost, survivor] = quorum.members as [QuorumMember, QuorumMember];
+    quorum.describeQuorumError = error;
+    await startAlone(lost, 1);
+    assert.equal(await refusalOf(quorum, survivor), refusal);
+    assert.deepEqual([quorum.leader?.id, lost.driver.epoch], [lost.id, 1]);
   });
 }

@@ -8,7 +8,7 @@ import { loadIntoPageCache } from "../storage/page-cache.ts";
 import type { Log } from "../storage/log.ts";
 import type { OffsetAndEpoch } from "./epochs.ts";
 import type { FetchRequest, LeaderView, OutboundRequest } from "./messages.ts";
-import type { PeerAnswer, Peers } from "./peers/peers.ts";
+import type { Destination, PeerAnswer, Peers } from "./peers/peers.ts";
 import type { Raft } from "./raft.ts";
 
 /** `moldau quorum recover` skips so many epochs, by which other nodes recognise its snapshot. */
@@ -24,7 +24,7 @@ export interface HistoryCheckOptions {
   readonly raft: Raft;
   readonly log: Log;
   readonly folder: string;
-  readonly peers: Pick<Peers, "send" | "bootstrapIds">;
+  readonly peers: Pick<Peers, "send" | "askVoterIds" | "bootstrapIds">;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly isController: boolean;
@@ -32,8 +32,6 @@ export interface HistoryCheckOptions {
   /** This node must not take part in the quorum, and has to end. */
   readonly onRefused: (error: MoldauError) => void;
 }
-
-type Destination = Pick<OutboundRequest, "to" | "endpoints">;
 
 interface BatchSummary {
   readonly end: OffsetAndEpoch;
@@ -62,6 +60,9 @@ interface Finding extends PeerAnswer {
  *
  * The check is an ordinary Fetch at a committed place of the own log, so it works with a leader of Apache Kafka too. It
  * comes before the first fetch from each leader, and at the start before any other message.
+ *
+ * A node exits only if the other quorum has taken so many voters that its own cannot have a
+ * majority. Otherwise it treats the other leader like a node that is down.
  */
 export class HistoryCheck {
   readonly #options: HistoryCheckOptions;
@@ -69,8 +70,10 @@ export class HistoryCheck {
   readonly #waits = new Set<() => void>();
   #starting: Promise<void> | undefined;
   #examining: Promise<boolean> | undefined;
-  /** The epoch whose leader has passed, until a fetch gets no answer: the next process at its address may be another. */
-  #passedEpoch: number | undefined;
+  /** The leader that has passed, until a fetch fails: another process may take its address. */
+  #passed: { readonly to: number; readonly epoch: number } | undefined;
+  #isLeaderInDoubt = false;
+  #lastWarning: string | undefined;
   /** Set while a leader that lacks committed records gets its time to resign. */
   #isSuspicious = false;
   #isClosed = false;
@@ -84,12 +87,21 @@ export class HistoryCheck {
     return this.#starting;
   }
 
+  /**
+   * True from the start, and from a failed check of the leader, until a fetch succeeds. Meanwhile
+   * a broker must not register or forward requests, because another quorum would accept them.
+   */
+  get isLeaderInDoubt(): boolean {
+    return this.#isLeaderInDoubt;
+  }
+
   /** Asks the other controllers for their leader, and examines it. */
   start(): void {
     const { raft, peers } = this.#options;
     const { voters } = raft.voters;
     const point = voters.isOnlyVoter(raft.self) ? undefined : this.#committedPoint();
     if (point === undefined) return;
+    this.#isLeaderInDoubt = true;
     const others = voters.voters.filter(({ id }) => id !== raft.self.id);
     const destinations: Destination[] =
       raft.voters.kraftVersion === 0 && others.length > 0
@@ -101,35 +113,61 @@ export class HistoryCheck {
     });
   }
 
-  /** Sends a request of the consensus. A fetch goes only to a leader whose log continues the own one. */
+  /** Sends a request of the consensus, and drops the answer of another quorum's leader. */
   async send(outbound: OutboundRequest): Promise<PeerAnswer | undefined> {
-    const { peers } = this.#options;
-    const { request } = outbound;
     if (this.#starting !== undefined) await this.#starting;
-    if (request.kind === "fetch" && this.#passedEpoch !== request.epoch) {
-      const { log, raft } = this.#options;
-      const first = raft.log.latestSnapshot?.offset ?? 0;
-      await loadIntoPageCache(log, { first, last: first + 1 });
-    }
     if (this.#isClosed) return undefined;
-    if (request.kind !== "fetch") return peers.send(outbound);
-    const point = this.#passedEpoch === request.epoch ? undefined : this.#committedPoint();
-    if (point !== undefined) {
-      const answer = await this.#ask(outbound, request.epoch, point);
-      if (answer === undefined) return undefined;
-      const { response } = answer;
-      if (response.epoch < request.epoch) void this.#examine(response, point);
-      if (response.error !== "NONE") return answer;
-      if (!this.#accepts(answer.comparison, response)) return undefined;
-    }
-    const answer = await peers.send(outbound);
-    this.#passedEpoch = answer?.response.error === "NONE" ? request.epoch : undefined;
-    return answer;
+    const isFetch = outbound.request.kind === "fetch";
+    const answer = await (isFetch ? this.#sendFetch(outbound) : this.#options.peers.send(outbound));
+    if (answer === undefined || (isFetch && answer.response.error === "NONE")) return answer;
+    return (await this.#mayLearn(outbound, answer.response)) ? answer : undefined;
   }
 
   close(): void {
     this.#isClosed = true;
     for (const end of this.#waits) end();
+  }
+
+  /** A fetch goes only to a leader whose log continues this node's log. */
+  async #sendFetch(outbound: OutboundRequest): Promise<PeerAnswer | undefined> {
+    const { to } = outbound;
+    const { epoch } = outbound.request;
+    const hasPassed = this.#passed?.to === to && this.#passed.epoch === epoch;
+    const point = hasPassed ? undefined : await this.#loadCommittedPoint();
+    if (this.#isClosed) return undefined;
+    if (point !== undefined) {
+      const finding = await this.#ask(outbound, epoch, point);
+      if (finding === undefined) return undefined;
+      const { response } = finding;
+      if (response.epoch < epoch) void this.#examine(response, point);
+      if (response.error !== "NONE") return finding;
+      if (!(await this.#accepts(outbound, finding))) return undefined;
+    }
+    const answer = await this.#options.peers.send(outbound);
+    this.#passed = answer?.response.error === "NONE" ? { to, epoch } : undefined;
+    if (this.#passed !== undefined) this.#isLeaderInDoubt = false;
+    return answer;
+  }
+
+  /**
+   * Whether the consensus may learn of the leader that an answer names. A node that names itself
+   * is checked first: the epoch of another quorum would depose the real leader, or give an epoch
+   * two leaders, and a broker that has stored it could never follow the real leader again.
+   */
+  async #mayLearn(sender: Destination, { leaderId, epoch }: LeaderView): Promise<boolean> {
+    const { raft } = this.#options;
+    // A bootstrap server has a negative id, so it may be any node.
+    if (leaderId === undefined || (sender.to >= 0 && sender.to !== leaderId)) return true;
+    if (epoch === raft.epoch && leaderId === raft.leaderId) return true;
+    const point = await this.#loadCommittedPoint();
+    if (point === undefined) return true;
+    const finding = await this.#ask(sender, epoch, point);
+    if (finding?.response.epoch !== epoch) return false;
+    if (finding.response.error !== "NONE" || finding.comparison !== "lacks") return true;
+    // The leader of an earlier epoch may just be deposed, which is no reason to exit.
+    if (epoch < raft.epoch) await this.#lacksMajority(sender, finding.response);
+    else await this.#accepts(sender, finding);
+    return false;
   }
 
   async #askAll(destinations: readonly Destination[], point: CommittedPoint): Promise<void> {
@@ -145,7 +183,7 @@ export class HistoryCheck {
     if (this.#isSuspicious) await this.#examining;
   }
 
-  /** Examines the leader that an answer names, one at a time. Resolves with whether it has answered as a leader. */
+  /** Examines the leader that an answer names, one at a time. Resolves with whether it has passed. */
   #examine(view: LeaderView, point: CommittedPoint): Promise<boolean> {
     const { leaderId, leaderEndpoints } = view;
     if (leaderId === undefined) return Promise.resolve(false);
@@ -168,6 +206,7 @@ export class HistoryCheck {
     let answer = await this.#ask(leader, epoch, point);
     if (answer?.response.error !== "NONE") return false;
     if (epoch < raft.epoch && answer.comparison === "lacks") {
+      if (!(await this.#lacksMajority(leader, answer.response))) return false;
       // A deposed leader lacks what was committed after its time, but it does not lead for long.
       this.#isSuspicious = true;
       await new Promise<void>((resolve) =>
@@ -179,7 +218,7 @@ export class HistoryCheck {
     const { comparison } = answer;
     // A broker reports a recovered quorum with its first fetch.
     if (comparison !== "recovered" || this.#options.isController) {
-      this.#accepts(comparison, answer.response);
+      return this.#accepts(leader, answer);
     }
     return true;
   }
@@ -215,12 +254,13 @@ export class HistoryCheck {
     return this.#options.peers.send({ to, endpoints, request });
   }
 
-  /** Whether this node may follow the leader. If not, it ends. */
-  #accepts(comparison: Comparison, { leaderId }: LeaderView): boolean {
+  /** Whether this node may follow the leader. If not, it ignores the leader or exits. */
+  async #accepts(leader: Destination, { comparison, response }: Finding): Promise<boolean> {
     const { raft, logger, isController, folder, onRefused } = this.#options;
+    if (comparison === "lacks" && !(await this.#lacksMajority(leader, response))) return false;
     if (this.#isClosed) return false;
     if (comparison === "continues") return true;
-    const names = { nodeId: raft.self.id, leaderId, folder };
+    const names = { nodeId: raft.self.id, leaderId: response.leaderId, folder };
     if (comparison !== "recovered") onRefused(formedAnew(names));
     else if (isController) onRefused(recoveredWithout(names));
     // A running broker would delete the topics that the recovered metadata lack. At a start it keeps their folders.
@@ -230,6 +270,35 @@ export class HistoryCheck {
       return true;
     }
     return false;
+  }
+
+  /**
+   * Whether this node's quorum is known to have no majority without the voters of a leader that
+   * lacks committed records. If it still has one, a warning names the nodes to stop.
+   */
+  async #lacksMajority(leader: Destination, { leaderId, epoch }: LeaderView): Promise<boolean> {
+    const { raft, peers, logger } = this.#options;
+    if (leaderId === raft.leaderId) this.#isLeaderInDoubt = true;
+    const taken = await peers.askVoterIds(leader, epoch);
+    if (taken === undefined) return false;
+    // This leader has ACLs that allow Fetch but not DescribeQuorum, so its disk is not empty.
+    if (taken === "denied") return true;
+    const { ids, majority } = raft.voters.voters;
+    const remaining = ids.filter((id) => !taken.includes(id));
+    // A broker that has only bootstrap servers does not know the voters of a static quorum.
+    if (ids.length === 0 ? taken.length > 1 : remaining.length < majority) return true;
+    const warning = separateQuorumWarning(taken);
+    if (warning !== this.#lastWarning) logger.warn(warning);
+    this.#lastWarning = warning;
+    return false;
+  }
+
+  /** Like {@link #committedPoint}, without blocking the event loop on a slow disk. */
+  async #loadCommittedPoint(): Promise<CommittedPoint | undefined> {
+    const { log, raft } = this.#options;
+    const first = raft.log.latestSnapshot?.offset ?? 0;
+    if (!this.#isClosed) await loadIntoPageCache(log, { first, last: first + 1 });
+    return this.#isClosed ? undefined : this.#committedPoint();
   }
 
   /** The end of the newest snapshot, or else of the first batch if this node has ever caught up with a leader. */
@@ -298,14 +367,23 @@ interface Names {
   readonly folder: string;
 }
 
+function separateQuorumWarning(voterIds: readonly number[]): string {
+  const nodes = voterIds.map((id) => `node ${id}`).join(" and ");
+  return (
+    `ignoring a separate quorum of ${nodes}, which lacks the metadata of this cluster. ` +
+    `Stop ${nodes}, and see "If a controller has formed a quorum by itself" in docs/recovery.md`
+  );
+}
+
 function formedAnew({ nodeId, leaderId, folder }: Names): MoldauError {
   return new MoldauError(
     `the quorum that node ${leaderId} leads lacks the committed metadata of node ${nodeId}: one of the two was formed anew`,
     {
       code: "QUORUM_FORMED_ANEW",
       remedy:
-        "This node has kept its data. To go on with its topics, stop the other controllers and run " +
-        `"moldau quorum recover" here. To give them up and join the others, move ${folder} out of the log directory.`,
+        "This node has kept its data. If the other controllers have started with empty disks, stop them first, " +
+        'and run "moldau quorum recover" on a node that has kept its disk. ' +
+        `If they have the right metadata, move ${folder} out of the log directory to join them.`,
     },
   );
 }

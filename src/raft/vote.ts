@@ -22,9 +22,18 @@ export function answerVote(state: RaftState, log: LogOutline, request: VoteReque
   return log.isUpToDate(request.lastEpoch, request.lastOffset);
 }
 
-/** Grants a pre-vote by the log, but not while this node fetches from a leader (KIP-996). */
-export function answerPreVote(state: RaftState, log: LogOutline, request: VoteRequest): boolean {
+/**
+ * Grants a pre-vote by the log, but not while the leader answers this node's fetches (KIP-996).
+ * The deadline counts by itself, because a voter that has not yet read its own addition has no
+ * timer that would end its state as a follower.
+ */
+export function answerPreVote(
+  state: RaftState,
+  log: LogOutline,
+  request: VoteRequest,
+  nowMs: number,
+): boolean {
   if (state.kind === "leader") return false;
-  if (state.kind === "follower" && state.hasFetched) return false;
+  if (state.kind === "follower" && state.hasFetched && nowMs < state.fetchDeadlineMs) return false;
   return log.isUpToDate(request.lastEpoch, request.lastOffset);
 }

@@ -197,7 +197,7 @@ export class NodeRoles {
       leaderAddress: () => {
         const { leaderId } = driver;
         if (leaderId === undefined || leaderId === nodeId) return undefined;
-        return driver.leaderEndpoints[0];
+        return driver.isLeaderInDoubt ? undefined : driver.leaderEndpoints[0];
       },
       ownConnections: others.ownRequests,
       clientConnections: others.clientRequests,

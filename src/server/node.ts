@@ -621,9 +621,9 @@ class Node implements RunningNode {
   #routesFor(kind: ListenerKind): readonly Route[] {
     const served = routes.filter(({ listeners }) => listeners.includes(kind));
     if (kind !== "controller" || this.#roles === undefined) return served;
-    const { quorum, quorumRequests, controller, isOnlyController } = this.#roles;
+    const { quorum, quorumRequests, controller } = this.#roles;
     const ofQuorum = [
-      ...(isOnlyController ? [] : electionRoutes(quorumRequests)),
+      ...electionRoutes(quorumRequests),
       ...metadataLogRoutes(quorumRequests),
       ...controllerRoutes(controller),
       ...controllerAdminRoutes(quorum),

@@ -105,6 +105,7 @@ export async function withQuorumRecovery<T>(
       await directory.write(header, Array.from(records, encodeClusterRecord));
       // This replaces a damaged file too.
       directory.writeElection({ epoch: id.epoch, leaderId: undefined, voted: undefined }, 1, []);
+      await directory.removeMarkers();
       raiseHighWatermarks(options, partitionsLeftTo(image, new Set(plan.lostVoters), self.id));
     });
   } finally {

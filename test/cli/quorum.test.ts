@@ -117,6 +117,66 @@ for (const voters of ["static", "dynamic"] as const) {
   });
 }
 
+const ALONE = {
+  dynamic: "controller.quorum.bootstrap.servers=one:9093",
+  static: "controller.quorum.voters=1@one:9093",
+};
+
+/** Starts node 1 with settings that name no other controller, and waits for its refusal. */
+async function startAloneUntilRefused(machines: Machines, setting: string): Promise<void> {
+  // The refusal comes during the start or after it.
+  void machines.start(1, setting).catch(() => undefined);
+  const failure = await machines.until("node 1 exits", () => machines.failures.get(1));
+  assert.match(failure.message, /node 1 has formed a quorum by itself/);
+  machines.kill(1);
+}
+
+for (const voters of ["static", "dynamic"] as const) {
+  test(`a ${voters} voter that has formed a quorum by itself on a new disk stays down until it joins the others`, async () => {
+    using machines = new Machines();
+    const setting = voters === "static" ? STATIC : DYNAMIC;
+    await (voters === "static" ? machines.startAll([1, 2, 3], STATIC) : machines.startDynamic());
+    await withRecords(machines);
+    machines.kill(2, 3);
+    machines.loseDisks(1);
+    await Promise.all([
+      startAloneUntilRefused(machines, ALONE[voters]),
+      machines.startAll([2, 3], setting),
+    ]);
+    machines.diskOf(1).losePower();
+    await assert.rejects(machines.start(1, ALONE[voters]), {
+      code: "QUORUM_FORMED_ANEW",
+      remedy: /List all controllers.*move \/data\/__cluster_metadata-0 out.*quorum add 1@/,
+    });
+
+    machines.platformOf(1).disk.rename(METADATA, "/old-metadata");
+    await machines.start(1, setting);
+    if (voters === "dynamic") await machines.ok("quorum add 1@one:9093");
+    await machines.ok("cluster health --wait 1m");
+    assert.deepEqual([await recordsOf(machines), [...machines.failures.keys()]], ["abc", [1]]);
+  });
+}
+
+for (const remedy of ["the deletion of the marker", "quorum recover"]) {
+  test(`an only voter that two empty voters have stopped has its records after ${remedy}`, async () => {
+    using machines = new Machines();
+    const settings = [ALONE.static, "default.replication.factor=1", "min.insync.replicas=1"];
+    await machines.start(1, ...settings);
+    await withRecords(machines);
+    machines.kill(1);
+    await machines.startAll([2, 3], STATIC);
+    await startAloneUntilRefused(machines, ALONE.static);
+    machines.kill(2, 3);
+    if (remedy === "quorum recover") {
+      // This marker would keep the node from leading too.
+      machines.platformOf(1).disk.open(`${METADATA}/catching-up`, "create").close();
+      assert.equal((await recover(machines, "--yes", ALONE.static)).code, 0);
+    } else machines.platformOf(1).disk.remove(`${METADATA}/quorum-conflict`);
+    await machines.start(1, ...settings);
+    assert.equal(await recordsOf(machines), "abc");
+  });
+}
+
 test("a node with data refuses a quorum that was formed anew, and a recovery survives power losses", async () => {
   using machines = new Machines();
   await machines.startAll([1, 2, 3], STATIC);

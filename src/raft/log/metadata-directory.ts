@@ -28,6 +28,8 @@ export const METADATA_FOLDER = "__cluster_metadata-0";
 const QUORUM_STATE_FILE = "quorum-state";
 /** An empty file that exists from a start with an empty log until the log has all committed records. */
 const CATCHING_UP_FILE = "catching-up";
+/** An empty file that keeps an only voter from starting after it has met another quorum. */
+const CONFLICT_FILE = "quorum-conflict";
 /** Kafka before 4.4 has the bootstrap records in this file, beside the metadata log's folder. */
 const LEGACY_BOOTSTRAP_FILE = "bootstrap.checkpoint";
 const DELETED_SUFFIX = ".deleted";
@@ -102,6 +104,27 @@ export class MetadataDirectory {
 
   async endCatchingUp(): Promise<void> {
     this.#disk.remove(`${this.path}/${CATCHING_UP_FILE}`);
+    await this.#disk.syncDirectoryAsync(this.path);
+  }
+
+  get conflictMarkerPath(): string {
+    return `${this.path}/${CONFLICT_FILE}`;
+  }
+
+  hasConflictMarker(): boolean {
+    return this.#disk.status(this.conflictMarkerPath) !== undefined;
+  }
+
+  /** The marker is durable when this returns. */
+  writeConflictMarker(): void {
+    this.#disk.open(this.conflictMarkerPath, "create").close();
+    this.#disk.syncDirectory(this.path);
+  }
+
+  /** Removes the files that keep a node from leading alone, for `moldau quorum recover`. */
+  async removeMarkers(): Promise<void> {
+    if (this.hasConflictMarker()) this.#disk.remove(this.conflictMarkerPath);
+    if (this.isCatchingUp()) this.#disk.remove(`${this.path}/${CATCHING_UP_FILE}`);
     await this.#disk.syncDirectoryAsync(this.path);
   }
 

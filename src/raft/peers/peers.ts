@@ -6,6 +6,10 @@ import {
   beginQuorumEpochResponse,
 } from "../../protocol/messages/begin-quorum-epoch.ts";
 import {
+  describeQuorumRequest,
+  describeQuorumResponse,
+} from "../../protocol/messages/describe-quorum.ts";
+import {
   endQuorumEpochRequest,
   endQuorumEpochResponse,
 } from "../../protocol/messages/end-quorum-epoch.ts";
@@ -32,6 +36,7 @@ import {
 import {
   beginQuorumEpochBody,
   endQuorumEpochBody,
+  METADATA_TOPIC,
   readQuorumEpochResponse,
   readVoteResponse,
   voteBody,
@@ -52,6 +57,13 @@ const endQuorumEpoch = apiCall(
 );
 const fetch = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
 const fetchSnapshot = apiCall(ApiKey.FETCH_SNAPSHOT, fetchSnapshotRequest, fetchSnapshotResponse);
+const describeQuorum = apiCall(
+  ApiKey.DESCRIBE_QUORUM,
+  describeQuorumRequest,
+  describeQuorumResponse,
+);
+
+export type Destination = Pick<OutboundRequest, "to" | "endpoints">;
 
 export interface PeersOptions {
   readonly connections: PeerConnections;
@@ -113,6 +125,26 @@ export class Peers {
     }
   }
 
+  /** Asks the leader of `epoch` for the ids of its voters. `undefined` if it does not answer. */
+  async askVoterIds(
+    leader: Destination,
+    epoch: number,
+  ): Promise<readonly number[] | "denied" | undefined> {
+    const endpoint = this.#endpointOf(leader);
+    if (endpoint === undefined) return undefined;
+    const topics = [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
+    try {
+      const response = await this.#request(endpoint, describeQuorum, { topics });
+      if (response.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return "denied";
+      const quorum = response.topics[0]?.partitions[0];
+      if (quorum?.errorCode !== ErrorCode.NONE || quorum.leaderEpoch !== epoch) return undefined;
+      return quorum.currentVoters.map(({ replicaId }) => replicaId);
+    } catch (thrown) {
+      this.#options.logger.debug(`no response from controller ${leader.to}: ${messageOf(thrown)}`);
+      return undefined;
+    }
+  }
+
   /** Watches the process of the leader; `undefined` stops that. */
   watchLeader(endpoints: readonly VoterEndpoint[] | undefined, onEnded: () => void): void {
     this.#leaderWatch?.close();
@@ -126,7 +158,7 @@ export class Peers {
     this.#options.connections.close();
   }
 
-  #endpointOf({ to, endpoints }: OutboundRequest): VoterEndpoint | undefined {
+  #endpointOf({ to, endpoints }: Destination): VoterEndpoint | undefined {
     if (to <= BOOTSTRAP_ID_MAX) return this.#options.bootstrapServers[BOOTSTRAP_ID_MAX - to];
     return this.#ownListener(endpoints);
   }
