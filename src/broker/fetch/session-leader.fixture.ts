@@ -24,6 +24,8 @@ import { ReadyFetches } from "./wait.ts";
 
 export const CONSUMER = -1;
 export const WAIT_MS = 100;
+export const RACK_AWARE =
+  "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector";
 const VERSION = 17;
 
 /** Broker 1 with its handler of fetches. It leads the partitions of `orders`, and brokers 2 and 3 follow. */
@@ -32,12 +34,10 @@ export class SessionLeader extends ManagedReplicas {
   readonly observer = new Observer(this.clock);
   partitions: Partition[] = [];
   isAllowed = true;
-  readonly #parts = this.#makeParts();
+  readonly parts = this.#makeParts() as BrokerParts;
 
   static async start(partitions: number): Promise<SessionLeader> {
-    const leader = new SessionLeader([
-      "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector",
-    ]);
+    const leader = new SessionLeader([RACK_AWARE]);
     leader.image = stateWith({ brokers: { 2: { rack: "near" } } }).image;
     await leader.apply(...topicRecords(partitions, { replicas: [NODE, 2, 3] }));
     leader.partitions = [...leader.replicas.partitions()];
@@ -86,7 +86,7 @@ export class SessionLeader extends ManagedReplicas {
       clientAddress: "host",
       access,
     } as RequestContext;
-    const answer = fetch.handle(request, context, this.#parts as BrokerParts);
+    const answer = fetch.handle(request, context, this.parts);
     return { context, response: Promise.resolve(settled(answer) as FetchResponseInput) };
   }
 }

@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { Semaphore } from "../../core/semaphore.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
 import type { Log } from "../log.ts";
 import { batchOf, logConfig, marker, NOW_MS, openManager, TOPIC_ID } from "../storage.fixture.ts";
-import { COLD_READ_BYTES_MAX, readCold } from "./file-reads.ts";
-import type { ReadResult } from "./log-reader.ts";
-import { RECENT_BYTES, RECENT_MS, RecentRecords } from "./recent-records.ts";
+import { emptyRead, type ReadResult } from "./log-reader.ts";
+import { ReadBuffers } from "./read-buffers.ts";
+import { ReadingScene, repeated } from "./reading-scene.fixture.ts";
+import { RECENT_MS } from "./recent-records.ts";
 
 const READ_MS = 10;
 const client = { origin: "client", nowMs: NOW_MS } as const;
@@ -35,7 +37,7 @@ async function oldLog(t: TestContext, transactions = 20) {
   assert.ok(!(log.fetch(0, LIMITS) instanceof Promise), "recent records are read at once");
   log.roll();
   await world.clock.advance(3 * RECENT_MS);
-  return { log, life, clock: world.clock };
+  return { log, life, disk: host.disk, clock: world.clock };
 }
 
 function contentOf({ errorCode, chunks, nextOffset, aborted }: ReadResult): unknown {
@@ -105,26 +107,96 @@ test("aborted transactions are found with a few reads anywhere in a long index",
   }
 });
 
-test("reads beyond the bound of memory wait, and a failed read frees its share", async () => {
-  const memory = new Semaphore(COLD_READ_BYTES_MAX);
-  let begun = 0;
-  const file = { read: () => 0, readAsync: () => Promise.reject(new Error(`read ${++begun}`)) };
-  function* begin() {
-    yield { file, target: Buffer.alloc(1), length: 1, position: 0 };
+test("old records that need no read of the disk are answered at once", async (t) => {
+  const { log } = await oldLog(t);
+  log.advanceLogStartOffset(4);
+  for (const [offset, errorCode] of [
+    [3, ErrorCode.OFFSET_OUT_OF_RANGE],
+    [41, ErrorCode.OFFSET_OUT_OF_RANGE],
+    [30, ErrorCode.NONE],
+    [40, ErrorCode.NONE],
+  ] as const) {
+    assert.deepEqual(log.fetch(offset, LIMITS), emptyRead(errorCode, offset));
   }
-  const reads = [0.5, 0.5, 3, 0.5].map(async (part) =>
-    readCold(memory, { begin, version: () => 0, bytes: part * COLD_READ_BYTES_MAX }),
-  );
-  assert.equal(begun, 2);
-  await Promise.allSettled(reads);
-  assert.equal(begun, 4);
+  assert.deepEqual(log.fetch(40, { ...LIMITS, upToOffset: 50 }), emptyRead(ErrorCode.NONE, 40));
+  log.abandon();
+  assert.deepEqual(log.fetch(12, LIMITS), emptyRead(ErrorCode.KAFKA_STORAGE_ERROR, 12));
+  assert.equal(await log.abortedTransactions(12, 13), undefined);
 });
 
-test("records are no longer recent when the log has grown far beyond them", () => {
-  const recent = new RecentRecords();
-  for (const offset of [0, 1, 2]) recent.appended(offset, RECENT_BYTES, 0);
+test("aborted transactions are listed only on request, and are found in later segments", (t) => {
+  const scene = new ReadingScene(t);
+  const { log } = scene;
+  const producer = { producerId: 7, producerEpoch: 0, isTransactional: true };
+  for (const baseSequence of [0, 1]) {
+    log.appendAsLeader(batchOf(1, { ...producer, baseSequence }), 0, client);
+    log.roll();
+    log.appendAsLeader(marker("abort", 0), 0, { ...client, origin: "coordinator" });
+  }
+  const aborted = (offset: number): unknown =>
+    scene.read(offset, { withAborted: true }).aborted?.map(({ firstOffset }) => firstOffset);
+  assert.deepEqual([0, 1, 3].map(aborted), [[0], [0, 2], [2]]);
+  assert.equal(scene.read(0).aborted, undefined);
+});
+
+test("no records are returned if the index of aborted transactions is truncated", async (t) => {
+  const { log, disk, clock } = await oldLog(t);
+  disk.open(log.segments[0]!.file.path.replace(/log$/, "txnindex"), "write").truncate(10);
+  const { mock } = t.mock.method(ReadBuffers.prototype, "give");
+  assert.deepEqual(log.read(12, LIMITS), emptyRead(ErrorCode.KAFKA_STORAGE_ERROR, 12));
+  assert.equal(mock.callCount(), 1);
+  assert.equal(await clock.wait(log.abortedTransactions(12, 13)), undefined);
+});
+
+for (const [kind, isOffline] of [
+  ["failed", true],
+  ["open-files", false],
+] as const) {
+  test(`a read error of the kind "${kind}" leaves the directory ${isOffline ? "offline" : "online"}`, async (t) => {
+    const scene = new ReadingScene(t);
+    scene.append([200]);
+    await scene.age();
+    scene.calls.hold("readAsync").fail(new DiskError(kind, "read", "/data"));
+    const result = await scene.clock.wait(scene.fetch(0));
+    assert.deepEqual(result, emptyRead(ErrorCode.KAFKA_STORAGE_ERROR, 0));
+    assert.equal(scene.log.directory.isOffline, isOffline);
+  });
+}
+
+test("a bug during a read is not reported as corruption", async (t) => {
+  const scene = new ReadingScene(t);
+  scene.append([200]);
+  await scene.age();
+  scene.calls.hold("readAsync").fail(new RangeError("a bug"));
+  await assert.rejects(scene.clock.wait(scene.fetch(0)), RangeError);
+});
+
+test("records that are deleted while they are read are not returned, and their memory is freed", async (t) => {
+  const scene = new ReadingScene(t);
+  scene.append([200, 200, 200]);
+  scene.read(0, { maxBytes: 200 });
+  await scene.age();
+  const read = scene.calls.hold("readAsync", { afterEffect: true });
+  const fetching = scene.fetch(1);
+  await scene.clock.wait(read.reached);
+  scene.log.advanceLogStartOffset(2);
+  const { mock } = t.mock.method(ReadBuffers.prototype, "give");
+  read.release();
+  assert.deepEqual(await fetching, emptyRead(ErrorCode.OFFSET_OUT_OF_RANGE, 1));
+  assert.equal(mock.callCount(), 1);
+});
+
+test("the bytes between two offsets are exact, unless that needs a read of old records", async (t) => {
+  const scene = new ReadingScene(t, { segmentBytes: 600 });
+  scene.append(repeated(8, 200));
+  for (let from = 0; from <= 8; from++) {
+    for (let to = from; to <= 8; to++)
+      assert.equal(scene.log.bytesBetween(from, to), 200 * (to - from));
+  }
+  scene.read(3, { maxBytes: 200 });
+  await scene.age();
   assert.deepEqual(
-    [0, 1, 2].map((offset) => recent.has(offset, 0)),
-    [false, true, true],
+    [4, 5, 8].map((from) => scene.log.bytesBetween(from, 8)),
+    [800, 1600, 0],
   );
 });

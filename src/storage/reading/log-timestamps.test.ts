@@ -2,9 +2,12 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { buildBatch } from "../../records/build.ts";
+import { BatchBuilder, buildBatch, type BatchOptions } from "../../records/build.ts";
 import { compressionCodecs } from "../../records/compression.ts";
+import { STEP_BYTES_MAX } from "../../records/validate.ts";
 import { openManager, logConfig, temporaryFolder, TOPIC_ID } from "../storage.fixture.ts";
+import { findInBatch } from "./log-timestamps.ts";
+import { ReadingScene } from "./reading-scene.fixture.ts";
 
 const client = { origin: "client", nowMs: 1_700_000_000_000 } as const;
 const place = { topic: "orders", partition: 0 };
@@ -80,4 +83,121 @@ test("other events are handled during a search over many segments", async (t) =>
   assert.equal((await search).found?.offset, 150);
   assert.equal((await again.maxTimestamp()).found?.offset, count - 1);
   assert.equal((await again.offsetForTimestamp(START_MS)).found?.offset, 0);
+});
+
+/** A compressed batch with a record for each pair. A large one begins with a large value. */
+function batchWith(
+  records: readonly (readonly [offsetDelta: number, timestamp: number])[],
+  { isLarge, ...options }: BatchOptions & { readonly isLarge: boolean },
+): Buffer {
+  const builder = new BatchBuilder({ compression: "lz4", partitionLeaderEpoch: 3, ...options });
+  for (const [delta, timestamp] of records) {
+    builder.appendAt(
+      delta,
+      timestamp,
+      null,
+      Buffer.alloc(isLarge && delta === 0 ? STEP_BYTES_MAX : 1),
+    );
+  }
+  return builder.finish();
+}
+
+const inMemory = { decompressedBytesMax: 4 * STEP_BYTES_MAX, pause: () => Promise.resolve() };
+
+for (const isLarge of [false, true]) {
+  const size = isLarge ? "large" : "small";
+  for (const step of [1, 3]) {
+    test(`a ${size} batch with offsets ${step} apart is searched by timestamp and offset`, async () => {
+      const records = [10, 30, 20, 40].map((time, index) => [index * step, time] as const);
+      const bytes = batchWith(records, { isLarge, baseOffset: 100 });
+      for (const [time, from, index] of [
+        [20, 0, 1],
+        [20, 2, 2],
+        [31, 0, 3],
+        [41, 0, 4],
+      ] as const) {
+        const record = records[index];
+        assert.deepEqual(
+          await findInBatch(inMemory, bytes, time, 100 + from * step),
+          record && { offset: 100 + record[0], timestamp: record[1], leaderEpoch: 3 },
+        );
+      }
+    });
+  }
+
+  test(`all records of a ${size} batch with the log's append time have that time`, async (t) => {
+    const { log, clock } = new ReadingScene(t, { messageTimestampType: "LogAppendTime" });
+    log.appendAsLeader(
+      batchWith(
+        [
+          [0, 10],
+          [1, 20],
+        ],
+        { isLarge },
+      ),
+      4,
+      client,
+    );
+    const { found } = await clock.wait(Promise.resolve(log.offsetForTimestamp(15)));
+    assert.deepEqual(found, { offset: 0, timestamp: client.nowMs, leaderEpoch: 4 });
+  });
+
+  for (const rolls of [false, true]) {
+    test(`a search continues ${rolls ? "in the next segment " : ""}after a ${size} batch whose match is deleted`, async (t) => {
+      const scene = new ReadingScene(t);
+      scene.appendBatch(
+        batchWith(
+          [
+            [0, 50],
+            [1, 10],
+          ],
+          { isLarge },
+        ),
+      );
+      if (rolls) scene.log.roll();
+      scene.appendBatch(batchWith([[0, 45]], { isLarge: false, baseOffset: 2 }));
+      scene.log.advanceLogStartOffset(1);
+      const search = scene.log.offsetForTimestamp(45);
+      assert.equal(search instanceof Promise, isLarge);
+      assert.equal((await scene.clock.wait(Promise.resolve(search))).found?.offset, 2);
+    });
+  }
+}
+
+test("a search of a large batch fails if the log goes offline meanwhile", async (t) => {
+  const scene = new ReadingScene(t);
+  scene.appendBatch(
+    batchWith(
+      [
+        [0, 10],
+        [1, 20],
+      ],
+      { isLarge: true },
+    ),
+  );
+  const search = Promise.resolve(scene.log.offsetForTimestamp(20));
+  scene.log.abandon();
+  assert.equal((await scene.clock.wait(search)).errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+});
+
+test("a search does not decompress batches that are too old or deleted", (t) => {
+  const scene = new ReadingScene(t, { indexIntervalBytes: STEP_BYTES_MAX });
+  for (const [baseOffset, time] of [40, 10, 40].entries()) {
+    scene.appendBatch(batchWith([[0, time]], { isLarge: baseOffset < 2, baseOffset }));
+  }
+  scene.log.advanceLogStartOffset(1);
+  // A search that decompresses a large batch returns a promise.
+  const found = { offset: 2, timestamp: 40, leaderEpoch: 3 };
+  assert.deepEqual(scene.log.offsetForTimestamp(40), { errorCode: ErrorCode.NONE, found });
+});
+
+test("the greatest timestamp is found in any segment, and earlier segments are not read", (t) => {
+  const scene = new ReadingScene(t, { segmentBytes: 100 });
+  for (let baseOffset = 0; baseOffset < 40; baseOffset++) {
+    const time = baseOffset === 37 ? 0 : -1;
+    scene.appendBatch(batchWith([[0, time]], { isLarge: false, baseOffset }));
+  }
+  scene.disk.faults.plan({ operation: "read", path: scene.log.segments[0]!.file.path });
+  const found = { offset: 37, timestamp: 0, leaderEpoch: 3 };
+  assert.deepEqual(scene.log.maxTimestamp(), { errorCode: ErrorCode.NONE, found });
 });

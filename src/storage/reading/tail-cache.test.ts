@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { POISON, ReadBuffers } from "./read-buffers.ts";
+import { POISON } from "./read-buffers.ts";
 import { LogTail, TAIL_DISTANCE_BYTES, TailCache } from "./tail-cache.ts";
 
 function bytes(size: number, value: number): Buffer {
@@ -34,7 +34,7 @@ test("a log is no longer cached when its consumers are gone", () => {
   const tail = new LogTail(cache);
   tail.noteReader();
   const size = 64 * 1024;
-  for (let i = 0; i <= TAIL_DISTANCE_BYTES / size; i++) tail.append(0, i * size, bytes(size, i));
+  for (let i = 0; i < TAIL_DISTANCE_BYTES / size; i++) tail.append(0, i * size, bytes(size, i));
   assert.equal(cache.bytes, 0);
 });
 
@@ -77,19 +77,78 @@ test("the memory of a response is not reused before it was sent", () => {
   assert.equal(tail.read(0, 0, chunk), undefined);
 });
 
-test("read buffers are reused, within a bound, and only after their release", () => {
-  const buffers = new ReadBuffers({ maxBytes: 200_000, poison: true });
-  const first = buffers.take(60_000);
-  assert.equal(first.length, 65_536);
-  const second = buffers.take(60_000);
-  assert.notEqual(first, second);
-  buffers.give(first);
-  assert.ok(first.every((byte) => byte === POISON));
-  assert.equal(buffers.take(50_000), first);
-  for (let i = 0; i < 10; i++) buffers.give(Buffer.allocUnsafeSlow(65_536));
-  assert.ok(buffers.freeBytes <= 200_000);
-  assert.equal(buffers.take(100).length, 100);
-  assert.equal(buffers.take(3_000_000).length, 3_000_000);
+/** Appends to a log that a consumer keeps up with. */
+function appendFollowed(tail: LogTail, position: number, size: number, segmentBase = 0): void {
+  tail.noteReader();
+  tail.append(segmentBase, position, bytes(size, segmentBase + 1));
+}
+
+test("chunks double from 16 to 256 KiB, a log keeps eight, and a cleared log starts small", () => {
+  const cache = new TailCache();
+  const tail = new LogTail(cache);
+  const totals = new Set<number>();
+  for (let i = 0; i < 96; i++) {
+    appendFollowed(tail, i * 16_384, 16_384);
+    totals.add(cache.bytes / 1024);
+  }
+  assert.deepEqual([...totals], [16, 48, 112, 240, 496, 752, 1008, 1264, 1504, 1728]);
+  tail.clear();
+  appendFollowed(tail, 0, 100);
+  assert.equal(cache.bytes, 16_384);
+});
+
+test("a read never crosses a gap or the end of a segment", () => {
+  const tail = new LogTail(new TailCache());
+  appendFollowed(tail, 0, 100);
+  appendFollowed(tail, 200, 100);
+  appendFollowed(tail, 300, 100, 7);
+  appendFollowed(tail, 0, 100, 8);
+  const read = (base: number, start: number, end: number): unknown =>
+    tail.read(base, start, end)?.views;
+  assert.deepEqual(read(0, 200, 300), [bytes(100, 1)]);
+  assert.deepEqual(read(7, 300, 400), [bytes(100, 8)]);
+  assert.deepEqual(read(8, 0, 100), [bytes(100, 9)]);
+  for (const [start, end] of [
+    [0, 300],
+    [100, 101],
+    [199, 300],
+    [200, 301],
+  ] as const) {
+    assert.equal(read(0, start, end), undefined);
+  }
+});
+
+test("a batch is cached if it fits the whole cache exactly, and not if it is larger", () => {
+  for (const [size, cachedBytes] of [
+    [100_000, 100_000],
+    [100_001, 0],
+  ] as const) {
+    const cache = new TailCache({ maxBytes: 100_000 });
+    const tail = new LogTail(cache);
+    appendFollowed(tail, 0, size);
+    assert.equal(cache.bytes, cachedBytes);
+    assert.equal(tail.read(0, 0, size)?.views[0]?.length ?? 0, cachedBytes);
+  }
+});
+
+test("a small cache makes chunks of a quarter of its size, and evicts only the oldest", () => {
+  const cache = new TailCache({ maxBytes: 4000 });
+  const tails = Array.from({ length: 5 }, () => new LogTail(cache));
+  for (const tail of tails) appendFollowed(tail, 0, 10);
+  const areCached = tails.map((tail) => tail.read(0, 0, 10) !== undefined);
+  assert.deepEqual(areCached, [false, true, true, true, true]);
+});
+
+test("a chunk is reused only when it is dropped and its last response is sent", () => {
+  const tail = new LogTail(new TailCache({ poison: true }));
+  appendFollowed(tail, 0, 100);
+  tail.read(0, 0, 100)!.release();
+  const [first, second] = [tail.read(0, 0, 100)!, tail.read(0, 0, 100)!];
+  tail.clear();
+  first.release();
+  assert.deepEqual(second.views, [bytes(100, 1)]);
+  second.release();
+  assert.deepEqual(second.views, [bytes(100, POISON)]);
 });
 
 test("a busy log reuses a few chunks, also if its cache is cleared now and then", () => {

@@ -1,0 +1,97 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ZERO_UUID } from "../../core/uuid.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
+import type { Access } from "../../security/authorizer/access.ts";
+import { TOPIC_ID } from "../../storage/storage.fixture.ts";
+import { OTHER_TOPIC_ID } from "../partition/replica-host.fixture.ts";
+import { FetchScene, FOLLOWER } from "./fetch-scene.fixture.ts";
+import { STEP_PARTITIONS } from "./plan.ts";
+import { FINAL_EPOCH, INITIAL_EPOCH } from "./session.ts";
+import { allowedWaitMs } from "./wait-limit.ts";
+
+test("a fetch reads at most fetch.max.bytes, and never more than 4 MiB", async () => {
+  for (const [limit, expected] of [
+    [2000, 2000],
+    [50_000_000, 4_194_304],
+  ]) {
+    const scene = await FetchScene.open({ settings: [`fetch.max.bytes=${limit}`] });
+    assert.equal((await scene.plan({ maxBytes: 2 ** 30 })).maxBytes, expected);
+  }
+});
+
+test("a fetch waits five minutes at most, or 30 seconds if its permissions could be revoked", () => {
+  const access = {} as Access;
+  assert.equal(allowedWaitMs(Infinity, { access: undefined }), 300_000);
+  assert.deepEqual(
+    [allowedWaitMs(Infinity, { access }), allowedWaitMs(7, { access })],
+    [30_000, 7],
+  );
+});
+
+test("other requests get a turn while many partitions are planned, read and answered", async () => {
+  const scene = await FetchScene.open();
+  await scene.respond({ partitions: Array.from({ length: 2 * STEP_PARTITIONS + 1 }, () => ({})) });
+  assert.equal(scene.yields, 6);
+});
+
+test("a full fetch replaces or closes the session that it names", async () => {
+  const scene = await FetchScene.open();
+  const first = (await scene.plan({ sessionEpoch: INITIAL_EPOCH })).session!;
+  const second = (await scene.plan({ sessionId: first.id, sessionEpoch: INITIAL_EPOCH })).session!;
+  assert.equal(
+    await scene.tryPlan({ sessionId: first.id, sessionEpoch: 1 }),
+    ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
+  );
+  const last = await scene.plan({ sessionId: second.id, sessionEpoch: FINAL_EPOCH });
+  assert.deepEqual([last.session, last.incremental, scene.sessions.size], [undefined, false, 0]);
+});
+
+for (const [apiVersion, topic, topicId] of [
+  [12, "orders", ZERO_UUID],
+  [13, "", TOPIC_ID],
+] as const) {
+  test(`in version ${apiVersion} a session forgets partitions, and closes with the last one`, async () => {
+    const scene = await FetchScene.open();
+    const { session } = await scene.plan({
+      apiVersion,
+      sessionEpoch: INITIAL_EPOCH,
+      partitions: [{}, {}],
+    });
+    for (const partition of [0, 1]) {
+      const forgottenTopicsData = [{ topic, topicId, partitions: [partition] }];
+      const plan = await scene.plan({
+        apiVersion,
+        sessionId: session!.id,
+        sessionEpoch: partition + 1,
+        partitions: [],
+        forgottenTopicsData,
+      });
+      assert.equal(plan.session?.partitions.size, partition === 0 ? 1 : undefined);
+    }
+  });
+}
+
+test("a topic whose name becomes known during the fetch is authorized too", async () => {
+  const scene = await FetchScene.open();
+  const access: Partial<Access> = {
+    topicsFor(_operation, names) {
+      assert.deepEqual(names, []);
+      return new Set();
+    },
+    toTopic: (_operation, name) => name === "public",
+  };
+  const { mayRead } = await scene.plan({ access, topicId: OTHER_TOPIC_ID });
+  assert.deepEqual([mayRead!("public"), mayRead!("secret")], [true, false]);
+});
+
+test("a follower with ClusterAction needs no permission for topics, and its session has precedence", async () => {
+  const scene = await FetchScene.open();
+  const access = { toCluster: () => true };
+  const { mayRead, session, rack } = await scene.plan({
+    ...FOLLOWER,
+    access,
+    sessionEpoch: INITIAL_EPOCH,
+  });
+  assert.deepEqual([mayRead, session!.isFollower, rack], [undefined, true, undefined]);
+});
