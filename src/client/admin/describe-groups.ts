@@ -110,6 +110,7 @@ export async function describeGroups(
     items: groups,
     deadline,
     keyOf: groupName,
+    subjectOf: groupName,
     contextOf: (group) => ({ group: groupName(group) }),
     perRequestMax: GROUPS_PER_REQUEST_MAX,
     async ask(connection, items, settle, coordinatorId) {

@@ -117,6 +117,7 @@ export async function listGroupOffsets(
     items: groups,
     deadline,
     keyOf: (query) => queryOf(query).group,
+    subjectOf: (query) => queryOf(query).group,
     contextOf: (query) => ({ group: queryOf(query).group }),
     perRequestMax: GROUPS_PER_REQUEST_MAX,
     async ask(connection, items, settle) {

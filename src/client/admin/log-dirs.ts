@@ -23,6 +23,7 @@ import { declareOptions } from "../options/options.ts";
 import { topicPartitions } from "../options/topic-partition.ts";
 import { valuesOf, type Outcome, type PartitionOutcome, partitionOutcome } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
+import { partitionSubject } from "./requests/repeats.ts";
 import { brokerIds, byBroker } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
@@ -262,6 +263,7 @@ export async function alterReplicaLogDirs(
   const settled = await byBroker<ReplicaMove, undefined>({
     cluster,
     items: moves,
+    subjectOf: (move) => `${move.brokerId} ${partitionSubject(move)}`,
     deadline,
     contextOf: ({ topic, partition }) => ({ topic, partition }),
     brokerOf: ({ brokerId }) => brokerId,

@@ -44,7 +44,7 @@ export async function listLogBounds(
   ]);
   const found = await listOffsets(cluster, queries, options);
   return partitions.map((one, index) => {
-    const [first, end] = found.slice(index * 2);
+    const [first, end] = found.slice(index * 2, index * 2 + 2);
     const error = first?.error ?? end?.error;
     if (error !== undefined) return partitionOutcome<LogBounds>(one, { value: undefined, error });
     const value = { first: first?.value?.offset ?? 0, end: end?.value?.offset ?? 0 };

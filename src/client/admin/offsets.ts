@@ -18,6 +18,7 @@ import { declareOptions } from "../options/options.ts";
 import { describeTopics } from "./describe-topics.ts";
 import { partitionOutcome, type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
+import { partitionSubject, withoutRepeats } from "./requests/repeats.ts";
 import { brokerTimeoutMs, byLeader, callOptions, type Ask } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 import { orNull } from "./names/enumeration.ts";
@@ -131,7 +132,7 @@ export async function listOffsets(
   };
   // A request can have a partition once only.
   const results = await Promise.all(
-    withoutRepeats(queries).map((items) =>
+    withoutRepeats(queries, partitionSubject).map((items) =>
       byLeader<OffsetQuery, FoundOffset>({
         cluster,
         items,
@@ -143,22 +144,6 @@ export async function listOffsets(
   );
   const settled = new Map(results.flatMap((result) => [...result]));
   return queries.map((query) => partitionOutcome(query, resultOf(settled, query)));
-}
-
-/** Divides the queries into lists without repeated partitions. */
-function withoutRepeats(queries: readonly OffsetQuery[]): OffsetQuery[][] {
-  const lists: { readonly queries: OffsetQuery[]; readonly taken: PartitionIndex<OffsetQuery> }[] =
-    [];
-  for (const query of new Set(queries)) {
-    let list = lists.find(({ taken }) => taken.get(query.topic, query.partition) === undefined);
-    if (list === undefined) {
-      list = { queries: [], taken: new PartitionIndex<OffsetQuery>() };
-      lists.push(list);
-    }
-    list.queries.push(query);
-    list.taken.add(query);
-  }
-  return lists.map((list) => list.queries);
 }
 
 interface WireOffset {
@@ -192,7 +177,8 @@ export async function topicOffsetsOf(
   checkList(topics, 'topicOffsetsOf(["orders"])');
   const deadline = cluster.deadline(options);
   const described = await describeTopics(cluster, topics, callOptions(deadline));
-  const partitions = described.flatMap(({ name: topic, value }) =>
+  const distinct = new Map(described.map(({ name, value }) => [name, value]));
+  const partitions = [...distinct].flatMap(([topic, value]) =>
     (value?.partitions ?? []).map(({ partition }) => ({ topic, partition })),
   );
   const { readCommitted } = options;
@@ -242,6 +228,7 @@ export async function deleteRecords(
   const settled = await byLeader<RecordsToDelete, DeletedRecords>({
     cluster,
     items: records,
+    subjectOf: partitionSubject,
     deadline,
     contextOf: ({ topic, partition }) => ({ topic, partition }),
     async ask(connection, items, settle) {

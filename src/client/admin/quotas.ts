@@ -119,6 +119,7 @@ export async function alterClientQuotas(
   const settled = await byController<QuotaAlteration, undefined>({
     cluster,
     items: alterations,
+    subjectOf: ({ entity }) => keyOf(partsOf(entity)),
     deadline,
     contextOf: () => ({ api: "AlterClientQuotas" }),
     async ask(connection, items, settle) {

@@ -25,6 +25,7 @@ import { flag } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import { partitionOutcome, type PartitionOutcome, type Settled } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
+import { partitionSubject } from "./requests/repeats.ts";
 import { askController, brokerTimeoutMs, byController } from "./requests/routes.ts";
 import { resultOf } from "./requests/settle.ts";
 
@@ -112,6 +113,7 @@ export async function electLeaders(
   const settled = await byController<TopicPartition, ElectedLeader>({
     cluster,
     items: partitions,
+    subjectOf: partitionSubject,
     deadline,
     contextOf: ({ topic, partition }) => ({ topic, partition }),
     async ask(connection, items, settle) {
@@ -172,6 +174,7 @@ export async function alterPartitionReassignments(
   const settled = await byController<Reassignment, undefined>({
     cluster,
     items: reassignments,
+    subjectOf: partitionSubject,
     deadline,
     contextOf: ({ topic, partition }) => ({ topic, partition }),
     async ask(connection, items, settle) {

@@ -75,6 +75,7 @@ export async function listShareGroupOffsets(
     items: groups,
     deadline,
     keyOf: nameOf,
+    subjectOf: nameOf,
     contextOf: (query) => ({ group: nameOf(query) }),
     perRequestMax: GROUPS_PER_REQUEST_MAX,
     async ask(connection, items, settle) {

@@ -33,6 +33,7 @@ import { duration, listOf, text, whole, oneOf } from "../options/kinds.ts";
 import { declareOptions } from "../options/options.ts";
 import { only, partitionOutcome, valueOf, type Outcome, type PartitionOutcome } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
+import { partitionSubject } from "./requests/repeats.ts";
 import {
   byBroker,
   byCoordinator,
@@ -282,7 +283,14 @@ export async function describeProducers(
     }
   };
   const contextOf = ({ topic, partition }: TopicPartition) => ({ topic, partition });
-  const route = { cluster, items: partitions, deadline, contextOf, ask };
+  const route = {
+    cluster,
+    items: partitions,
+    subjectOf: partitionSubject,
+    deadline,
+    contextOf,
+    ask,
+  };
   const settled =
     brokerId === undefined
       ? await byLeader(route)

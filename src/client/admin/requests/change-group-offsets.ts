@@ -4,6 +4,7 @@ import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { groupBy } from "../../partitions.ts";
 import { partitionOutcome, type PartitionOutcome } from "../outcome.ts";
 import { PartitionIndex } from "./partition-index.ts";
+import { partitionSubject } from "./repeats.ts";
 import { byCoordinator } from "./routes.ts";
 import { resultOf } from "./settle.ts";
 
@@ -38,6 +39,7 @@ export async function changeGroupOffsets<Item extends TopicPartition>(
     items,
     deadline,
     keyOf: () => group,
+    subjectOf: partitionSubject,
     contextOf: ({ topic, partition }) => ({ group, topic, partition }),
     async ask(connection, pending, settle) {
       const byTopic = [...groupBy(pending, ({ topic }) => topic)];

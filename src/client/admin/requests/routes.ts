@@ -10,7 +10,7 @@ import type { Deadline } from "../../cluster/deadline.ts";
 import { brokerError } from "../../errors.ts";
 import { groupBy } from "../../partitions.ts";
 import type { Settled } from "../outcome.ts";
-import { expectedError, settleEach, type ErrorContext, type Settle } from "./settle.ts";
+import { expectedError, settleEach, type Settle, type SettlePlan } from "./settle.ts";
 
 /** Partitions in one request, which limits the time for decoding a response. */
 const PARTITIONS_PER_REQUEST_MAX = 2_000;
@@ -29,11 +29,11 @@ export type Ask<Item, Value> = (
 ) => Promise<void>;
 
 /** The fields that all routes need. */
-export interface Route<Item, Value> {
+export interface Route<Item, Value> extends Pick<
+  SettlePlan<Item, Value>,
+  "items" | "deadline" | "contextOf" | "subjectOf"
+> {
   readonly cluster: Cluster;
-  readonly items: readonly Item[];
-  readonly deadline: Deadline;
-  readonly contextOf: (item: Item) => ErrorContext;
   readonly ask: Ask<Item, Value>;
 }
 

@@ -4,6 +4,7 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { asKafkaError, brokerError, clientError, type KafkaError } from "../../errors.ts";
 import type { Settled } from "../outcome.ts";
+import { withoutRepeats } from "./repeats.ts";
 
 /** Errors of a request that went to the wrong broker or came too early: a retry helps. */
 const transient: ReadonlySet<number> = new Set<number>([
@@ -45,6 +46,12 @@ export interface SettlePlan<Item, Value> {
   readonly deadline: Deadline;
   /** The context of an item's errors. */
   readonly contextOf: (item: Item) => ErrorContext;
+  /**
+   * The key by which a response names the result of an item. Items with the same key are sent one
+   * after the other, in the order of the list, so that none gets the result of another. It is not
+   * needed if such items must have the same result, for example because brokers refuse them all.
+   */
+  readonly subjectOf?: (item: Item) => string;
   /** Sends requests for the remaining items. An error that it throws concerns all of them. */
   readonly attempt: (pending: readonly Item[], settle: Settle<Item, Value>) => Promise<void>;
   /** Further error codes that a retry helps with. */
@@ -64,20 +71,22 @@ export type ErrorContext = KafkaError["context"];
 export async function settleEach<Item, Value>(
   plan: SettlePlan<Item, Value>,
 ): Promise<ReadonlyMap<Item, Settled<Value>>> {
-  const { deadline, attempt, onRetry } = plan;
+  const { deadline, attempt, onRetry, subjectOf = (item: Item) => item } = plan;
   const ledger = new Ledger(plan);
-  if (ledger.pending.length === 0) return ledger.results;
   const round = async (): Promise<void> => {
     ledger.begin();
     await attempt(ledger.pending, ledger);
     if (deadline.signal?.aborted === true) deadline.check();
     ledger.end();
   };
-  try {
-    await deadline.retry(round, onRetry);
-  } catch (thrown) {
-    if (deadline.signal?.aborted === true) throw thrown;
-    ledger.giveUp(thrown);
+  for (const items of withoutRepeats(plan.items, subjectOf)) {
+    ledger.pending = items;
+    try {
+      await deadline.retry(round, onRetry);
+    } catch (thrown) {
+      if (deadline.signal?.aborted === true) throw thrown;
+      ledger.giveUp(thrown);
+    }
   }
   throwSharedError([...ledger.results.values()]);
   return ledger.results;
@@ -102,13 +111,12 @@ export function resultOf<Item, Value>(
 
 class Ledger<Item, Value> implements Settle<Item, Value> {
   readonly results = new Map<Item, Settled<Value>>();
-  pending: readonly Item[];
+  pending: readonly Item[] = [];
   readonly #plan: SettlePlan<Item, Value>;
   readonly #retried = new Map<Item, KafkaError>();
 
   constructor(plan: SettlePlan<Item, Value>) {
     this.#plan = plan;
-    this.pending = [...new Set(plan.items)];
   }
 
   done(item: Item, value: Value): void {
