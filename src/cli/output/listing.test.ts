@@ -9,7 +9,7 @@ import {
   type OutputFormat,
 } from "./listing.ts";
 import { bytesText } from "../../core/quantity-text.ts";
-import { displayWidth } from "./table.ts";
+import { displayWidth, renderTable } from "./table.ts";
 import { wantsColors, type Terminal } from "../terminal/terminal.ts";
 import { offlinePlatform } from "../terminal/terminal.fixture.ts";
 
@@ -124,4 +124,11 @@ test("sizes are printed with a fitting unit", () => {
   assert.equal(bytesText(1023), "1023 B");
   assert.equal(bytesText(1536), "1.5 KiB");
   assert.equal(bytesText(50 * 1024 * 1024), "50 MiB");
+});
+
+test("a table may have more rows than a call may have arguments", () => {
+  const items = new Array<string>(150_000).fill("x");
+  const columns = [{ title: "n", of: (item: string) => item }];
+  const table = renderTable(terminalFor(false).terminal, { items, columns }, false);
+  assert.equal(table, `N\n${"x\n".repeat(items.length)}`);
 });
