@@ -141,3 +141,27 @@ test("uniform balances members with different subscriptions", () => {
   const unfair = members.map((one, i) => ({ ...one, assigned: i === 5 ? everything : [] }));
   checkBalanced(unfair, assign("uniform", unfair));
 });
+
+test("with unequal subscriptions uniform moves partitions only to the members that join", () => {
+  for (const [count, joining, partitions] of [
+    [5, 1, 60],
+    [7, 3, 101],
+    [100, 1, 5000],
+  ] as const) {
+    const both = topicsOf(partitions, 1);
+    const group = (length: number, assigned: Assigned): MemberToAssign[] =>
+      Array.from({ length }, (_, i) =>
+        member(`m${i}`, both.slice(0, i === 0 ? 2 : 1), assigned[i]),
+      );
+    const before = assign("uniform", group(count, []));
+    const members = group(count + joining, before);
+    const after = assign("uniform", members);
+    checkComplete(members, after);
+    const loads = after.map(countOf);
+    assert.ok(Math.max(...loads) - Math.min(...loads) <= 1, "the loads must be even");
+    for (const [i, [owned]] of before.entries()) {
+      const gained = after[i]![0]!.partitions.filter((index) => !owned!.partitions.includes(index));
+      assert.deepEqual(gained, []);
+    }
+  }
+});

@@ -93,18 +93,10 @@ function* assignFree(topics: readonly OwnedTopic[], loads: Int32Array): Slices<v
       yield* steps.add(1);
       continue;
     }
-    const byLoad = [...subscribers].sort((a, b) => loads[a]! - loads[b]!);
-    // The first `level` members have the same load, the lowest; each gets a partition in turn.
-    let level = 0;
-    let turn = 0;
+    const receivers = leastLoaded(subscribers, loads);
     for (let partition = 0; partition < owners.length; partition++) {
       if (owners[partition] !== NO_OWNER) continue;
-      if (turn === level) {
-        turn = 0;
-        const lowest = loads[byLoad[0]!]!;
-        while (level < byLoad.length && loads[byLoad[level]!]! <= lowest) level++;
-      }
-      const member = byLoad[turn++]!;
+      const member = receivers.next().value;
       owners[partition] = member;
       loads[member] = loads[member]! + 1;
     }
@@ -124,7 +116,10 @@ function* balance(topics: readonly OwnedTopic[], loads: Int32Array): Slices<void
   }
 }
 
-/** Moves partitions of one topic. Returns how many. */
+/**
+ * Moves partitions of one topic, and returns how many. Each goes from the member with the highest
+ * load to the one with the lowest, so no member gives up a partition and then gets another.
+ */
 function balanceTopic({ owners, subscribers }: OwnedTopic, loads: Int32Array): number {
   let lowest = Infinity;
   let highest = -Infinity;
@@ -133,36 +128,48 @@ function balanceTopic({ owners, subscribers }: OwnedTopic, loads: Int32Array): n
     highest = Math.max(highest, loads[member]!);
   }
   if (highest - lowest <= 1) return 0;
-  const byLoad = [...subscribers].sort((a, b) => loads[a]! - loads[b]!);
-  const partitionsOf = new Map<number, number[]>();
-  for (const [partition, owner] of owners.entries()) {
-    const partitions = partitionsOf.get(owner);
-    if (partitions === undefined) partitionsOf.set(owner, [partition]);
-    else partitions.push(partition);
-  }
+  const partitionsOf = partitionsByOwner(owners);
+  const receivers = leastLoaded(subscribers, loads);
   let moved = 0;
-  let low = 0;
-  let high = byLoad.length - 1;
-  while (low < high) {
-    const from = byLoad[high]!;
-    const to = byLoad[low]!;
-    if (loads[from]! - loads[to]! <= 1) {
-      // The members between them have loads between theirs, or were served already.
-      if (low + 1 < high && loads[byLoad[low + 1]!]! < loads[to]!) low++;
-      else high--;
-      continue;
-    }
-    const partition = partitionsOf.get(from)?.pop();
-    if (partition === undefined) {
-      high--;
-      continue;
-    }
+  for (const from of mostLoaded(partitionsOf, loads)) {
+    const to = receivers.next().value;
+    if (loads[from]! - loads[to]! <= 1) break;
+    const partition = partitionsOf.get(from)!.pop()!;
     owners[partition] = to;
     loads[from] = loads[from]! - 1;
     loads[to] = loads[to]! + 1;
     moved++;
   }
   return moved;
+}
+
+/** Yields the member with the lowest load. The caller gives it one partition each time. */
+function* leastLoaded(members: readonly number[], loads: Int32Array): Generator<number, never> {
+  const byLoad = members.toSorted((a, b) => loads[a]! - loads[b]!);
+  for (let count = 0; ;) {
+    const lowest = loads[byLoad[0]!]!;
+    while (count < byLoad.length && loads[byLoad[count]!]! <= lowest) count++;
+    for (let turn = 0; turn < count; turn++) yield byLoad[turn]!;
+  }
+}
+
+/** Yields the owner with the highest load. The caller takes one of its partitions each time. */
+function* mostLoaded(
+  partitionsOf: ReadonlyMap<number, readonly number[]>,
+  loads: Int32Array,
+): Generator<number, void> {
+  const waiting = [...partitionsOf.keys()].sort((a, b) => loads[a]! - loads[b]!);
+  let giving: number[] = [];
+  while (giving.length + waiting.length > 0) {
+    const highest = loads[giving[0] ?? waiting.at(-1)!]!;
+    while (waiting.length > 0 && loads[waiting.at(-1)!]! >= highest) giving.push(waiting.pop()!);
+    yield* giving;
+    giving = giving.filter((member) => partitionsOf.get(member)!.length > 0);
+  }
+}
+
+function partitionsByOwner(owners: Int32Array): Map<number, number[]> {
+  return Map.groupBy(owners.keys(), (partition) => owners[partition]!);
 }
 
 /** Turns owners into the partitions of each member. */
@@ -173,13 +180,8 @@ function* collect(
   const steps = new Steps();
   const assigned: TopicPartitions[][] = members.map(() => []);
   for (const [topicId, { owners }] of topics) {
-    const byOwner = new Map<number, number[]>();
-    for (const [partition, owner] of owners.entries()) {
-      const partitions = byOwner.get(owner);
-      if (partitions === undefined) byOwner.set(owner, [partition]);
-      else partitions.push(partition);
-    }
-    for (const [owner, partitions] of byOwner) assigned[owner]!.push({ topicId, partitions });
+    for (const [owner, partitions] of partitionsByOwner(owners))
+      assigned[owner]!.push({ topicId, partitions });
     yield* steps.add(owners.length);
   }
   return assigned;
