@@ -13,6 +13,11 @@ export interface Clock {
   setTimer(delayMs: number, fire: () => void): Timer;
   /** Calls `fire` after the events that are ready now, to yield during long work. */
   defer(fire: () => void): void;
+  /**
+   * How long this thread has been kept from running, as far as the system reports it: by other
+   * processes, by a CPU limit or by a signal. Only differences have a meaning. A call reads a file.
+   */
+  processorWaitMs?(): number;
   /** A virtual clock stands still until work of the real machine has settled, such as the loading of a module. */
   standStillFor?(work: Promise<unknown>): void;
 }

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "../clock.ts";
+import { ProcessorWait } from "./processor-wait.ts";
 
 /** Longest delay of Node's timers; with a longer one they fire at once. */
 const TIMER_DELAY_MAX_MS = 2 ** 31 - 1;
@@ -56,6 +57,7 @@ export function clockBy(timers: NodeTimers): Clock {
 
 const { setTimeout, clearTimeout, setImmediate, performance } = globalThis;
 const monotonicMs = performance.now.bind(performance);
+const processorWait = new ProcessorWait(monotonicMs, process);
 
 /**
  * The machine's clock. It keeps the timers that existed when this module was loaded: otherwise a test runner
@@ -64,4 +66,5 @@ const monotonicMs = performance.now.bind(performance);
 export const nodeClock: Clock = {
   ...clockBy({ setTimeout, clearTimeout, setImmediate, performance }),
   monotonicMs,
+  processorWaitMs: () => processorWait.totalMs(),
 };

@@ -8,15 +8,21 @@ const MB = Buffer.alloc(1_000_000);
 
 class Writer extends SimClock {
   elapsedMs = 0;
+  waitedMs = 0;
   readonly throttle = new WriteThrottle(this, silentLogger, "/data");
 
   override monotonicMs(): number {
     return this.elapsedMs;
   }
 
+  processorWaitMs(): number {
+    return this.waitedMs;
+  }
+
   /** By default the system takes 20 MB/s. */
-  write({ count = 6, writeMs = 50, pauseMs = 0 } = {}): this {
+  write({ count = 6, writeMs = 50, pauseMs = 0, processorWaitMs = 0 } = {}): this {
     for (let i = 0; i < count; i++) {
+      this.waitedMs += processorWaitMs;
       this.throttle.write({ write: () => void (this.elapsedMs += writeMs) }, MB);
       this.elapsedMs += pauseMs;
     }
@@ -32,6 +38,8 @@ class Writer extends SimClock {
 for (const [what, writes] of [
   ["fast writes without a pause", { count: 10_000, writeMs: 5 }],
   ["slow writes that leave the event loop free most of the time", { count: 100, pauseMs: 200 }],
+  ["writes under a CPU limit", { count: 1000, writeMs: 96, processorWaitMs: 95 }],
+  ["writes on a busy processor", { count: 1000, writeMs: 30, processorWaitMs: 25 }],
   ["one pause of the process", { count: 1, writeMs: 60_000 }],
 ] as const) {
   test(`nothing is throttled after ${what}`, () => {
@@ -39,6 +47,11 @@ for (const [what, writes] of [
     assert.deepEqual([throttle.admit("busy", 1e9), throttle.flushBytes], [0, Infinity]);
   });
 }
+
+test("a slow disk is throttled on a busy processor too", () => {
+  const writer = new Writer({}).write({ writeMs: 100, processorWaitMs: 50 });
+  assert.equal(writer.megabytesPerSecond, 5);
+});
 
 test("blocked writes halve the rate each time, and a topic with few bytes does not wait", () => {
   const writer = new Writer({}).write();

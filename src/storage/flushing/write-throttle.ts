@@ -4,7 +4,7 @@ import type { Logger } from "../../logging/logger.ts";
 const MB = 1_000_000;
 /** A shorter write was not blocked. */
 const BLOCKED_WRITE_MS = 5;
-/** Each write makes up for the time that it may take at this speed, so that neither a fast disk nor a busy CPU is throttled. */
+/** Each write makes up for its duration at this speed, so that a fast disk is not throttled. */
 const FAST_BYTES_PER_MS = 200_000;
 /** The blocked time that each millisecond between blocked writes makes up for. */
 const FREE_TIME_FACTOR = 0.25;
@@ -48,6 +48,7 @@ export class WriteThrottle {
   #freeAtMs = 0;
   #delayedUntilMs = 0;
   readonly #streak = { startMs: 0, endMs: 0, blockedMs: 0, bytes: 0 };
+  #processorWaitMs = 0;
   #windowStartMs = 0;
   #topicBytes = new Map<string, number>();
   #earlierTopicBytes = new Map<string, number>();
@@ -76,10 +77,12 @@ export class WriteThrottle {
     streak.bytes += bytes.length;
     streak.blockedMs -= bytes.length / FAST_BYTES_PER_MS;
     if (endMs - startMs < BLOCKED_WRITE_MS) return;
+    const blockedMs = endMs - startMs - this.#takeProcessorWaitMs();
+    if (blockedMs < BLOCKED_WRITE_MS) return;
     streak.blockedMs -= (startMs - streak.endMs) * FREE_TIME_FACTOR;
     if (streak.blockedMs <= 0)
       Object.assign(streak, { startMs, blockedMs: 0, bytes: bytes.length });
-    streak.blockedMs += Math.min(endMs - startMs, COUNTED_MS_MAX);
+    streak.blockedMs += Math.min(blockedMs, COUNTED_MS_MAX);
     streak.endMs = endMs;
     if (streak.blockedMs < (this.isActive ? BLOCKED_AGAIN_MS_MAX : BLOCKED_MS_MAX)) return;
     streak.blockedMs = 0;
@@ -122,6 +125,17 @@ export class WriteThrottle {
       this.#bytesPerMs = Math.max(measured, grown);
       this.#leastBytesPerMs = Math.max(BYTES_PER_MS_MIN, this.#bytesPerMs / 2);
     }
+  }
+
+  /**
+   * The time without a processor since the previous long write. The disk is not to blame for it.
+   * Some of it may have passed between the writes, but asking before each write would cost more
+   * than the write.
+   */
+  #takeProcessorWaitMs(): number {
+    const beforeMs = this.#processorWaitMs;
+    this.#processorWaitMs = this.#clock.processorWaitMs?.() ?? 0;
+    return this.#processorWaitMs - beforeMs;
   }
 
   /** At half of the rate that the system has allowed, the dirty pages become fewer. */
