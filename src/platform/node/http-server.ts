@@ -13,6 +13,7 @@ import type {
 } from "../http-server.ts";
 import { handshakeFailure, notePeer, peerOf } from "./handshake-failure.ts";
 import { networkError, nodeCodeOf } from "./network-error.ts";
+import { setSocketOptions } from "./socket-options.ts";
 
 /** Listens with `node:net`. The modules for HTTP are loaded with the first connection, so that a broker starts fast. */
 export const nodeHttpServer: HttpServer = { listen };
@@ -34,7 +35,10 @@ export async function acceptPaused(
   { host, port }: Pick<HttpListenOptions, "host" | "port">,
   onSocket: (socket: net.Socket) => void,
 ): Promise<{ readonly listener: net.Server; readonly port: number }> {
-  const listener = net.createServer({ pauseOnConnect: true, noDelay: true }, onSocket);
+  const listener = net.createServer({ pauseOnConnect: true }, (socket) => {
+    setSocketOptions(socket);
+    onSocket(socket);
+  });
   try {
     await once(listener.listen(port, host), "listening");
   } catch (thrown) {

@@ -12,6 +12,7 @@ import {
 import { plainAddress } from "./ip-address.ts";
 import { networkError } from "./network-error.ts";
 import { handOn, READS_IN_PLACE } from "./receiving.ts";
+import { setSocketOptions } from "./socket-options.ts";
 import { encryptInPieces } from "./tls-writes.ts";
 import { tlsErrorOf, tlsInterrupted, tlsOptionsError } from "./tls-error.ts";
 
@@ -241,7 +242,7 @@ export function openTls(address: ConnectAddress, options: TlsOptions): Promise<C
       stage = "open";
       socket.pause();
       if (!READS_IN_PLACE) socket.on("data", inbox.take);
-      socket.setNoDelay(true);
+      setSocketOptions(socket);
       resolve(new TlsConnection(socket, inbox));
     });
   });
