@@ -338,7 +338,12 @@ const rows = {
     cause: "group",
     sentence: "offsets of a transaction that is still open",
   },
-  INVALID_REGULAR_EXPRESSION: { cause: "group" },
+  INVALID_REGULAR_EXPRESSION: {
+    cause: "group",
+    sentence: "the broker does not accept the pattern",
+    remedy:
+      'Use a simpler pattern, or set groupProtocol to "classic", in which the client evaluates it.',
+  },
   MAX_POLL_EXCEEDED: { cause: "group", rejoin: true },
   STREAMS_INVALID_TOPOLOGY: { cause: "group" },
   STREAMS_INVALID_TOPOLOGY_EPOCH: { cause: "group" },

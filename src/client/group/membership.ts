@@ -106,8 +106,16 @@ export interface Membership {
 /** The topics that a member subscribes to. */
 export type Subscription =
   | { readonly kind: "topics"; readonly topics: readonly string[] }
-  /** In RE2 syntax. The broker evaluates it in the new protocol, the client in the classic one. */
-  | { readonly kind: "pattern"; readonly pattern: string };
+  | PatternSubscription;
+
+/** The topics whose names match, without the internal topics of the brokers. */
+export interface PatternSubscription {
+  readonly kind: "pattern";
+  /** In RE2 syntax. It must match the whole name. */
+  readonly pattern: string;
+  /** Is used instead if `pattern` has syntax that RE2 lacks, such as look-around. */
+  readonly fallback?: RegExp | undefined;
+}
 
 /** Options of a membership. Times are in milliseconds. */
 export interface MembershipOptions {

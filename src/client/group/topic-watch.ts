@@ -6,7 +6,7 @@ import type { Deadline } from "../cluster/deadline.ts";
 import type { PartitionLayout, TopicLayouts } from "./assignors/assignor.ts";
 import type { Subscription } from "./membership.ts";
 import { sameWords } from "./partition-set.ts";
-import { compilePattern, type TopicPattern } from "./topic-pattern.ts";
+import { compilePattern, matchingTopics, type TopicPattern } from "./topic-pattern.ts";
 
 /** Until metadata is requested again after a failure, or for subscribed topics that do not exist yet. */
 const MISSING_RETRY_MS = 5_000;
@@ -59,9 +59,13 @@ export class TopicWatch {
     const subscription = this.#subscription;
     if (subscription.kind === "topics") this.#topics = subscription.topics;
     else {
-      this.#pattern = await compilePattern(subscription.pattern, this.#options.group);
+      this.#pattern = await compilePattern(
+        subscription.pattern,
+        this.#options.group,
+        subscription.fallback,
+      );
       const all = await this.#cluster.metadataOf(null, optionsOf(deadline));
-      this.#topics = matching(all, this.#pattern);
+      this.#topics = matchingTopics(all, this.#pattern);
     }
     this.#schedule();
     return this.#topics;
@@ -156,9 +160,13 @@ export class TopicWatch {
     const wanted = subscription.kind === "pattern" ? null : [...(this.#layouts?.keys() ?? [])];
     const found = await this.#cluster.metadataOf(wanted);
     if (subscription.kind === "pattern") {
-      this.#pattern ??= await compilePattern(subscription.pattern, this.#options.group);
+      this.#pattern ??= await compilePattern(
+        subscription.pattern,
+        this.#options.group,
+        subscription.fallback,
+      );
       if (turn !== this.#turn || this.#isStopped) return;
-      this.#found(matching(found, this.#pattern));
+      this.#found(matchingTopics(found, this.#pattern));
     }
     if (turn !== this.#turn || this.#isStopped || this.#layouts === undefined) return;
     const now = new Map<string, string>();
@@ -183,12 +191,6 @@ export class TopicWatch {
     }));
     return layouts.sort((a, b) => a.partition - b.partition);
   }
-}
-
-function matching(topics: readonly TopicMetadata[], pattern: TopicPattern): string[] {
-  return topics.flatMap(({ name, isInternal }) =>
-    name !== null && !isInternal && pattern.matches(name) ? [name] : [],
-  );
 }
 
 /** Empty if the topic does not exist. */

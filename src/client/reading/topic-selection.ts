@@ -62,7 +62,11 @@ export class TopicSelection {
   subscription(): Subscription {
     if (this.names !== undefined) return { kind: "topics", topics: this.names };
     const { source = "", ignoreCase = false } = this.#pattern ?? {};
-    return { kind: "pattern", pattern: `${ignoreCase ? "(?i)" : ""}.*(?:${source}).*` };
+    return {
+      kind: "pattern",
+      pattern: `${ignoreCase ? "(?i)" : ""}.*(?:${source}).*`,
+      fallback: this.#pattern,
+    };
   }
 }
 

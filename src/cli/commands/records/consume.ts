@@ -303,7 +303,7 @@ export async function read(
   }
 }
 
-/** The pattern of a consumer leaves out only the brokers' own topics, and that of a group cannot name exceptions. */
+/** The pattern of a consumer leaves out only the brokers' own topics. */
 function withoutInternal({ topics, matches }: Reading): Matches {
   return (record) =>
     (!isInternalTopic({ name: record.topic }) || topics.includes(record.topic)) &&

@@ -7,8 +7,9 @@ import type { InputOf } from "../../../protocol/schema.ts";
 import { apiCall } from "../../../wire/api-call.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
+import { kafkaError } from "../../errors.ts";
 import { groupBy } from "../../partitions.ts";
-import type { MembershipOptions, Subscription } from "../membership.ts";
+import type { MembershipOptions, PatternSubscription, Subscription } from "../membership.ts";
 import { sameWords } from "../partition-set.ts";
 import {
   JOIN_EPOCH,
@@ -17,6 +18,7 @@ import {
   type GroupPartition,
 } from "./epoch-state.ts";
 import { partitionsBut } from "./epoch-transitions.ts";
+import { PatternResolver } from "./pattern-resolver.ts";
 import type { TopicIdPartitions } from "./topic-names.ts";
 
 /** Since version 1 members choose their ids (KIP-1082), and may subscribe to a pattern. */
@@ -88,6 +90,8 @@ export class EpochHeartbeats implements MemberHeartbeats {
   readonly #options: MembershipOptions;
   /** What the last accepted heartbeat reported. */
   #reported: ReportedState | undefined;
+  #pattern: PatternResolver | undefined;
+  #leaves = 0;
 
   constructor(cluster: Cluster, config: EpochConfig, options: MembershipOptions) {
     this.#cluster = cluster;
@@ -99,7 +103,9 @@ export class EpochHeartbeats implements MemberHeartbeats {
     this.#reported = undefined;
   }
 
-  async send(epoch: number, now: ReportedState): Promise<HeartbeatAnswer> {
+  async send(epoch: number, { subscription, owned }: ReportedState): Promise<HeartbeatAnswer> {
+    if (subscription.kind === "pattern") subscription = await this.#resolve(subscription);
+    const now = { subscription, owned };
     const reported = epoch === JOIN_EPOCH ? undefined : this.#reported;
     const answer = await this.#request(
       epoch,
@@ -111,8 +117,19 @@ export class EpochHeartbeats implements MemberHeartbeats {
   }
 
   async leave(epoch: number, deadline: Deadline): Promise<number> {
+    this.#leaves++;
     const { errorCode } = await this.#request(epoch, {}, deadline);
     return errorCode;
+  }
+
+  async #resolve(subscription: PatternSubscription): Promise<Subscription> {
+    if (this.#pattern?.subscription !== subscription)
+      this.#pattern = new PatternResolver(this.#cluster, subscription, this.#options);
+    const leaves = this.#leaves;
+    const resolved = await this.#pattern.resolve();
+    if (leaves === this.#leaves) return resolved;
+    // A heartbeat after the leave would join again, and take partitions that nobody reads.
+    throw kafkaError("the member has left", { code: "CLOSED", retriable: true });
   }
 
   async #request(epoch: number, about: HeartbeatRequest, deadline: Deadline) {
