@@ -90,6 +90,7 @@ export class LogRetention {
     if (config.remoteLogCopyDisable) return config;
     return {
       delete: true,
+      isLocal: true,
       retentionMs: config.localRetentionMs,
       retentionBytes: config.localRetentionBytes,
     };

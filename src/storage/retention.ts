@@ -8,6 +8,8 @@ export interface RetentionConfig {
   readonly retentionMs: number;
   /** −1 = unlimited. */
   readonly retentionBytes: number;
+  /** The records stay in the bucket, so a timestamp in the future need not keep them on the disk. */
+  readonly isLocal?: boolean;
 }
 
 export interface RetentionState {
@@ -52,5 +54,7 @@ export function expiredSegments(
 
 function isTooOld(segment: LogSegment, config: RetentionConfig, nowMs: number): boolean {
   if (!config.delete || config.retentionMs < 0) return false;
-  return nowMs - segment.largestTimestampMs() > config.retentionMs;
+  const timestampMs = segment.largestTimestampMs();
+  const usesFileTime = config.isLocal === true && timestampMs > nowMs;
+  return nowMs - (usesFileTime ? segment.modifiedMs() : timestampMs) > config.retentionMs;
 }

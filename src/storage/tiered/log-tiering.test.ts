@@ -37,6 +37,30 @@ for (const [behaviour, config, highestTiered, starts] of retention) {
   });
 }
 
+test("only local retention uses the time of the file if a timestamp is in the future", async () => {
+  for (const [config, localStart] of [
+    [{ localRetentionMs: 5000 }, 9],
+    [{ retentionMs: 5000, remoteLogCopyDisable: true }, 6],
+    [{ retentionMs: 5000, tiered: false }, 6],
+  ] as const) {
+    const scene = await TieredScene.filled({
+      localRetentionBytes: -1,
+      segmentMs: Infinity,
+      messageTimestampAfterMaxMs: Infinity,
+      ...config,
+    });
+    await scene.clock.advance(6000);
+    scene.append(batchOf(1, { timestamp: scene.clock.nowMs() + 3_000_000 }));
+    scene.log.tiering.roll();
+    await scene.copiedUpTo(8);
+    for (const expected of [6, localStart]) {
+      await scene.checkRetention();
+      assert.equal(scene.log.localStartOffset, expected);
+      await scene.clock.advance(5000);
+    }
+  }
+});
+
 test("a read below the local start gives no later records", async () => {
   const scene = await TieredScene.filled();
   await scene.copiedUpTo(3);
