@@ -26,6 +26,21 @@ const offsets = struct("BucketOffsets", {
   endOffset: int64("0+"),
 });
 
+/** The result of a broker's last verification of the backup. */
+const verification = struct("BackupVerification", {
+  /** −1 if the broker has not verified a recovery point since its start. */
+  ageMs: int64("0+", { default: -1 }),
+  /** Missing or damaged objects that it could not repair. Brokers may count the same objects. */
+  damagedObjects: int32("0+"),
+  /** The points that need these objects, as `GENERATION.SEQUENCE`. */
+  damagedPoints: array("0+", "string"),
+  /** Describes one of the objects. */
+  example: string("0+"),
+  /** Partitions whose local segments the broker keeps because the bucket has lost them. */
+  retainedPartitions: array("0+", "string"),
+});
+export type VerificationReport = ValueOf<typeof verification>;
+
 /** The figures of partitions are about those that the broker leads. */
 const bucketReport = struct("BucketReport", {
   hasBucket: bool("0+"),
@@ -48,6 +63,7 @@ const bucketReport = struct("BucketReport", {
   completePointAgeMs: int64("0+"),
   /** Of the newest point. */
   stalePartitions: int32("0+"),
+  verification: nested("0+", verification, { tag: 12, taggedVersions: "0+" }),
 });
 export type BucketReport = ValueOf<typeof bucketReport>;
 

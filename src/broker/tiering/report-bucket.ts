@@ -1,11 +1,18 @@
 import { topicPartitionName } from "../../core/topic-partition.ts";
-import type { BucketReport } from "../../protocol/bucket-report.ts";
+import type { BucketReport, VerificationReport } from "../../protocol/bucket-report.ts";
 import type { PartitionFigures, TaskFigures } from "./tiering-figures.ts";
 
 /** Lost records may stay in the bucket for ever, and the operator cannot dismiss a warning. */
 const LOSS_REPORTED_MS = 7 * 24 * 3_600_000;
 /** A string of the protocol has a limit, and a store's error may have any length. */
 const MESSAGE_LENGTH_MAX = 2000;
+const NOT_VERIFIED: VerificationReport = {
+  ageMs: -1,
+  damagedObjects: 0,
+  damagedPoints: [],
+  example: "",
+  retainedPartitions: [],
+};
 
 /** The figures of the backup that a report has. */
 export interface BackupState extends Pick<TaskFigures, "failure"> {
@@ -13,6 +20,7 @@ export interface BackupState extends Pick<TaskFigures, "failure"> {
   readonly intervalMs: number;
   readonly completePointTimeMs: number | undefined;
   readonly stalePartitions: number | undefined;
+  readonly verification?: VerificationReport | undefined;
 }
 
 interface BucketState {
@@ -39,6 +47,7 @@ export function reportBucket(state: BucketState): BucketReport {
     backupIntervalMs: backup?.isActive === true ? backup.intervalMs : 0,
     completePointAgeMs: pointMs === undefined ? -1 : Math.max(0, Math.round(nowMs - pointMs)),
     stalePartitions: backup?.stalePartitions ?? 0,
+    verification: backup?.verification ?? NOT_VERIFIED,
   };
 }
 
