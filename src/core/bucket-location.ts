@@ -25,8 +25,10 @@ export interface S3Location {
    * of the EC2 instance. `role` does that too, and ignores keys.
    */
   readonly credentials?: S3Credentials | "any" | "role" | undefined;
-  /** Buckets with Object Lock want `Content-MD5` with each upload. */
-  readonly sendsMd5?: boolean | undefined;
+  /** Whether an ETag that looks like an MD5 must match the upload. Default: true. */
+  readonly checksEtag?: boolean | undefined;
+  /** The id, ARN or alias of the KMS key with which the store encrypts new objects. */
+  readonly kmsKey?: string | undefined;
   readonly partBytes?: number | undefined;
   readonly storageClass?: string | undefined;
   /** Limit for one request with all its attempts. */
@@ -70,8 +72,8 @@ export function isFolderPath(text: string): boolean {
 }
 
 /**
- * Reads a path, a `file:` URL or `s3://bucket/prefix`, which may have the parameters `region`, `endpoint`, `path-style`
- * and `credentials=role`.
+ * Reads a path, a `file:` URL or `s3://bucket/prefix`, which may have the parameters `region`, `endpoint`, `path-style`,
+ * `kms-key` and `credentials=role`.
  *
  * @throws BucketLocationError
  */
@@ -111,7 +113,14 @@ function pathOf(fileUrl: string): string {
 
 function parametersOf(query: string): Partial<Omit<S3Location, "kind" | "bucket" | "prefix">> {
   const parameters = Object.fromEntries(new URLSearchParams(query));
-  const { region, endpoint, credentials, "path-style": pathStyle, ...others } = parameters;
+  const {
+    region,
+    endpoint,
+    credentials,
+    "path-style": pathStyle,
+    "kms-key": kmsKey,
+    ...others
+  } = parameters;
   if (
     Object.keys(others).length > 0 ||
     (credentials ?? "role") !== "role" ||
@@ -119,15 +128,21 @@ function parametersOf(query: string): Partial<Omit<S3Location, "kind" | "bucket"
   ) {
     throw new BucketLocationError(
       "the address has an unknown parameter or value",
-      `Use only region, endpoint, path-style=true or false, and credentials=role. ${KEYS_ELSEWHERE}`,
+      `Use only region, endpoint, path-style=true or false, kms-key, and credentials=role. ${KEYS_ELSEWHERE}`,
     );
   }
   return {
     region,
     endpoint,
+    kmsKey,
     pathStyle: pathStyle === undefined ? undefined : pathStyle === "true",
     credentials: credentials === undefined ? undefined : "role",
   };
+}
+
+/** Whether S3 refuses to read the objects of a storage class. */
+export function isArchiveClass(storageClass: string): boolean {
+  return /^(GLACIER|DEEP_ARCHIVE)$/i.test(storageClass);
 }
 
 /** Whether a key names the same place as a path and in a URL. */
@@ -144,7 +159,7 @@ export function checkedLocation<Location extends BucketLocation>(location: Locat
     );
   }
   if (location.kind === "folder") return location;
-  const { bucket, region, endpoint } = location;
+  const { bucket, region, endpoint, kmsKey } = location;
   if (!/^[a-z\d][\w.-]{0,254}$/i.test(bucket)) {
     throw new BucketLocationError(
       "the name of a bucket consists of letters, digits, dots and dashes",
@@ -153,6 +168,12 @@ export function checkedLocation<Location extends BucketLocation>(location: Locat
   }
   if (region !== undefined && !/^[\w-]+$/.test(region)) {
     throw new BucketLocationError("the region is not valid", "Use a name such as eu-west-1.");
+  }
+  if (kmsKey !== undefined && !/^[\w:/.-]{1,2048}$/.test(kmsKey)) {
+    throw new BucketLocationError(
+      "the KMS key is not valid",
+      "Use the id, the ARN or an alias of the key, such as alias/backups.",
+    );
   }
   if (
     endpoint !== undefined &&

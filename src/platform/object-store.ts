@@ -80,6 +80,8 @@ export interface ListedObject {
   readonly sizeBytes: number;
   /** By the clock of the store, which may round it to seconds. */
   readonly modifiedMs: number;
+  /** The object cannot be read until it is restored from an archive. */
+  readonly isArchived?: boolean;
 }
 
 /** Stores differ in the order of keys. A page may be empty although more pages follow. */
@@ -98,6 +100,8 @@ export interface ObjectPage {
 export interface ObjectStore {
   /** For messages; it has no credentials. */
   readonly url: string;
+  /** True once a deletion has shown that the bucket keeps the versions of deleted objects. */
+  readonly isVersioned?: boolean;
   /** Stores or replaces an object, whole or not at all. It is durable and visible when this resolves. */
   put(key: string, content: Uint8Array | ObjectSource, options?: CallOptions): Promise<void>;
   /** The buffer belongs to the caller. */

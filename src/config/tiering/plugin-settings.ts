@@ -14,6 +14,7 @@ const timeout = int32({ default: null, min: 1 });
 const storageTypes = {
   // Only Moldau reads these. Aiven's plugin ignores names that it does not know.
   tier: secret,
+  "storage.s3.sse.kms.key.id": text,
   "read.only": boolean({ default: false }),
   "read.cache.bytes": int64({ default: 128 * MIB, min: 4096 }),
   "backup.enable": boolean({ default: true }),
@@ -31,8 +32,9 @@ const storageTypes = {
   "storage.s3.storage.class": text,
   "storage.s3.api.call.timeout": timeout,
   "storage.s3.api.call.attempt.timeout": timeout,
-  "storage.s3.legacy.md5.plugin.enabled": boolean({ default: false }),
-  "storage.aws.checksum.check.enabled": boolean({ default: false }),
+  // Uploads have `Content-MD5` with either value.
+  "storage.s3.legacy.md5.plugin.enabled": boolean({ default: true }),
+  "storage.aws.checksum.check.enabled": boolean({ default: true }),
   "storage.aws.access.key.id": secret,
   "storage.aws.secret.access.key": secret,
   "storage.aws.session.token": secret,

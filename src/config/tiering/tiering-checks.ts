@@ -1,6 +1,11 @@
 /** Checks the settings of tiered storage at startup. No message has the value of a setting that could hold a secret. */
 import { resolve, sep } from "node:path";
-import { type BucketLocation, BucketLocationError, bucketUrl } from "../../core/bucket-location.ts";
+import {
+  type BucketLocation,
+  BucketLocationError,
+  bucketUrl,
+  isArchiveClass,
+} from "../../core/bucket-location.ts";
 import { nearestName } from "../../core/nearest-name.ts";
 import type { BrokerConfig } from "../broker-config.ts";
 import { logDirsOf } from "../config-checks.ts";
@@ -106,6 +111,7 @@ export function tieringProblems(
   checkLimits(config, "", BROKER_LIMITS, report);
   checkLimits(config, storage.prefix, STORAGE_LIMITS, report);
   checkValues(storage, report);
+  checkStorageClass(storage, report);
   checkValues(metadataSettings(config), report);
   const missing = KEY_SETTINGS.filter((name) => !storage.texts.has(name));
   if (missing.length === 1) {
@@ -127,6 +133,19 @@ function checkBesideTier(config: BrokerConfig, storage: StorageSettings, report:
   if (!storage.texts.has("tier")) against.push("remote.log.storage.manager.impl.prefix");
   for (const name of against)
     report(name, `it conflicts with --tier (${TIER})`, "Leave out one of the two.");
+}
+
+/** Uploads to an archive succeed, so brokers would delete the only copies that can be read. */
+function checkStorageClass(storage: StorageSettings, report: Report): void {
+  const name = "storage.s3.storage.class";
+  const value = storage.get(name) ?? "";
+  if (!isArchiveClass(value)) return;
+  report(
+    storage.prefix + name,
+    "objects of this class cannot be read until they are restored from the archive",
+    "Leave it out, or use a class with immediate access, such as STANDARD_IA or GLACIER_IR.",
+    value,
+  );
 }
 
 function checkLimits(

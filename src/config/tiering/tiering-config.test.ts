@@ -55,7 +55,7 @@ test("--tier takes a folder or a bucket, however it is spelled", () => {
       endpoint: "http://localhost:9000",
       pathStyle: false,
       credentials: "role",
-      sendsMd5: false,
+      checksEtag: true,
     },
   );
 });
@@ -91,7 +91,7 @@ test("a file for Aiven's plugin works as it is, also with another prefix or spac
       prefix: "shop-",
       region: "eu-west-1",
       credentials,
-      sendsMd5: false,
+      checksEtag: true,
     });
     const { chunkBytes, metadataTopic } = tieringConfigOf(loaded.config)!;
     assert.deepEqual([chunkBytes, metadataTopic.replicationFactor, loaded.notices], [1024, 2, []]);
@@ -125,6 +125,8 @@ test("a wrong location is refused without being repeated", () => {
     ["s3://logs?credentials=hush", /unknown parameter/],
     ["s3://logs?endpoint=https://id:hush@localhost", /the endpoint must be/],
     ["s3://logs?endpoint=localhost:9000", /the endpoint must be/],
+    ["s3://logs?kms-key=", /KMS key/],
+    ["s3://logs?kms-key=hush%0A", /KMS key/],
     ["s3://logs?region=a/b", /region/],
     ["s3://localhost:9000/logs", /name of a bucket/],
     ["s3://", /name of a bucket/],
@@ -155,6 +157,8 @@ test("settings that Moldau cannot follow are refused by name", () => {
     "rsm.config.storage.aws.credentials.provider.class=com.example.Keys",
     "rsm.config.storage.backend.class=io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage",
     "rsm.config.chunk.size=4MB",
+    "rsm.config.storage.s3.storage.class=DEEP_ARCHIVE",
+    "rsm.config.storage.s3.storage.class=glacier",
     "rsm.config.key.prefix=other/",
     "rlmm.config.remote.log.metadata.topic.num.partitions=0",
     "remote.log.storage.manager.class.name=com.example.Storage",
@@ -204,4 +208,14 @@ test("settings of the plugin without the switch lead to a warning", () => {
     notices[0]?.message ?? "",
     /no effect without remote.log.storage.system.enable=true/,
   );
+});
+
+test("the KMS key, a readable storage class and the ETag check reach the location", () => {
+  for (const [setting, expected] of [
+    [`${TIER}?kms-key=arn:aws:kms:eu-west-1:1:key/a`, { kmsKey: "arn:aws:kms:eu-west-1:1:key/a" }],
+    ["rsm.config.storage.s3.sse.kms.key.id=alias/a", { kmsKey: "alias/a" }],
+    ["rsm.config.storage.s3.storage.class=GLACIER_IR", { storageClass: "GLACIER_IR" }],
+    ["rsm.config.storage.aws.checksum.check.enabled=false", { checksEtag: false }],
+  ] as const)
+    assert.partialDeepStrictEqual(locationOf(load(TIER, setting)), expected);
 });

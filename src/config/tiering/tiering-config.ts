@@ -91,9 +91,8 @@ function withS3Settings(named: S3Location, storage: StorageSettings): S3Location
     credentials: named.credentials ?? credentialsOf(storage),
     partBytes: storage.get("storage.s3.multipart.upload.part.size") ?? undefined,
     storageClass: storage.get("storage.s3.storage.class") ?? undefined,
-    sendsMd5:
-      storage.get("storage.aws.checksum.check.enabled") ||
-      storage.get("storage.s3.legacy.md5.plugin.enabled"),
+    kmsKey: named.kmsKey ?? storage.get("storage.s3.sse.kms.key.id") ?? undefined,
+    checksEtag: storage.get("storage.aws.checksum.check.enabled"),
     callTimeoutMs: storage.get("storage.s3.api.call.timeout") ?? undefined,
     attemptTimeoutMs: storage.get("storage.s3.api.call.attempt.timeout") ?? undefined,
   };

@@ -7,9 +7,18 @@ import {
   RENEW_BEFORE_MS,
   RENEW_TIMEOUT_MS,
 } from "../../../src/platform/node/buckets/aws-credentials.ts";
+import { nodeClock } from "../../../src/platform/node/clock.ts";
 import type { ObjectStore } from "../../../src/platform/object-store.ts";
+import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
-import { type Answer, answer, type MockAws, mockAws, refusal } from "./mock-aws.fixture.ts";
+import {
+  type Answer,
+  answer,
+  type MockAws,
+  mockAws,
+  mockWithTls,
+  refusal,
+} from "./mock-aws.fixture.ts";
 
 const HOUR_MS = 3_600_000;
 const NO_KEYS = { credentials: undefined };
@@ -85,9 +94,10 @@ test("the instance is asked only if the location says so and the environment all
   );
 });
 
-test("a web identity is read again for each renewal", async (t) => {
-  const aws = await mockAws(t);
+test("a web identity is read again for each renewal, and STS may have the CA of AWS_CA_BUNDLE", async (t) => {
+  const { aws, AWS_CA_BUNDLE } = await mockWithTls(t);
   const store = aws.open(NO_KEYS, {
+    AWS_CA_BUNDLE,
     AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
     AWS_ROLE_ARN: "arn:aws:iam::1:role/r",
   });
@@ -112,26 +122,35 @@ test("a web identity is read again for each renewal", async (t) => {
   }
 });
 
-test("the keys of a container are shared, renewed early, kept while the agent fails, and dropped if refused", async (t) => {
-  const aws = await mockAws(t);
+test("the keys of a container are shared, renewed in the background, and dropped if refused", async (t) => {
+  const [aws, agent] = [await mockAws(t), await mockAws(t)];
   writeFileSync(tokenFile, "pod");
   const store = aws.open(NO_KEYS, {
-    AWS_CONTAINER_CREDENTIALS_FULL_URI: `${aws.url}/keys`,
+    AWS_CONTAINER_CREDENTIALS_FULL_URI: `${agent.url}/keys`,
     AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: tokenFile,
   });
-  aws.planned.push(roleKeys(aws, "first"));
+  agent.planned.push(roleKeys(aws, "first"));
   await Promise.all([store.get("a"), store.get("a")]);
   await aws.time.advance(HOUR_MS - RENEW_BEFORE_MS);
-  aws.planned.push(answer(500));
-  for (let i = 0; i < 2; i++) assert.equal(await signer(aws, store), "first session");
+  const hanging = new Promise<void>((resolve) =>
+    agent.planned.push((response) => response.write("{", () => resolve())),
+  );
+  assert.equal(await signer(aws, store), "first session");
+  await hanging;
+  await aws.time.advance(RENEW_TIMEOUT_MS);
+  assert.equal(await signer(aws, store), "first session");
   await aws.time.advance(RENEW_BEFORE_MS / 2);
-  aws.planned.push(roleKeys(aws, "second"));
-  assert.equal(await signer(aws, store), "second session");
-  aws.planned.push(refusal(400, "ExpiredToken"), roleKeys(aws, "third"));
+  agent.planned.push(roleKeys(aws, "second"), roleKeys(aws, "third"));
+  assert.equal(await signer(aws, store), "first session");
+  await eventually(
+    nodeClock,
+    "the keys are renewed",
+    async () => (await signer(aws, store)) === "second session",
+  );
+  aws.planned.push(refusal(400, "ExpiredToken"));
   assert.equal(await signer(aws, store), "third session");
-  const asked = aws.received.filter(({ line }) => line === "GET /keys");
   assert.deepEqual(
-    asked.map(({ headers }) => headers.authorization),
+    agent.received.map(({ headers }) => headers.authorization),
     ["pod", "pod", "pod", "pod"],
   );
 });

@@ -1,17 +1,20 @@
 /** A server on loopback whose answers a test writes, for the faults that no real store shows on demand. */
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import type { AddressInfo } from "node:net";
+import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import type { S3Location } from "../../../src/core/bucket-location.ts";
 import type { Clock } from "../../../src/platform/clock.ts";
 import type { Environment } from "../../../src/platform/node/buckets/aws-environment.ts";
 import { S3Store } from "../../../src/platform/node/buckets/s3-store.ts";
-import type { Credential } from "../../../src/platform/node/certificates.fixture.ts";
+import { type Credential, makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { SimClock } from "../../../src/simulator/sim-clock.ts";
+import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { DUMMY_KEYS } from "./s3-servers.fixture.ts";
 
 /** The pauses between attempts are shorter than this, and the timeouts are longer. */
@@ -59,6 +62,7 @@ export async function mockAws(
     const respond = (body: Buffer): void => {
       const one = { line: `${request.method} ${request.url}`, headers: request.headers, body };
       received.push(one);
+      response.sendDate = false;
       (planned.shift() ?? usual)(response, one);
     };
     buffer(request).then(respond, () => response.destroy());
@@ -94,4 +98,22 @@ export async function mockAws(
     return store;
   };
   return { url, received, planned, time, open };
+}
+
+/** Creates a CA, and a certificate for a server on loopback. `AWS_CA_BUNDLE` is the CA's file. */
+export function loopbackTls(t: TestContext): { credential: Credential; AWS_CA_BUNDLE: string } {
+  const scratch = scratchFolder();
+  t.after(() => scratch.remove());
+  const authority = makeAuthority("own");
+  const AWS_CA_BUNDLE = join(scratch.path, "ca.pem");
+  writeFileSync(AWS_CA_BUNDLE, authority.cert);
+  return { credential: authority.issue({ commonName: "s3", names: ["127.0.0.1"] }), AWS_CA_BUNDLE };
+}
+
+export async function mockWithTls(
+  t: TestContext,
+  usual?: Answer,
+): Promise<{ aws: MockAws; AWS_CA_BUNDLE: string }> {
+  const { credential, AWS_CA_BUNDLE } = loopbackTls(t);
+  return { aws: await mockAws(t, usual, credential), AWS_CA_BUNDLE };
 }

@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { test, type TestContext } from "node:test";
+import { test } from "node:test";
 import { inspect } from "node:util";
 import { ATTEMPT_TIMEOUT_MS, ATTEMPTS_MAX } from "../../../src/platform/node/buckets/s3-client.ts";
 import { UPLOAD_BUFFER_BYTES_MAX } from "../../../src/platform/node/buckets/s3-uploads.ts";
-import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
 import { GET_BYTES_MAX, type ObjectStore } from "../../../src/platform/object-store.ts";
 import { patternBytes } from "../../../src/simulator/object-store-conformance.fixture.ts";
-import { scratchFolder } from "../../cli/moldau.fixture.ts";
-import { type Answer, answer, type MockAws, mockAws, refusal } from "./mock-aws.fixture.ts";
+import { type Answer, answer, mockAws, mockWithTls, refusal } from "./mock-aws.fixture.ts";
 import { DUMMY_KEYS } from "./s3-servers.fixture.ts";
 
 const STARTED = answer(200, "<UploadId>u&amp;1</UploadId>");
@@ -26,6 +22,8 @@ test("a request is repeated after each kind of passing fault", async (t) => {
     refusal(503, "SlowDown"),
     refusal(500, "InternalError"),
     refusal(400, "RequestTimeout"),
+    refusal(400, "ThrottlingException"),
+    refusal(400, "KMS.ThrottlingException"),
     answer(429),
     answer(502, "<html>"),
     (response) => response.destroy(),
@@ -51,6 +49,10 @@ test("a refusal has a kind and a remedy, and never the credentials", async (t) =
     [404, "NoSuchBucket", "no-bucket", /Create the bucket/],
     [404, "", "invalid", /endpoint/],
     [403, "AccessDenied", "denied", /s3:ListBucket/],
+    [403, "AccessDenied", "denied", /kms:GenerateDataKey and kms:Decrypt/],
+    [400, "KMS.DisabledException", "denied", /KMS key exists/],
+    [400, "MaxVersionsExceeded", "denied", /noncurrent versions/],
+    [400, "InvalidStorageClass", "invalid", /storage.class/],
     [403, "RequestTimeTooSkewed", "denied", /clock/],
     [400, "ExpiredToken", "denied", /session token/],
     [301, "PermanentRedirect", "invalid", /AWS_REGION/],
@@ -186,20 +188,6 @@ test("a request without an answer ends with its signal, its time limit or the st
   await assert.rejects(store.get("a"), { kind: "aborted" });
 });
 
-async function mockWithTls(t: TestContext): Promise<{ aws: MockAws; AWS_CA_BUNDLE: string }> {
-  const scratch = scratchFolder();
-  t.after(() => scratch.remove());
-  const authority = makeAuthority("own");
-  const AWS_CA_BUNDLE = join(scratch.path, "ca.pem");
-  writeFileSync(AWS_CA_BUNDLE, authority.cert);
-  const aws = await mockAws(
-    t,
-    undefined,
-    authority.issue({ commonName: "s3", names: ["127.0.0.1"] }),
-  );
-  return { aws, AWS_CA_BUNDLE };
-}
-
 test("the certificate of the store is checked, against AWS_CA_BUNDLE if that is set", async (t) => {
   const { aws, AWS_CA_BUNDLE } = await mockWithTls(t);
   await assert.rejects(aws.open().get("a"), { remedy: /AWS_CA_BUNDLE/ });
@@ -214,7 +202,7 @@ test("the certificate of the store is checked, against AWS_CA_BUNDLE if that is 
   }
 });
 
-test("a large body is sent without its hash only over TLS", async (t) => {
+test("a large body always has an MD5, and without TLS a SHA-256 too", async (t) => {
   const { aws, AWS_CA_BUNDLE } = await mockWithTls(t);
   const bytes = patternBytes(2 << 20);
   for (const [server, expected] of [
@@ -223,5 +211,66 @@ test("a large body is sent without its hash only over TLS", async (t) => {
   ] as const) {
     await server.open({}, { AWS_CA_BUNDLE }).put("a", bytes);
     assert.equal(server.received[0]?.headers["x-amz-content-sha256"], expected);
+    assert.equal(server.received[0]?.headers["content-md5"], hash("md5", bytes, "base64"));
   }
+});
+
+test("an upload is repeated if its ETag is the MD5 of other bytes", async (t) => {
+  const aws = await mockAws(t);
+  const etag = `"${hash("md5", "other")}"`;
+  for (const [headers, location, attempts] of [
+    [{ etag }, {}, 2],
+    [{ etag: `"${hash("md5", "sent").toUpperCase()}"` }, {}, 1],
+    [{ etag: `"${hash("md5", "other")}-1"` }, {}, 1],
+    [{ etag, "x-amz-server-side-encryption": "aws:kms" }, {}, 1],
+    [{ etag }, { kmsKey: "key" }, 1],
+    [{ etag }, { checksEtag: false }, 1],
+  ] as const) {
+    aws.planned.push(answer(200, "", headers));
+    await aws.open(location).put("a", Buffer.from("sent"));
+    assert.equal(aws.received.splice(0).length, attempts, inspect([headers, location]));
+  }
+});
+
+test("only the request that creates an object names the KMS key", async (t) => {
+  const aws = await mockAws(t);
+  const store = aws.open({ kmsKey: "alias/a", partBytes: 100 });
+  aws.planned.push(STARTED, answer(200), answer(200), COMPLETED);
+  for (const sizeBytes of [150, 50]) await store.put("a", patternBytes(sizeBytes));
+  assert.deepEqual(
+    aws.received.map(({ headers }) => headers["x-amz-server-side-encryption-aws-kms-key-id"]),
+    ["alias/a", undefined, undefined, undefined, "alias/a"],
+  );
+});
+
+test("requests are signed with the time of the store if the local clock is wrong", async (t) => {
+  let storeTime = new Date();
+  const aws = await mockAws(t, (response, request) => {
+    const isOnTime =
+      request.headers["x-amz-date"] === storeTime.toISOString().replace(/[-:]|\.\d+/g, "");
+    response.setHeader("date", storeTime.toUTCString());
+    (isOnTime ? answer(200) : refusal(403, "RequestTimeTooSkewed"))(response, request);
+  });
+  const store = aws.open();
+  for (const minutes of [20, -20, 0]) {
+    storeTime = new Date(aws.time.nowMs() + minutes * 60_000);
+    await Promise.all([store.get("a"), store.get("b")]);
+    await store.get("c");
+    assert.equal(aws.received.splice(0).length, 5);
+  }
+});
+
+test("a listing tells which objects are archived", async (t) => {
+  const entries = ["GLACIER", "GLACIER_IR", "DEEP_ARCHIVE", "STANDARD"].map(
+    (name) => `<Contents><Key>${name}</Key><StorageClass>${name}</StorageClass></Contents>`,
+  );
+  const aws = await mockAws(
+    t,
+    answer(200, `<ListBucketResult>${entries.join("")}</ListBucketResult>`),
+  );
+  const { objects } = await aws.open().list("");
+  assert.deepEqual(
+    objects.map(({ isArchived }) => isArchived),
+    [true, undefined, true, undefined],
+  );
 });

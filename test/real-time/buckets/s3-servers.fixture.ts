@@ -9,6 +9,7 @@ import { promisify } from "node:util";
 import type { S3Location } from "../../../src/core/bucket-location.ts";
 import { messageOf } from "../../../src/core/errors.ts";
 import { S3Client, type S3Request } from "../../../src/platform/node/buckets/s3-client.ts";
+import type { Credential } from "../../../src/platform/node/certificates.fixture.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { reservePorts } from "../ports.fixture.ts";
@@ -34,6 +35,9 @@ interface Launch {
   readonly port: number;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** Set if the server uses TLS. */
+  readonly trust?: { readonly AWS_CA_BUNDLE: string };
+  readonly bucketHeaders?: Readonly<Record<string, string>>;
   readonly files?: Readonly<Record<string, string>>;
 }
 
@@ -70,14 +74,25 @@ export async function startSeaweedFs(): Promise<S3Server> {
   });
 }
 
-export async function startMinio(): Promise<S3Server> {
+/** Starts MinIO with TLS, the KMS key `test-key`, and a bucket with versioning and Object Lock. */
+export async function startMinio({
+  credential,
+  AWS_CA_BUNDLE,
+}: {
+  readonly credential: Credential;
+  readonly AWS_CA_BUNDLE: string;
+}): Promise<S3Server> {
   const { port } = await reservePorts(["port"]);
   return start({
     program: "minio",
     condaPackage: "minio-server",
     port,
-    args: ["server", "data", "--address", `127.0.0.1:${port}`],
+    args: ["server", "data", "--address", `127.0.0.1:${port}`, "--certs-dir", "."],
+    files: { "public.crt": credential.cert, "private.key": credential.key },
+    trust: { AWS_CA_BUNDLE },
+    bucketHeaders: { "x-amz-bucket-object-lock-enabled": "true" },
     env: {
+      MINIO_KMS_SECRET_KEY: `test-key:${Buffer.alloc(32).toString("base64")}`,
       MINIO_ROOT_USER: DUMMY_KEYS.accessKeyId,
       MINIO_ROOT_PASSWORD: DUMMY_KEYS.secretAccessKey,
       MINIO_UPDATE: "off",
@@ -86,14 +101,8 @@ export async function startMinio(): Promise<S3Server> {
   });
 }
 
-async function start({
-  program,
-  condaPackage,
-  port,
-  args,
-  env,
-  files = {},
-}: Launch): Promise<S3Server> {
+async function start(launch: Launch): Promise<S3Server> {
+  const { program, condaPackage, port, args, env, trust, files = {} } = launch;
   await promisify(execFile)("bash", [
     join(root, ".ci/install-programs"),
     `${program}=conda-forge::${condaPackage}`,
@@ -116,7 +125,7 @@ async function start({
       (text: Buffer) => (output = (output + text.toString()).slice(-OUTPUT_LENGTH_MAX)),
     );
   }
-  const endpoint = `http://127.0.0.1:${port}`;
+  const endpoint = `${trust === undefined ? "http" : "https"}://127.0.0.1:${port}`;
   const location = (prefix: string): S3Location => ({
     kind: "s3",
     bucket: BUCKET,
@@ -124,11 +133,12 @@ async function start({
     endpoint,
     credentials: DUMMY_KEYS,
   });
-  const client = new S3Client(location(""), {}, nodeClock);
+  const client = new S3Client(location(""), trust ?? {}, nodeClock);
   const call = { what: `ask ${program}`, signal: new AbortController().signal };
   const server: S3Server = {
     pid: child.pid!,
     env: {
+      ...trust,
       AWS_ENDPOINT_URL_S3: endpoint,
       AWS_REGION: "us-east-1",
       AWS_SESSION_TOKEN: "",
@@ -146,7 +156,7 @@ async function start({
     },
   };
   try {
-    await prepareBucket(server, () => child.exitCode === null);
+    await prepareBucket(server, launch, () => child.exitCode === null);
   } catch (cause) {
     await server[Symbol.asyncDispose]();
     throw new Error(`${program} did not start:\n${output}`, { cause });
@@ -155,9 +165,13 @@ async function start({
 }
 
 /** SeaweedFS accepts one upload, and holds the next for about 13 seconds while its master warms up. */
-async function prepareBucket(server: S3Server, isRunning: () => boolean): Promise<void> {
+async function prepareBucket(
+  server: S3Server,
+  { bucketHeaders = {} }: Launch,
+  isRunning: () => boolean,
+): Promise<void> {
   for (const request of [
-    { method: "PUT", key: "", body: Buffer.alloc(0) },
+    { method: "PUT", key: "", headers: bucketHeaders, body: Buffer.alloc(0) },
     { method: "PUT", key: "ready", body: Buffer.alloc(70_000) },
     { method: "PUT", key: "ready", body: Buffer.alloc(70_000) },
     { method: "DELETE", key: "ready" },

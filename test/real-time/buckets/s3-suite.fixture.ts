@@ -14,7 +14,10 @@ import { tierAndReplay } from "./tiered-cluster.fixture.ts";
 
 /** The conformance suite, and the answers that only a real server can give. */
 export async function testS3Server(t: TestContext, server: S3Server): Promise<void> {
-  const open = (changes: Partial<S3Location>, env: Environment = {}): S3Store => {
+  const open = (
+    changes: Partial<S3Location>,
+    env: Environment = { AWS_CA_BUNDLE: server.env["AWS_CA_BUNDLE"] },
+  ): S3Store => {
     const store = new S3Store({ ...server.location("other/"), ...changes }, env, nodeClock);
     t.after(() => store.close());
     return store;
@@ -23,22 +26,16 @@ export async function testS3Server(t: TestContext, server: S3Server): Promise<vo
     await t.test(name, () => check((prefix = "") => open({ prefix: `suite/${index}/${prefix}` })));
   }
 
-  await t.test(
-    "keys from the environment, another size of parts and Content-MD5 work",
-    async () => {
-      const store = open(
-        { credentials: undefined, sendsMd5: true, partBytes: 5 << 20 },
-        server.env,
-      );
-      const bytes = patternBytes(6 << 20);
-      await store.put("md5", bytes);
-      const range = { position: (5 << 20) - 10, length: 20 };
-      assert.deepEqual(
-        await store.get("md5", { range }),
-        bytes.subarray(range.position, range.position + 20),
-      );
-    },
-  );
+  await t.test("keys from the environment and another size of parts work", async () => {
+    const store = open({ credentials: undefined, partBytes: 5 << 20 }, server.env);
+    const bytes = patternBytes(6 << 20);
+    await store.put("md5", bytes);
+    const range = { position: (5 << 20) - 10, length: 20 };
+    assert.deepEqual(
+      await store.get("md5", { range }),
+      bytes.subarray(range.position, range.position + 20),
+    );
+  });
 
   await t.test("wrong keys are refused, and the error does not repeat them", async () => {
     for (const wrong of [{ accessKeyId: "dummy-other" }, { secretAccessKey: "dummy-other" }]) {

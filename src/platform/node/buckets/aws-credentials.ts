@@ -53,10 +53,15 @@ export class AwsCredentials {
     const leftMs = (keys?.expiration?.getTime() ?? 0) - this.#clock.nowMs();
     const hasJustAsked = this.#clock.monotonicMs() - this.#askedAtMs < RENEW_PAUSE_MS;
     if (keys !== undefined && leftMs > (hasJustAsked ? 0 : RENEW_BEFORE_MS)) return keys;
+    const renewal = (this.#renewal ??= this.#renew(source));
+    if (keys !== undefined && leftMs > 0) {
+      // Requests use the valid keys meanwhile. A failure is reported once those have expired.
+      renewal.catch(() => undefined);
+      return keys;
+    }
     try {
-      return await (this.#renewal ??= this.#renew(source));
+      return await renewal;
     } catch (thrown) {
-      if (keys !== undefined && leftMs > 0) return keys;
       throw new ObjectStoreError(
         "unavailable",
         `cannot ${what}: the AWS role gives no keys: ${roleFailure(thrown)}`,

@@ -14,6 +14,8 @@ test("the address of a bucket follows from its location, and then from the envir
   const cases: [Partial<S3Location>, Environment, string][] = [
     [{}, { AWS_REGION: "" }, "https://b.s3.us-east-1.amazonaws.com/"],
     [{}, { AWS_DEFAULT_REGION: "cn-north-1" }, "https://b.s3.cn-north-1.amazonaws.com.cn/"],
+    [{ region: "eusc-de-east-1" }, {}, "https://b.s3.eusc-de-east-1.amazonaws.eu/"],
+    [{ region: "us-isob-east-1" }, {}, "https://b.s3.us-isob-east-1.sc2s.sgov.gov/"],
     [
       { bucket: "a.b", region: "eu-west-1" },
       { AWS_REGION: "other" },

@@ -20,8 +20,20 @@ export function withEnvironment(location: S3Location, env: Environment): S3Locat
   };
 }
 
+/** The domains of the AWS partitions outside of amazonaws.com, by the prefix of their regions. */
+const PARTITION_DOMAINS = Object.entries({
+  "cn-": "amazonaws.com.cn",
+  "eusc-": "amazonaws.eu",
+  "us-iso-": "c2s.ic.gov",
+  "us-isob-": "sc2s.sgov.gov",
+  "eu-isoe-": "cloud.adc-e.uk",
+  "us-isof-": "csp.hci.ic.gov",
+});
+
 function amazonEndpoint(region: string): string {
-  return `https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
+  const [, domain = "amazonaws.com"] =
+    PARTITION_DOMAINS.find(([prefix]) => region.startsWith(prefix)) ?? [];
+  return `https://s3.${region}.${domain}`;
 }
 
 /** The address to which the keys of a bucket are appended; it ends in a slash. */

@@ -3,6 +3,7 @@
  * that `~/.aws` names, and ask for the role of the instance on every machine.
  */
 import { readFile } from "node:fs/promises";
+import tls from "node:tls";
 import type { S3Credentials } from "../../../core/bucket-location.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { type Environment, variable } from "./aws-environment.ts";
@@ -30,7 +31,9 @@ function webIdentityRole(env: Environment, region: string): Role | undefined {
   const tokenFile = variable(env, "AWS_WEB_IDENTITY_TOKEN_FILE");
   if (tokenFile === undefined) return undefined;
   const endpoint = variable(env, "AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL");
+  const caFile = variable(env, "AWS_CA_BUNDLE");
   return async () => {
+    const ca = caFile === undefined ? undefined : await readFile(caFile);
     const { fromWebToken } = await import("@aws-sdk/credential-provider-web-identity");
     return fromWebToken({
       logger,
@@ -47,7 +50,8 @@ function webIdentityRole(env: Environment, region: string): Role | undefined {
           connectionTimeout: TIMEOUT_MS,
           socketTimeout: TIMEOUT_MS,
           httpAgent: { keepAlive: false },
-          httpsAgent: { keepAlive: false },
+          // A bundle for a private store need not have the CA of Amazon's STS.
+          httpsAgent: { keepAlive: false, ca: ca && [...tls.getCACertificates(), ca] },
         },
       },
     })();

@@ -7,9 +7,14 @@ export const nodeObjectStores: ObjectStores = {
   open(location) {
     const closing = new AbortController();
     let loading: Promise<ObjectStore> | undefined;
-    const store = (): Promise<ObjectStore> => (loading ??= load(location, closing.signal));
+    let loaded: ObjectStore | undefined;
+    const store = async (): Promise<ObjectStore> =>
+      (loaded = await (loading ??= load(location, closing.signal)));
     return {
       url: bucketUrl(location),
+      get isVersioned() {
+        return loaded?.isVersioned === true;
+      },
       put: async (key, content, options) => (await store()).put(key, content, options),
       get: async (key, options) => (await store()).get(key, options),
       delete: async (key, options) => (await store()).delete(key, options),

@@ -15,7 +15,7 @@ import {
 } from "./aws-environment.ts";
 import { canonicalUrl, signedHeaders, type Texts } from "./aws-signature.ts";
 import { textOf } from "./aws-xml.ts";
-import { HASHED_BYTES_PER_TURN, hashInTurns, sha256Of } from "./body-hashes.ts";
+import { HASHED_BYTES_PER_TURN, sha256Of } from "./body-hashes.ts";
 import { type Call, untilAborted } from "./calls.ts";
 import { type Exchange, type S3Answer, S3Connections } from "./s3-connections.ts";
 import { connectionError, refusalError } from "./s3-errors.ts";
@@ -25,6 +25,9 @@ const FIRST_PAUSE_MS = 100;
 export const ATTEMPT_TIMEOUT_MS = 120_000;
 const CALL_TIMEOUT_MS = 300_000;
 const ERROR_BYTES_MAX = 64 * 1024;
+/** Stores accept signatures whose time is off by less than this. */
+const CLOCK_SKEW_MS_MIN = 4 * 60_000;
+const FORBIDDEN = 403;
 export const RANGE_NOT_SATISFIABLE = 416;
 
 export interface S3Request<T> {
@@ -48,6 +51,8 @@ export class S3Client {
   readonly #credentials: AwsCredentials;
   readonly #connections: S3Connections;
   #region: string;
+  /** How far the clock of the store is ahead of the local clock. */
+  #clockOffsetMs = 0;
 
   constructor(location: S3Location, env: Environment, clock: Clock) {
     this.#location = withEnvironment(location, env);
@@ -61,7 +66,7 @@ export class S3Client {
     this.#checkEnvironment(call.what);
     const { attemptTimeoutMs = ATTEMPT_TIMEOUT_MS, callTimeoutMs = CALL_TIMEOUT_MS } =
       this.#location;
-    const headers = { ...request.headers, ...(await this.#bodyHeaders(request.body)) };
+    const headers = { ...request.headers, ...(await this.#bodyHeaders(request)) };
     const endMs = this.#clock.monotonicMs() + (request.timeoutMs ?? callTimeoutMs);
     for (let attempt = 1; ; attempt++) {
       try {
@@ -95,17 +100,26 @@ export class S3Client {
     }
   }
 
-  /** TLS protects a body on its way, so a large one is hashed only without it. On today's processors SHA-256 is faster than MD5. */
-  async #bodyHeaders(body: Uint8Array | undefined): Promise<Texts> {
+  /** A large body needs no second hash if it has an MD5 and TLS protects it from tampering. */
+  async #bodyHeaders({ body, headers }: S3Request<unknown>): Promise<Texts> {
     if (body === undefined) return {};
     const hasTls = !/^http:/i.test(this.#location.endpoint ?? "");
-    const sha256 = hasTls && body.length > HASHED_BYTES_PER_TURN ? undefined : await sha256Of(body);
-    const md5 = this.#location.sendsMd5 === true ? await hashInTurns("md5", body) : undefined;
+    const isUnsigned =
+      hasTls && headers?.["content-md5"] !== undefined && body.length > HASHED_BYTES_PER_TURN;
     return {
       "content-length": String(body.length),
-      "x-amz-content-sha256": sha256?.toString("hex") ?? "UNSIGNED-PAYLOAD",
-      ...(md5 === undefined ? {} : { "content-md5": md5.toString("base64") }),
+      "x-amz-content-sha256": isUnsigned
+        ? "UNSIGNED-PAYLOAD"
+        : (await sha256Of(body)).toString("hex"),
     };
+  }
+
+  /** Signs later requests with the time of the store. Returns whether a retry can succeed. */
+  #correctClock({ status, headers }: S3Answer, usedOffsetMs: number): boolean {
+    const offsetMs = Date.parse(headers.date ?? "") - this.#clock.nowMs();
+    const isSkewed = status === FORBIDDEN && Math.abs(offsetMs - usedOffsetMs) >= CLOCK_SKEW_MS_MIN;
+    if (isSkewed) this.#clockOffsetMs = offsetMs;
+    return isSkewed;
   }
 
   async #attempt(
@@ -116,9 +130,16 @@ export class S3Client {
     const { method, body, into } = request;
     const credentials = await untilAborted(this.#credentials.current(what), signal);
     const region = this.#region;
+    const clockOffsetMs = this.#clockOffsetMs;
     const url = canonicalUrl(bucketAddress(this.#location, region), request);
     const headers = await signedHeaders(
-      { method, url, headers: request.headers ?? {}, region, nowMs: this.#clock.nowMs() },
+      {
+        method,
+        url,
+        headers: request.headers ?? {},
+        region,
+        nowMs: this.#clock.nowMs() + clockOffsetMs,
+      },
       credentials,
     );
     const answer = await this.#exchange(
@@ -136,7 +157,9 @@ export class S3Client {
     const hasMoved = error.kind === "invalid" && actual !== region && /^[\w-]+$/.test(actual);
     if (hasMoved) this.#region = actual;
     const mayPass =
-      hasMoved || (textOf(xml, "Code") === "ExpiredToken" && this.#credentials.expire());
+      hasMoved ||
+      this.#correctClock(answer, clockOffsetMs) ||
+      (textOf(xml, "Code") === "ExpiredToken" && this.#credentials.expire());
     throw mayPass
       ? new ObjectStoreError("unavailable", error.message, { remedy: error.remedy ?? "" })
       : error;

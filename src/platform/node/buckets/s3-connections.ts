@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import http from "node:http";
 import https from "node:https";
+import type { Writable } from "node:stream";
 import { bufferFor, checkGetSize } from "../../object-store.ts";
 import type { Texts } from "./aws-signature.ts";
 import { untilAborted } from "./calls.ts";
@@ -9,6 +10,7 @@ import { untilAborted } from "./calls.ts";
 const SILENCE_MS_MAX = 30_000;
 /** Amazon closes idle connections after a few seconds. */
 const AGENT_OPTIONS = { keepAlive: true, timeout: 4000, maxSockets: 64 };
+const WRITE_BYTES_MAX = 128 * 1024;
 const READ_BUFFER_BYTES = 256 * 1024;
 /** Node's HTTP parser gives each piece of a body a buffer of its own. Other runtimes may not. */
 const PARSER_COPIES = !("bun" in process.versions || "deno" in process.versions);
@@ -60,7 +62,8 @@ export class S3Connections {
         const { statusCode: status = 0, headers } = response;
         readBody(what, response, into).then((body) => resolve({ status, headers, body }), reject);
       });
-      request.end(body);
+      if (body === undefined) request.end();
+      else writeInPieces(request, body);
     });
     try {
       const answered = await untilAborted(answer, signal);
@@ -77,6 +80,14 @@ export class S3Connections {
     this.#isClosed = true;
     this.#agent?.destroy();
   }
+}
+
+/** The timeout of a TLS socket sees only finished writes, so one large write looks like silence. */
+export function writeInPieces(request: Writable, body: Uint8Array): void {
+  if (body.length <= WRITE_BYTES_MAX) return void request.end(body);
+  request.write(body.subarray(0, WRITE_BYTES_MAX), () => {
+    if (!request.destroyed) writeInPieces(request, body.subarray(WRITE_BYTES_MAX));
+  });
 }
 
 /**

@@ -7,6 +7,8 @@ import { textOf } from "./aws-xml.ts";
 const DETAIL_LENGTH_MAX = 300;
 const CHECK_ENDPOINT =
   "Check that the endpoint is the S3 address of the store, with the right scheme and port.";
+const KMS_PERMISSIONS =
+  "If a KMS key encrypts the objects, allow kms:GenerateDataKey and kms:Decrypt on that key.";
 
 /** The first row that matches the status and the code, as in `404 NoSuchBucket`, counts. */
 const MEANINGS: readonly (readonly [RegExp, ObjectStoreErrorKind, string])[] = [
@@ -25,8 +27,24 @@ const MEANINGS: readonly (readonly [RegExp, ObjectStoreErrorKind, string])[] = [
   [
     / InvalidObjectState$/,
     "denied",
-    "Restore the object from the archive, and remove the lifecycle rule that archives objects.",
+    "Restore the object from the archive, and remove the lifecycle rule, archive tier or storage class that put it there.",
   ],
+  [
+    /^429|Throttl| (SlowDown|TooManyRequestsException|(Request|Bandwidth)?LimitExceeded(Exception)?)$/,
+    "unavailable",
+    "If this continues, send fewer requests: raise segment.bytes, or limit the rates of copying and reading. With a KMS key, enable S3 Bucket Keys.",
+  ],
+  [
+    /^4\d\d kms[.:]/i,
+    "denied",
+    `Check that the KMS key exists in the region of the bucket and is enabled. ${KMS_PERMISSIONS}`,
+  ],
+  [
+    / MaxVersionsExceeded$/,
+    "denied",
+    "Add a lifecycle rule that expires noncurrent versions; see docs/buckets.md#versioning-and-object-lock.",
+  ],
+  [/ InvalidStorageClass$/, "invalid", "Correct rsm.config.storage.s3.storage.class."],
   [
     /^3| (AuthorizationHeaderMalformed|IllegalLocationConstraintException|InvalidRegion)$/,
     "invalid",
@@ -35,12 +53,7 @@ const MEANINGS: readonly (readonly [RegExp, ObjectStoreErrorKind, string])[] = [
   [
     /^40[13]/,
     "denied",
-    "Allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload on the objects, and s3:ListBucket on the bucket.",
-  ],
-  [
-    /^429| SlowDown$/,
-    "unavailable",
-    "If this goes on, send fewer requests: raise segment.bytes, or limit the rates of copying and reading.",
+    `Allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload on the objects, and s3:ListBucket on the bucket. ${KMS_PERMISSIONS}`,
   ],
   [
     /^(200|408|409|5(?!01))| (RequestTimeout|IncompleteBody|BadDigest|XAmzContentSHA256Mismatch|NoSuchUpload)$/,

@@ -1,5 +1,10 @@
 import { unescape } from "node:querystring";
-import { bucketUrl, isPlainKey, type S3Location } from "../../../core/bucket-location.ts";
+import {
+  bucketUrl,
+  isArchiveClass,
+  isPlainKey,
+  type S3Location,
+} from "../../../core/bucket-location.ts";
 import type { Clock } from "../../clock.ts";
 import {
   type ByteRange,
@@ -33,6 +38,7 @@ const OF_WHOLE_FOLDER = "\0";
 /** Amazon S3, or a store that speaks its protocol. It uses no conditional writes and no batch deletion, in which stores differ. */
 export class S3Store implements ObjectStore {
   readonly url: string;
+  isVersioned = false;
   readonly #prefix: string;
   /** What precedes a key in messages. */
   readonly #shown: string;
@@ -81,7 +87,9 @@ export class S3Store implements ObjectStore {
         this.#client.send(call, {
           method: "DELETE",
           key: this.#prefix + key,
-          read: () => undefined,
+          read: ({ headers }) => {
+            this.isVersioned ||= headers["x-amz-delete-marker"] === "true";
+          },
         }),
       );
     } catch (thrown) {
@@ -168,6 +176,7 @@ function pageOf({ what }: Call, body: Buffer, page: string | undefined): ObjectP
     key: decoded(textOf(entry, "Key")),
     sizeBytes: Number(textOf(entry, "Size")),
     modifiedMs: Date.parse(textOf(entry, "LastModified") ?? ""),
+    ...(isArchiveClass(textOf(entry, "StorageClass") ?? "") && { isArchived: true }),
   }));
   const folders = Array.from(elementsOf(xml, "CommonPrefixes"), (entry) =>
     decoded(textOf(entry, "Prefix")),

@@ -1,10 +1,13 @@
+import { getFips } from "node:crypto";
 import type { S3Location } from "../../../core/bucket-location.ts";
 import { Semaphore } from "../../../core/semaphore.ts";
 import { type ObjectSource, ObjectStoreError, sourceOf } from "../../object-store.ts";
 import type { Texts } from "./aws-signature.ts";
 import { textOf } from "./aws-xml.ts";
+import { hashInTurns } from "./body-hashes.ts";
 import { type Call, untilAborted } from "./calls.ts";
 import type { S3Client, S3Request } from "./s3-client.ts";
+import type { S3Answer } from "./s3-connections.ts";
 import { unexpectedAnswerError } from "./s3-errors.ts";
 
 const MIB = 1024 * 1024;
@@ -32,17 +35,28 @@ interface Part {
 export class S3Uploads {
   readonly #client: S3Client;
   readonly #partBytes: number;
+  readonly #checksEtag: boolean;
   readonly #headers: Texts;
   readonly #memory = new Semaphore(UPLOAD_BUFFER_BYTES_MAX);
   /** Buffers of whole parts. The garbage collector takes them when uploads pause. */
   readonly #spare: WeakRef<Buffer>[] = [];
 
-  constructor(client: S3Client, { partBytes = PART_BYTES, storageClass }: S3Location) {
+  constructor(
+    client: S3Client,
+    { partBytes = PART_BYTES, storageClass, kmsKey, checksEtag = true }: S3Location,
+  ) {
     this.#client = client;
     this.#partBytes = partBytes;
+    this.#checksEtag = checksEtag && kmsKey === undefined;
     this.#headers = {
       "content-type": "application/octet-stream",
       ...(storageClass === undefined ? {} : { "x-amz-storage-class": storageClass }),
+      ...(kmsKey === undefined
+        ? {}
+        : {
+            "x-amz-server-side-encryption": "aws:kms",
+            "x-amz-server-side-encryption-aws-kms-key-id": kmsKey,
+          }),
     };
   }
 
@@ -146,15 +160,23 @@ export class S3Uploads {
     return sending;
   }
 
-  #send(call: Call, target: Target, body: Uint8Array): Promise<string> {
+  /**
+   * Brokers delete their copies after an upload, so the store must check what it has received.
+   * All stores know `Content-MD5`. In FIPS mode Node has no MD5, and the client sends a SHA-256.
+   */
+  async #send(call: Call, target: Target, body: Uint8Array): Promise<string> {
+    const md5 = getFips() === 1 ? undefined : await hashInTurns("md5", body);
     return this.#client.send(call, {
       ...target,
       method: "PUT",
+      headers: { ...target.headers, ...(md5 && { "content-md5": md5.toString("base64") }) },
       body,
       read: ({ headers, body: answered }) => {
         // The web console of a store answers every request with its page, which has an ETag too.
-        if (headers.etag !== undefined && !answered.includes("<html")) return headers.etag;
-        throw unexpectedAnswerError(call.what, "does not confirm the upload");
+        if (headers.etag === undefined || answered.includes("<html"))
+          throw unexpectedAnswerError(call.what, "does not confirm the upload");
+        if (this.#checksEtag && md5 !== undefined) checkEtag(call, headers, md5);
+        return headers.etag;
       },
     });
   }
@@ -186,4 +208,19 @@ async function readPart({ signal }: Call, part: Part, body: Buffer): Promise<voi
     signal.throwIfAborted();
   }
   part.onRead?.();
+}
+
+/** Detects damage if a gateway drops `Content-MD5`. The ETag of an encrypted object is no MD5. */
+function checkEtag({ what }: Call, headers: S3Answer["headers"], md5: Buffer): void {
+  const [, stored] = /^"?([\da-f]{32})"?$/i.exec(headers.etag ?? "") ?? [];
+  if (stored === undefined || "x-amz-server-side-encryption" in headers) return;
+  if (md5.equals(Buffer.from(stored, "hex"))) return;
+  throw new ObjectStoreError(
+    "unavailable",
+    `cannot ${what}: the ETag differs from the MD5 of the upload`,
+    {
+      remedy:
+        "Check the store and its gateways. If its ETags are not MD5 hashes, set rsm.config.storage.aws.checksum.check.enabled=false.",
+    },
+  );
 }
