@@ -1,50 +1,43 @@
+import { smallest } from "../../../core/lists.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 
-/** Processed offsets at the start of the list before they are removed. */
-const FINISHED_MAX = 1_024;
-
-interface Row {
-  /** In the order in which they were taken. */
-  readonly offsets: number[];
-  /** Index of the first offset that is not processed. */
-  head: number;
-  /** Processed offsets after the first one that is not. */
-  readonly done: Set<number>;
+interface Unprocessed {
+  /** How often each offset is in process. After a seek back, an offset can be taken twice. */
+  readonly counts: Map<number, number>;
+  lastOffset: number;
+  /** Whether the offsets were taken in ascending order, so that the first one is the lowest. */
+  isAscending: boolean;
 }
 
-/** Tracks which offsets of each partition are processed, so that a commit does not skip one. */
+/** Tracks the unprocessed offsets of each partition, so that a commit does not skip one. */
 export class OffsetsAtWork {
-  readonly #rows = new Map<AssignedPartition, Row>();
+  readonly #partitions = new WeakMap<AssignedPartition, Unprocessed>();
 
   begin(partition: AssignedPartition, offset: number): void {
-    const row = this.#rows.get(partition);
-    if (row !== undefined) row.offsets.push(offset);
-    else this.#rows.set(partition, { offsets: [offset], head: 0, done: new Set() });
+    let unprocessed = this.#partitions.get(partition);
+    if (unprocessed === undefined) {
+      unprocessed = { counts: new Map(), lastOffset: offset, isAscending: true };
+      this.#partitions.set(partition, unprocessed);
+    }
+    const { counts, lastOffset, isAscending } = unprocessed;
+    unprocessed.isAscending = counts.size === 0 || (isAscending && offset > lastOffset);
+    unprocessed.lastOffset = offset;
+    counts.set(offset, (counts.get(offset) ?? 0) + 1);
   }
 
+  /** Call this once for each call of {@link begin}. */
   end(partition: AssignedPartition, offset: number): void {
-    const row = this.#rows.get(partition);
-    if (row === undefined) return;
-    const { offsets, done } = row;
-    if (offsets[row.head] !== offset) {
-      done.add(offset);
-      return;
-    }
-    row.head++;
-    while (row.head < offsets.length && done.delete(offsets[row.head]!)) row.head++;
-    if (row.head === offsets.length) {
-      offsets.length = 0;
-      row.head = 0;
-      if (partition.isGone) this.#rows.delete(partition);
-    } else if (row.head >= FINISHED_MAX) {
-      offsets.splice(0, row.head);
-      row.head = 0;
-    }
+    const { counts } = this.#partitions.get(partition)!;
+    const count = counts.get(offset)!;
+    if (count > 1) counts.set(offset, count - 1);
+    else counts.delete(offset);
   }
 
-  /** The first offset that is not processed. */
+  /** The lowest offset that is not processed. */
   first(partition: AssignedPartition): number | undefined {
-    const row = this.#rows.get(partition);
-    return row?.offsets[row.head];
+    const unprocessed = this.#partitions.get(partition);
+    if (unprocessed === undefined || unprocessed.counts.size === 0) return undefined;
+    const offsets = unprocessed.counts.keys();
+    return unprocessed.isAscending ? offsets.next().value : smallest(offsets);
   }
 }

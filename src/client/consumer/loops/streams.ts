@@ -164,7 +164,6 @@ class StreamFeed implements ConsumerLoop {
 class RecordReadable extends Readable {
   readonly #feed: StreamFeed;
   #isReading = false;
-  #isAtEnd = false;
 
   constructor(owner: ConsumerLoopOwner, options: ReadableOptions) {
     const { highWaterMark, commit } = readableOptions.read(options);
@@ -186,7 +185,8 @@ class RecordReadable extends Readable {
   }
 
   override _destroy(error: Error | null, destroyed: (error?: Error | null) => void): void {
-    if (error === null && this.#isAtEnd) {
+    // Until `readableEnded`, the buffer may hold records that the program has not read.
+    if (error === null && this.readableEnded) {
       void this.#finish().then(destroyed);
       return;
     }
@@ -208,7 +208,6 @@ class RecordReadable extends Readable {
     for (;;) {
       const record = await this.#feed.take(this.readableLength + 1);
       if (this.destroyed) return;
-      this.#isAtEnd = record === undefined;
       if (!this.push(record ?? null) || record === undefined) return;
     }
   }
