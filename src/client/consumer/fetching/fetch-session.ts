@@ -53,13 +53,6 @@ export class FetchSession {
     return this.#epoch;
   }
 
-  /** Partitions in the session. */
-  get size(): number {
-    let size = 0;
-    for (const partitions of this.#known.values()) size += partitions.size;
-    return size;
-  }
-
   /**
    * Prepares a request for exactly these partitions. `byId` says whether topics are named by id; a change of that
    * starts a new session.

@@ -111,7 +111,7 @@ export class Fetcher {
     for (const { nodeId } of brokers) cluster.closeConnectionTo(nodeId, channel);
   }
 
-  /** Continues after {@link rest}. */
+  /** Continues after {@link suspend}. */
   reactivate(): void {
     if (!this.#isSuspended) return;
     this.#isSuspended = false;
