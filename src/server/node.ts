@@ -440,11 +440,12 @@ class Node implements RunningNode {
     const acceptors = this.#acceptors.filter(
       ({ listener }) => !hasOtherNodes || listener.kind === "broker",
     );
-    for (const { acceptor } of acceptors) await acceptor.stopListening();
+    // Brokers that stop at the same time must still reach each other for the last recovery point.
     const backup = this.#broker?.backup;
     if (backup !== undefined) await backup.finish();
+    for (const { acceptor } of acceptors) await acceptor.stopListening();
     await roles?.lifecycle?.beginControlledShutdown();
-    if (backup !== undefined) await backup.signOff();
+    if (backup !== undefined) await Promise.all([backup.signOff(), backup.warnOfUnsaved()]);
     for (const { acceptor } of acceptors) acceptor.finishConnections();
     this.#broker?.close();
     await this.#drain(acceptors.map(({ acceptor }) => acceptor));

@@ -140,6 +140,7 @@ export class LeaderCopies {
     for (const backup of part.partitions.filter((one) => wanted.has(partitionKey(one)))) {
       const known = this.of(backup);
       if (known.writtenKey !== key) known.copies = new LogCopies(backup.copies);
+      known.copies.isCompacted = false;
       known.saved = savedLogOf(backup);
       known.readKey = key;
     }

@@ -18,6 +18,8 @@ export interface CopyTarget {
 
 /** The copies of one partition. They go by offsets and not by segments, so a new leader uses those of the former one. */
 export class LogCopies {
+  /** Whether compaction has removed copied records since the previous point. */
+  isCompacted = false;
   #copies: readonly RecordCopy[];
   /** The segments that the copies were compared with or read from. Compaction replaces a segment by another object. */
   #compared = new WeakSet<LogSegment>();
@@ -94,6 +96,7 @@ export class LogCopies {
       if (!log.config.compact || (await records.checksumOf(copy)) === copy.checksum)
         unchanged.push(copy);
     }
+    this.isCompacted ||= unchanged.length < copies.length;
     return unchanged;
   }
 }

@@ -106,7 +106,7 @@ export class LogCut {
 /** The facts about a partition in one point that the next point needs. */
 export interface SavedLog extends Pick<
   PartitionBackup,
-  "copyStartOffset" | "endOffset" | "openTransactions"
+  "logStartOffset" | "copyStartOffset" | "endOffset" | "cleanup" | "openTransactions"
 > {
   readonly isEmpty: boolean;
   readonly lastEpoch: number;
@@ -114,8 +114,10 @@ export interface SavedLog extends Pick<
 }
 
 export function savedLogOf(backup: PartitionBackup): SavedLog {
-  const { copyStartOffset, endOffset } = backup;
+  const { logStartOffset, copyStartOffset, endOffset, cleanup } = backup;
   return {
+    logStartOffset,
+    cleanup,
     copyStartOffset,
     endOffset,
     // A view would keep the whole part in memory.

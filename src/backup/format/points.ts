@@ -46,11 +46,18 @@ export async function readMetadata(
   return withoutTopics(decoded, new Set(point.forgottenTopicIds));
 }
 
+/** The names of the topics in the metadata of a point, by their ids. */
+export function topicNames(records: readonly ClusterRecord[]): Map<Uuid, string> {
+  return new Map(
+    records.flatMap(({ kind, value }) =>
+      kind === "TopicRecord" ? [[value.topicId, value.name] as const] : [],
+    ),
+  );
+}
+
 function withoutTopics(records: ClusterRecord[], topicIds: ReadonlySet<Uuid>): ClusterRecord[] {
   const names = new Set(
-    records.flatMap(({ kind, value }) =>
-      kind === "TopicRecord" && topicIds.has(value.topicId) ? value.name : [],
-    ),
+    [...topicNames(records)].flatMap(([id, name]) => (topicIds.has(id) ? name : [])),
   );
   return records.filter(({ kind, value }) =>
     kind === "ConfigRecord"

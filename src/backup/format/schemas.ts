@@ -7,6 +7,7 @@ import {
   int32,
   int64,
   message,
+  nested,
   string,
   struct,
   uint32,
@@ -47,7 +48,7 @@ const earlierPoint = struct("EarlierPoint", {
   isComplete: bool("0+"),
   /** When the cluster was found to have lost records that this point has, or −1. */
   lossFoundMs: int64("0+"),
-  /** The `historyMs` of the next point. The retention counts from there. */
+  /** The `historyMs` of the next point, or of its last event. The retention counts from there. */
   replacedAtMs: int64("0+", { tag: 1, taggedVersions: "0+" }),
   /** The retention that was in force when the point was made. */
   retentionMs: int64("0+", { tag: 2, taggedVersions: "0+" }),
@@ -150,6 +151,15 @@ const recordCopy = struct("RecordCopy", {
 });
 export type RecordCopy = ValueOf<typeof recordCopy>;
 
+/** The settings by which a leader removes records. Each is −1 if it does not apply or is unknown. */
+const logCleanup = struct("LogCleanup", {
+  retentionMs: int64("0+", { default: -1 }),
+  retentionBytes: int64("0+", { default: -1 }),
+  compactionLagMs: int64("0+", { default: -1 }),
+  /** `retentionMs` may delete the records below this offset before the next point. */
+  expiryOffset: int64("0+", { default: -1 }),
+});
+
 const partitionBackup = struct("PartitionBackup", {
   topicId: uuid("0+"),
   partition: int32("0+"),
@@ -166,6 +176,7 @@ const partitionBackup = struct("PartitionBackup", {
   openTransactions: bytes("0+"),
   /** Rising, without overlap. Without tiered segments the first may begin below the log start. */
   copies: array("0+", recordCopy),
+  cleanup: nested("0+", logCleanup, { tag: 1, taggedVersions: "0+" }),
 });
 export type PartitionBackup = ValueOf<typeof partitionBackup>;
 

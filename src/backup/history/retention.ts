@@ -1,9 +1,105 @@
-import type { EarlierPoint, RecoveryPoint } from "../format/schemas.ts";
+/** Decides which recovery points stay in the bucket. */
+import type { HistoryEvent } from "../../protocol/backup-request.ts";
+import { isComplete, type EarlierPoint, type RecoveryPoint } from "../format/schemas.ts";
+import { mergeEvents, newEvent, Reason } from "./events.ts";
+import { DAY_MS, thinOut } from "./thinning.ts";
+
+/** A point with lost records stays at least so long, even if the history is switched off. */
+export const LOSS_KEPT_DAYS = 7;
+
+export type PreviousPoint = Pick<
+  RecoveryPoint,
+  "areTransactionsWhole" | "stale" | "earlier" | "retentionMs"
+> & { readonly key: string };
+
+export interface NextPointFacts extends Pick<
+  RecoveryPoint,
+  "timeMs" | "historyMs" | "retentionMs"
+> {
+  readonly isComplete: boolean;
+  /** What has happened since the previous point. */
+  readonly events: readonly HistoryEvent[];
+  /** For the first point of a restored cluster: the point from which it was restored. */
+  readonly origin: PreviousPoint | undefined;
+  readonly heldKeys: ReadonlySet<string>;
+  /** Points that an operator has asked to forget. */
+  readonly forgottenKeys: ReadonlySet<string>;
+}
+
+/**
+ * The `historyMs` of a new point. Both the clock and the number of points must say that time has
+ * passed, so that neither a jump of the clock, nor an outage, nor a burst of points expires any.
+ */
+export function nextHistoryMs(
+  previous: Pick<RecoveryPoint, "timeMs" | "historyMs">,
+  { timeMs, periodMs }: { readonly timeMs: number; readonly periodMs: number },
+): number {
+  return previous.historyMs + Math.min(Math.max(timeMs - previous.timeMs, 0), 2 * periodMs);
+}
 
 /** A higher retention applies to all points at once, but a lower one only to later points. */
 export function remainingMs(
   entry: EarlierPoint,
   newest: Pick<RecoveryPoint, "historyMs" | "retentionMs">,
 ): number {
-  return Math.max(entry.retentionMs, newest.retentionMs) - (newest.historyMs - entry.replacedAtMs);
+  const lossMs = entry.lossFoundMs >= 0 ? LOSS_KEPT_DAYS * DAY_MS : 0;
+  const ageMs = newest.historyMs - entry.replacedAtMs;
+  return Math.max(entry.retentionMs, newest.retentionMs, lossMs) - ageMs;
+}
+
+/**
+ * The points that stay beside a new one, newest first. A point that is no longer wanted stays once
+ * more and is marked as expiring, so that a hold which is being written is not missed.
+ */
+export function earlierPoints(previous: PreviousPoint, next: NextPointFacts): EarlierPoint[] {
+  const entries = withEvents(previous, next).filter(
+    ({ key }) => !next.forgottenKeys.has(key) || next.heldKeys.has(key),
+  );
+  const wanted = thinOut(
+    entries.filter((entry) => remainingMs(entry, next) > 0),
+    next.historyMs,
+  );
+  const lastComplete = next.isComplete ? undefined : entries.find((entry) => entry.isComplete);
+  return entries.flatMap((entry, index) => {
+    const stays =
+      index === 0 || entry === lastComplete || wanted.has(entry) || next.heldKeys.has(entry.key);
+    return stays || !entry.isExpiring ? { ...entry, isExpiring: !stays } : [];
+  });
+}
+
+/** Events also go to the last complete point, because an incomplete one may not be enough. */
+function withEvents(previous: PreviousPoint, next: NextPointFacts): EarlierPoint[] {
+  const { origin } = next;
+  const entries = [newEntry(previous, next), ...previous.earlier];
+  // A late point of the replaced cluster may have dropped the origin.
+  if (origin !== undefined && !entries.some(({ key }) => key === origin.key))
+    entries.push(newEntry(origin, next));
+  const lastComplete = entries.find((entry) => entry.isComplete);
+  return entries.map((entry, index) => {
+    const events = [
+      ...(index === 0 || entry === lastComplete ? next.events : []),
+      ...(entry.key === origin?.key ? [newEvent(Reason.RESTORE)] : []),
+    ];
+    if (events.length === 0) return entry;
+    const hasLoss = events.some(({ reason }) => reason === Reason.RECORDS_LOST);
+    return {
+      ...entry,
+      events: mergeEvents([...entry.events, ...events]),
+      lossFoundMs: hasLoss ? next.timeMs : entry.lossFoundMs,
+      // Users get the whole retention to undo an event.
+      replacedAtMs: next.historyMs,
+    };
+  });
+}
+
+function newEntry(point: PreviousPoint, next: NextPointFacts): EarlierPoint {
+  return {
+    key: point.key,
+    isComplete: isComplete(point),
+    lossFoundMs: -1,
+    replacedAtMs: next.historyMs,
+    retentionMs: Math.max(point.retentionMs, next.retentionMs),
+    events: [],
+    isExpiring: false,
+  };
 }

@@ -1,66 +1,120 @@
-import { crc32c } from "../../core/crc32c.ts";
-import type { Uuid } from "../../core/uuid.ts";
-import type { SegmentName } from "../../tiering/catalogue/remote-segment.ts";
-import type { TaskContext } from "../../tiering/tasks/task-context.ts";
+import { partitionKey, type SegmentName } from "../../tiering/catalogue/remote-segment.ts";
 import { readObject, unlessLost } from "../format/framing.ts";
-import { partSchema, type PartEntry } from "../format/schemas.ts";
+import { partSchema, type PartEntry, type PartitionBackup } from "../format/schemas.ts";
 import { inSlices } from "../slices.ts";
+import { fingerprint } from "./fingerprint.ts";
+import { keptKeys, readStoredPoint, type ReadContext, type StoredPoint } from "./kept-points.ts";
 
-/** The keys of parts, by topic id and partition. */
-type PartKeys = ReadonlyMap<Uuid, readonly (string | undefined)[]>;
-/** Of the ids of a part's segments; `undefined` if the part is lost. */
-type Hashes = ReadonlySet<number> | undefined;
+/** A part of one point, with the fingerprints of the partitions that count for that point. */
+interface PartIndex {
+  readonly key: string;
+  readonly partitions: Float64Array;
+}
 
-/** The tiered segments of one recovery point. It reads only the parts that it is asked about, and each of them once. */
-export class NamedSegments {
-  readonly #context: Pick<TaskContext, "store" | "clock">;
-  readonly #parts: readonly PartEntry[];
-  readonly #hashes = new Map<string, Promise<Hashes>>();
-  #partKeys: Promise<PartKeys> | undefined;
+/** For each partition of a part: its fingerprint, and where its first and last segments start. */
+type Spans = Readonly<Record<"partitions" | "firstOffsets" | "lastOffsets", Float64Array>>;
 
-  constructor(context: Pick<TaskContext, "store" | "clock">, parts: readonly PartEntry[]) {
-    this.#context = context;
-    this.#parts = parts;
-  }
-
-  /** Also true if the part is lost or two hashes collide, which only keeps a segment for longer. */
-  async mayHave({ id, topicId, partition }: SegmentName): Promise<boolean> {
-    const key = (await (this.#partKeys ??= this.#index())).get(topicId)?.[partition];
-    if (key === undefined) return false;
-    const hashes = this.#hashes.get(key) ?? this.#read(key);
-    this.#hashes.set(key, hashes);
-    return (await hashes)?.has(hashOf(id)) ?? true;
-  }
-
-  async #index(): Promise<PartKeys> {
-    const topics = new Map<Uuid, string[]>();
-    for await (const { key, partitions } of inSlices(this.#context.clock, this.#parts)) {
-      for (const { topicId, partition } of partitions) {
-        const keys = topics.get(topicId) ?? [];
-        keys[partition] = key;
-        topics.set(topicId, keys);
-      }
-    }
-    return topics;
-  }
-
-  async #read(key: string): Promise<Hashes> {
-    const { store, clock } = this.#context;
-    try {
-      const part = await unlessLost(readObject(store, partSchema, key, { clock }));
-      if (part === undefined) return undefined;
-      const segments = part.partitions.flatMap(({ tiered }) => tiered);
-      const hashes = new Set<number>();
-      for await (const { id } of inSlices(clock, segments)) hashes.add(hashOf(id));
-      return hashes;
-    } catch (error) {
-      this.#hashes.delete(key);
-      throw error;
-    }
+/** A cache of reads. It keeps no failure. */
+class Reads<Value> extends Map<string, Promise<Value>> {
+  once(key: string, read: () => Promise<Value>): Promise<Value> {
+    const reading =
+      this.get(key) ??
+      read().catch((error: unknown) => {
+        this.delete(key);
+        throw error;
+      });
+    this.set(key, reading);
+    return reading;
   }
 }
 
-/** Signed, because V8 stores such integers without an allocation. */
-function hashOf(id: Uuid): number {
-  return crc32c(Buffer.from(id)) | 0;
+/**
+ * Finds the recovery point that needs a tiered segment. It reads only the parts that it is asked
+ * about, and remembers a span of offsets for each partition. It reads ids only where a span matches,
+ * and drops them with the next point, so its memory does not grow with points times segments.
+ */
+export class NamedSegments {
+  readonly #context: ReadContext;
+  readonly #points = new Reads<readonly PartIndex[]>();
+  /** The keys of the parts that were read for each point. */
+  readonly #partKeys = new Map<string, Set<string>>();
+  /** By the key of the part; `undefined` if it is lost. */
+  readonly #spans = new Reads<Spans | undefined>();
+  readonly #ids = new Reads<Float64Array | undefined>();
+
+  constructor(context: ReadContext) {
+    this.#context = context;
+  }
+
+  /** Frees the memory of all other points. */
+  retain(kept: ReadonlySet<string>): void {
+    for (const cache of [this.#points, this.#partKeys])
+      for (const key of cache.keys()) if (!kept.has(key)) cache.delete(key);
+    const parts = new Set([...this.#partKeys.values()].flatMap((keys) => [...keys]));
+    for (const key of this.#spans.keys()) if (!parts.has(key)) this.#spans.delete(key);
+    this.#ids.clear();
+  }
+
+  /** The key of a kept point that may need the segment. A lost part may need any of its partitions. */
+  async findPoint(newest: StoredPoint, segment: SegmentName): Promise<string | undefined> {
+    const partition = fingerprint(partitionKey(segment));
+    // Old points are rarely thinned out, and they have most of the segments that expire.
+    for (const key of keptKeys(newest).reverse()) {
+      const parts = await this.#points.once(key, () => this.#readIndex(key, newest));
+      const part = parts.find(({ partitions }) => partitions.includes(partition))?.key;
+      if (part === undefined) continue;
+      this.#partKeys.set(key, (this.#partKeys.get(key) ?? new Set<string>()).add(part));
+      const spans = await this.#spans.once(part, () => this.#readSpans(part));
+      if (spans === undefined) return key;
+      if (!isInSpan(spans, partition, segment.startOffset)) continue;
+      const ids = await this.#ids.once(part, () => this.#readIds(part));
+      if (ids?.includes(fingerprint(segment.id)) !== false) return key;
+    }
+    return undefined;
+  }
+
+  async #readIndex(key: string, newest: StoredPoint): Promise<PartIndex[]> {
+    const stored = key === newest.key ? newest : await readStoredPoint(this.#context, key);
+    const index: PartIndex[] = [];
+    for await (const part of inSlices(this.#context.clock, stored?.parts ?? []))
+      index.push({ key: part.key, partitions: fingerprintAll(part.partitions) });
+    return index;
+  }
+
+  async #readSpans(key: string): Promise<Spans | undefined> {
+    const backups = (await this.#readPart(key))?.filter(({ tiered }) => tiered.length > 0);
+    if (backups === undefined) return undefined;
+    const bounds = (pick: (a: number, b: number) => number): Float64Array =>
+      Float64Array.from(backups, ({ tiered }) =>
+        tiered.map(({ startOffset }) => startOffset).reduce((a, b) => pick(a, b)),
+      );
+    return {
+      partitions: fingerprintAll(backups),
+      firstOffsets: bounds(Math.min),
+      lastOffsets: bounds(Math.max),
+    };
+  }
+
+  async #readIds(key: string): Promise<Float64Array | undefined> {
+    const segments = (await this.#readPart(key))?.flatMap(({ tiered }) => tiered);
+    if (segments === undefined) return undefined;
+    const ids = new Float64Array(segments.length);
+    for await (const [index, { id }] of inSlices(this.#context.clock, segments.entries()))
+      ids[index] = fingerprint(id);
+    return ids;
+  }
+
+  async #readPart(key: string): Promise<readonly PartitionBackup[] | undefined> {
+    const { store, clock } = this.#context;
+    return (await unlessLost(readObject(store, partSchema, key, { clock })))?.partitions;
+  }
+}
+
+function fingerprintAll(partitions: PartEntry["partitions"]): Float64Array {
+  return Float64Array.from(partitions, (partition) => fingerprint(partitionKey(partition)));
+}
+
+function isInSpan(spans: Spans, partition: number, offset: number): boolean {
+  const index = spans.partitions.indexOf(partition);
+  return index >= 0 && spans.firstOffsets[index]! <= offset && offset <= spans.lastOffsets[index]!;
 }

@@ -1,45 +1,52 @@
 import type { Uuid } from "../../core/uuid.ts";
 import type { SegmentName } from "../../tiering/catalogue/remote-segment.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
-import type { StoredPoint } from "./kept-points.ts";
+import { keptKeys, type StoredPoint } from "./kept-points.ts";
 import { NamedSegments } from "./named-segments.ts";
 
 /** A segment about which no task has asked for so many task intervals is forgotten. */
 const FORGOTTEN_INTERVALS = 1000;
 
+type Context = Pick<TaskContext, "store" | "clock" | "intervalMs">;
+
 interface Question {
   readonly firstAtMs: number;
   lastAtMs: number;
-  /** The newest point in a listing that began after the first question. */
-  sequence?: number;
+  /** The round of the first listing that began after the first question. */
+  round?: number;
+}
+
+/** One look at the bucket. */
+export interface Listed {
+  readonly newest: StoredPoint | undefined;
+  /** The sequence of the newest point of this generation, or 0. */
+  readonly round: number;
+  /** When the listing began; monotonic. */
+  readonly listedAtMs: number;
 }
 
 /** Keeps expired and deleted segments in the bucket for as long as a recovery point needs them. */
 export class NeededSegments {
-  readonly #context: Pick<TaskContext, "store" | "clock" | "intervalMs">;
+  readonly #context: Context;
   readonly #questions = new Map<Uuid, Question>();
-  /** Of the kept points, by the keys of their contents. */
-  #named = new Map<string, NamedSegments>();
-  #sequence = 0;
+  /** The point that was found to need each segment. Most segments wait here for days. */
+  readonly #neededBy = new Map<Uuid, string>();
+  #named: NamedSegments;
+  #kept: ReadonlySet<string> = new Set();
+  #newest: StoredPoint | undefined;
+  #round = 0;
 
-  constructor(context: Pick<TaskContext, "store" | "clock" | "intervalMs">) {
+  constructor(context: Context) {
     this.#context = context;
+    this.#named = new NamedSegments(context);
   }
 
-  /** `sequence` is that of the newest point of this generation, or 0. */
-  update(
-    kept: readonly StoredPoint[],
-    { sequence, listedAtMs }: { readonly sequence: number; readonly listedAtMs: number },
-  ): void {
-    this.#sequence = sequence;
-    this.#named = new Map(
-      kept.map(({ point: { contentsKey }, parts }) => [
-        contentsKey,
-        this.#named.get(contentsKey) ?? new NamedSegments(this.#context, parts),
-      ]),
-    );
+  update({ newest, round, listedAtMs }: Listed): void {
+    if (round < this.#round) this.#questions.clear();
+    this.#round = round;
+    if (newest?.key !== this.#newest?.key) this.#follow(newest, listedAtMs);
     for (const [id, question] of this.#questions) {
-      if (question.firstAtMs < listedAtMs) question.sequence ??= sequence;
+      if (question.firstAtMs < listedAtMs) question.round ??= round;
       if (listedAtMs - question.lastAtMs > FORGOTTEN_INTERVALS * this.#context.intervalMs)
         this.#questions.delete(id);
     }
@@ -47,13 +54,33 @@ export class NeededSegments {
 
   async keeps(segment: SegmentName): Promise<boolean> {
     const { id } = segment;
+    if (this.#neededBy.has(id)) return true;
     const nowMs = this.#context.clock.monotonicMs();
     const question = this.#questions.get(id) ?? { firstAtMs: nowMs, lastAtMs: nowMs };
     question.lastAtMs = nowMs;
     this.#questions.set(id, question);
     // The next point may have been begun before the segment expired. Only the one after it is sure to know.
-    if (this.#sequence < (question.sequence ?? Infinity) + 2) return true;
-    for (const named of this.#named.values()) if (await named.mayHave(segment)) return true;
-    return false;
+    if (this.#round < (question.round ?? Infinity) + 2) return true;
+    const kept = this.#kept;
+    const key = this.#newest && (await this.#named.findPoint(this.#newest, segment));
+    if (key !== undefined && kept === this.#kept) {
+      this.#neededBy.set(id, key);
+      this.#questions.delete(id);
+    }
+    return key !== undefined;
+  }
+
+  #follow(newest: StoredPoint | undefined, nowMs: number): void {
+    const hasErasure = newest?.point.erasures !== this.#newest?.point.erasures;
+    if (hasErasure) this.#named = new NamedSegments(this.#context);
+    this.#newest = newest;
+    this.#kept = new Set(newest && keptKeys(newest));
+    this.#named.retain(this.#kept);
+    for (const [id, key] of this.#neededBy) {
+      if (!hasErasure && this.#kept.has(key)) continue;
+      this.#neededBy.delete(id);
+      // The segment has already waited for its two points.
+      this.#questions.set(id, { firstAtMs: nowMs, lastAtMs: nowMs, round: -Infinity });
+    }
   }
 }

@@ -1,42 +1,89 @@
-import { listObjects } from "../../platform/object-store.ts";
+import { LIST_PAGE_MAX, listObjects } from "../../platform/object-store.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
-import { DATA_PREFIX, parseNumberedKey } from "../format/keys.ts";
+import { DATA_PREFIX, parseNumberedKey, type PointNumber } from "../format/keys.ts";
 import { listPointKeys } from "../format/points.ts";
-import { dataKeysOf, type StoredPoint } from "./kept-points.ts";
+import { inSlices } from "../slices.ts";
+import { fingerprint } from "./fingerprint.ts";
+import { dataKeysOf, keptKeys, readStoredPoint, type StoredPoint } from "./kept-points.ts";
 
 const DELETIONS_MAX = 8;
+/** For each point, the removal lists on average so many times the objects of that point. */
+const LISTED_POINTS = 3;
+
+type RemovalContext = Pick<TaskContext, "store" | "clock" | "policy">;
 
 /**
- * Deletes the points that are not kept, and then the objects that no kept point needs. Objects with the last two numbers or a
- * later one stay, because another broker may be making a point from them.
- * @returns the objects of the newest point that the bucket lacks
+ * Whether a point or a data object that no kept point needs may be deleted. Objects with the last
+ * two numbers or a later one stay, because another broker may be making a point from them.
  */
-export async function removeOldPoints(
-  { store, policy }: Pick<TaskContext, "store" | "policy">,
-  kept: readonly StoredPoint[],
-  signal: AbortSignal,
-): Promise<string[]> {
-  const [newest] = kept;
-  if (newest === undefined) return [];
-  const { generation, sequence, earlier } = newest.point;
-  const needed = new Set([...earlier.map(({ key }) => key), ...kept.flatMap(dataKeysOf)]);
-  const isUnused = (key: string): boolean => {
-    const number = parseNumberedKey(key);
-    if (number === undefined || needed.has(key) || number.generation > generation) return false;
-    return number.generation < generation || number.sequence < sequence - 1;
-  };
-  const remove = async (keys: readonly string[]): Promise<void> => {
+export function isRemovable(key: string, { generation, sequence }: PointNumber): boolean {
+  const number = parseNumberedKey(key);
+  if (number === undefined || number.generation > generation) return false;
+  return number.generation < generation || number.sequence < sequence - 1;
+}
+
+/** Deletes the points that are not kept, and then the objects that no kept point needs. */
+export class PointRemoval {
+  readonly #context: RemovalContext;
+  /** The fingerprints of the data keys of each kept point, so that each is read only once. */
+  readonly #needed = new Map<string, Float64Array>();
+  /** The objects of the last listing for which later points have not made up yet. */
+  #listed = 0;
+
+  constructor(context: RemovalContext) {
+    this.#context = context;
+  }
+
+  /** A long history is listed after every few points, so that it costs no more requests. */
+  async runIfDue(newest: StoredPoint, signal: AbortSignal): Promise<string[]> {
+    this.#listed -= Math.max(LIST_PAGE_MAX, LISTED_POINTS * dataKeysOf(newest).length);
+    if (this.#listed <= 0) return this.run(newest, signal);
+    await this.#fingerprints(newest.key, newest, signal);
+    return [];
+  }
+
+  /** @returns the objects of the newest point that the bucket lacks */
+  async run(newest: StoredPoint, signal: AbortSignal): Promise<string[]> {
+    const { store, clock } = this.#context;
+    const kept = new Set(keptKeys(newest));
+    for (const key of this.#needed.keys()) if (!kept.has(key)) this.#needed.delete(key);
+    const needed = new Set<number>();
+    for await (const key of inSlices(clock, kept))
+      for (const print of await this.#fingerprints(key, newest, signal)) needed.add(print);
+    for (const key of await listPointKeys(store, { signal }))
+      if (!kept.has(key) && isRemovable(key, newest.point)) await this.#remove([key], signal);
+    const missing = new Set(dataKeysOf(newest));
+    const unused: string[] = [];
+    let listed = 0;
+    for await (const { key } of listObjects(store, DATA_PREFIX, { signal })) {
+      missing.delete(key);
+      if (!needed.has(fingerprint(key)) && isRemovable(key, newest.point)) unused.push(key);
+      else listed++;
+      if (unused.length >= DELETIONS_MAX) await this.#remove(unused.splice(0), signal);
+    }
+    await this.#remove(unused, signal);
+    this.#listed = listed;
+    return [...missing];
+  }
+
+  async #fingerprints(
+    key: string,
+    newest: StoredPoint,
+    signal: AbortSignal,
+  ): Promise<Iterable<number>> {
+    const known = this.#needed.get(key);
+    if (known !== undefined) return known;
+    const stored =
+      key === newest.key ? newest : await readStoredPoint(this.#context, key, { signal });
+    if (stored === undefined) return [];
+    const prints = Float64Array.from(dataKeysOf(stored), fingerprint);
+    this.#needed.set(key, prints);
+    return prints;
+  }
+
+  async #remove(keys: readonly string[], signal: AbortSignal): Promise<void> {
+    const { store, policy } = this.#context;
     if (keys.length > 0) await policy.checkWritable();
     await Promise.all(keys.map((key) => store.delete(key, { signal })));
-  };
-  for (const key of await listPointKeys(store, { signal })) if (isUnused(key)) await remove([key]);
-  const missing = new Set(dataKeysOf(newest));
-  const unused: string[] = [];
-  for await (const { key } of listObjects(store, DATA_PREFIX, { signal })) {
-    missing.delete(key);
-    if (isUnused(key)) unused.push(key);
-    if (unused.length >= DELETIONS_MAX) await remove(unused.splice(0));
   }
-  await remove(unused);
-  return [...missing];
 }

@@ -15,10 +15,12 @@ import {
   type PartEntry,
   type StalePartition,
 } from "../format/schemas.ts";
+import type { TopicChange } from "../history/events.ts";
 import { BackupInterruptedError } from "../interruption.ts";
 import { inSlices } from "../slices.ts";
 import { DataWriter } from "./data-writer.ts";
-import { earlierPoints, type PointListing, type StoredPoint } from "./kept-points.ts";
+import type { PointListing, StoredPoint } from "./kept-points.ts";
+import { nextHistory, type HistoryPlan } from "./next-history.ts";
 
 /** The state of a cluster, whose parts the leaders have brought into the bucket. */
 export interface ClusterCut {
@@ -29,9 +31,11 @@ export interface ClusterCut {
   readonly areTransactionsWhole: boolean;
   /** The names of the partitions that lack records of the previous point. */
   readonly losses: readonly string[];
+  /** What the leaders have noticed since the previous point. */
+  readonly changes: readonly TopicChange[];
 }
 
-export interface PointPlan extends PointNumber {
+export interface PointPlan extends PointNumber, Pick<HistoryPlan, "claim"> {
   readonly clusterId: string;
   readonly listing: PointListing;
   /** The newest point, if it is of this generation. */
@@ -41,7 +45,7 @@ export interface PointPlan extends PointNumber {
 
 export async function writePoint(
   context: TaskContext,
-  plan: PointPlan,
+  plan: PointPlan & HistoryPlan,
   cut: ClusterCut,
   signal: AbortSignal,
 ): Promise<StoredPoint> {
@@ -60,6 +64,7 @@ export async function writePoint(
     records.push(encodeClusterRecord(record));
   const { stale, staleParts } = carryOver(cut, plan);
   const parts = [...cut.parts, ...staleParts];
+  const next = { ...plan, ...cut, isComplete: isComplete({ areTransactionsWhole, stale }) };
   const point = {
     generation,
     sequence,
@@ -67,18 +72,11 @@ export async function writePoint(
     timeMs,
     areTransactionsWhole,
     stale,
-    historyMs: 0,
-    retentionMs: -1,
     forgottenTopicIds: [],
-    erasures: 0,
     metadataOffset: cut.image.provenance.offset,
     metadataKey: await writer.write("metadata", metadataSchema, { records }, signal),
     contentsKey: await writer.write("contents", contentsSchema, { parts }, signal),
-    earlier: earlierPoints(listing.kept[0], {
-      isComplete: isComplete({ areTransactionsWhole, stale }),
-      hasLoss: cut.losses.length > 0,
-      timeMs,
-    }),
+    ...(await nextHistory(store, listing.newest, next, { signal })),
   };
   const [lastKey] = await listPointKeys(store, { signal });
   if (lastKey !== listing.lastKey)

@@ -14,6 +14,8 @@ export interface BackupContext extends TaskContext {
   readonly transactions: TransactionCoordinator;
   /** From the beginning of one point to that of the next. */
   readonly periodMs: number;
+  /** `rsm.config.backup.retention.ms`. */
+  readonly retentionMs: number;
 }
 
 export interface LedPartition extends TopicIdPartition {
@@ -29,4 +31,10 @@ export function* partitionsOf(image: MetadataImage, leaderId?: number): Generato
       if (leader === (leaderId ?? leader)) yield { topic, topicId, partition, leader, leaderEpoch };
     }
   }
+}
+
+/** How many running brokers have a lower id than this one. */
+export function rankOf({ metadata, brokerId }: BackupContext): number {
+  return [...metadata.image.brokers.values()].filter(({ id, fenced }) => !fenced && id < brokerId)
+    .length;
 }

@@ -1,17 +1,21 @@
+import { pointName } from "../../backup/format/keys.ts";
 import { describePoints, findPoints } from "../../backup/history/described-points.ts";
 import { notInBackup } from "../../backup/history/history.ts";
 import { checkHoldName, holdPoint, releaseHold } from "../../backup/history/holds.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
 import type { BackupContext } from "./backup-context.ts";
+import type { PointMaker } from "./point-maker.ts";
 import { RunningOperations, type BackupAnswer } from "./running-operations.ts";
 
 /** Serves the requests of clients about the backup. They are authorized before they get here. */
 export class BackupRequests {
   readonly #context: BackupContext;
+  readonly #maker: PointMaker;
   readonly #operations: RunningOperations;
 
-  constructor(context: BackupContext) {
+  constructor(context: BackupContext, maker: PointMaker) {
+    this.#maker = maker;
     this.#context = context;
     this.#operations = new RunningOperations(context.clock);
   }
@@ -29,6 +33,8 @@ export class BackupRequests {
     switch (request.action) {
       case BackupAction.DESCRIBE:
         return this.#describe(signal);
+      case BackupAction.MAKE_POINT:
+        return this.#makePoint(request, signal);
       case BackupAction.HOLD:
         return this.#hold(request, signal);
       case BackupAction.RELEASE:
@@ -42,9 +48,17 @@ export class BackupRequests {
   }
 
   async #describe(signal: AbortSignal): Promise<BackupAnswer> {
-    const { store, periodMs } = this.#context;
+    const { store, periodMs, retentionMs } = this.#context;
     const points = await describePoints(store, { signal });
-    return { bucket: store.url, intervalMs: 2 * periodMs, points };
+    return { bucket: store.url, intervalMs: 2 * periodMs, retentionMs, points };
+  }
+
+  async #makePoint({ isDryRun }: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
+    const { store, retentionMs: remainingMs } = this.#context;
+    if (isDryRun) return { bucket: store.url };
+    const { point } = await this.#maker.makeComplete({ signal });
+    const state = { isComplete: true, isExpiring: false, remainingMs, events: [], holds: [] };
+    return { points: [{ ...state, name: pointName(point), timeMs: point.timeMs }] };
   }
 
   async #hold(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {

@@ -1,6 +1,5 @@
 import { BucketClaim } from "../../backup/claim/bucket-claim.ts";
 import { HEARTBEAT_MS_MAX } from "../../backup/format/claims.ts";
-import { isComplete } from "../../backup/format/schemas.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
@@ -15,6 +14,7 @@ import type { BrokerTiering } from "../tiering/broker-tiering.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { BackupRequests } from "./backup-requests.ts";
 import type { SendStep } from "./cut-coordinator.ts";
+import { LastPoint } from "./last-point.ts";
 import { PointMaker } from "./point-maker.ts";
 import { PointSchedule } from "./point-schedule.ts";
 import { markersOrStepRequest, markersOrStepResponse } from "./step-messages.ts";
@@ -26,6 +26,7 @@ const REQUEST_MS_MAX = 5000;
 const EMPTY_CHECK_MS = 500;
 /** The most that a slow bucket adds to the start of a new cluster, and to a stop. */
 const START_MS_MAX = 3000;
+const LAST_READ_MS_MAX = 1000;
 const LAST_POINT_MS_MAX = 4000;
 const LAST_HEARTBEAT_MS_MAX = 1000;
 /** Each new point also wakes the removal of old ones. */
@@ -70,6 +71,8 @@ export class BrokerBackup {
   readonly #call = apiCall(ApiKey.WRITE_TXN_MARKERS, markersOrStepRequest, markersOrStepResponse);
   readonly #group: TaskGroup;
   readonly #tasks: RepeatedTask[] = [];
+  #removal: RepeatedTask | undefined;
+  #lastPoint: LastPoint | undefined;
 
   constructor(options: BrokerBackupOptions) {
     const { tiering, clusterId, metadata, replicas, transactions, logger } = options;
@@ -83,6 +86,7 @@ export class BrokerBackup {
       transactions,
       logger,
       periodMs,
+      retentionMs: tiering.settings.backup.retentionMs,
     };
     this.#options = options;
     this.#context = context;
@@ -92,15 +96,20 @@ export class BrokerBackup {
       heartbeatMs: this.#heartbeatMs,
       ownerId: () => this.#ownerId,
     });
-    this.#maker = new PointMaker(context, this.#claim);
+    this.#maker = new PointMaker(context, {
+      claim: this.#claim,
+      send: this.#send,
+      isBusy: () => this.steps.isBusy,
+      onPoint: () => this.#removal?.wake(),
+    });
     this.#peers = new BrokerPeers({
       ...options,
       purpose: "backup",
       requestTimeoutMs: REQUEST_MS_MAX,
     });
     this.#group = new TaskGroup(options, "the backup");
-    this.steps = new StepServer(context);
-    this.requests = new BackupRequests(context);
+    this.steps = new StepServer(context, () => (this.#maker.newest?.point.retentionMs ?? 0) > 0);
+    this.requests = new BackupRequests(context, this.#maker);
     tiering.policy = {
       checkWritable: async () => void (await this.#claim.check()),
       keeps: (segment) => this.#maker.neededSegments.keeps(segment),
@@ -126,47 +135,57 @@ export class BrokerBackup {
 
   start(): void {
     const { periodMs } = this.#context;
-    const removal = this.#group.start("the removal of old points", async (signal) => {
+    this.#removal = this.#group.start("the removal of old points", async (signal) => {
       await this.#maker.removeOld(signal);
       return REMOVAL_INTERVAL_MS;
     });
     const schedule = new PointSchedule(this.#context, {
       maker: this.#maker,
-      send: this.#send,
       isBusy: () => this.steps.isBusy,
-      onPoint: () => removal.wake(),
     });
     const points = async (signal: AbortSignal): Promise<number> =>
       this.#ownerId === undefined ? EMPTY_CHECK_MS : schedule.run(signal);
     this.#tasks.push(
-      removal,
+      this.#removal,
       this.#group.start("the claim on the bucket", () => this.#heartbeat(), this.#heartbeatMs),
       this.#group.start("the next recovery point", points, periodMs / 4),
     );
   }
 
   figures(): BackupFigures {
-    const points = this.#maker.kept.map(({ point }) => point);
+    const point = this.#maker.newest?.point;
     return {
       intervalMs: this.#options.tiering.settings.backup.intervalMs,
       isActive: this.#isActive,
-      pointTimeMs: points[0]?.timeMs,
-      completePointTimeMs: points.find(isComplete)?.timeMs,
-      stalePartitions: points[0]?.stale.length,
+      pointTimeMs: point?.timeMs,
+      completePointTimeMs: this.#maker.completeTimeMs,
+      stalePartitions: point?.stale.length,
       copiedBytes: this.steps.copies.copiedBytes,
       errors: this.#group.errors,
       failure: this.#group.failure,
     };
   }
 
-  /** Begins a clean stop. The only broker of a cluster makes a last point while it still leads. */
+  /** Begins a clean stop with a last point, while the broker still leads. */
   async finish(): Promise<void> {
     for (const task of this.#tasks) task.stop();
-    if (!this.#isActive || this.#context.metadata.image.brokers.size > 1) return;
+    if (!this.#isActive) return;
+    const lastPoint = new LastPoint(this.#context, this.#maker, this.steps);
+    this.#lastPoint = lastPoint;
     await this.#briefly("making a last recovery point", LAST_POINT_MS_MAX, async (signal) => {
       await this.#createOwnerId();
-      await this.#maker.make({ allowsStale: false, send: this.#send, signal });
+      await lastPoint.make(signal);
     });
+  }
+
+  /** Comes when the broker has handed over all partitions that another broker can lead. */
+  async warnOfUnsaved(): Promise<void> {
+    const lastPoint = this.#lastPoint;
+    if (lastPoint === undefined) return;
+    await this.#briefly("reading the last recovery point", LAST_READ_MS_MAX, (signal) =>
+      lastPoint.readSavedEnds(signal),
+    );
+    lastPoint.warnOfUnsaved();
   }
 
   /** Comes when the broker leads no more. From then on it changes nothing in the bucket. */

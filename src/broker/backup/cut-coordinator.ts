@@ -1,4 +1,5 @@
 import { unlessLost } from "../../backup/format/framing.ts";
+import { Reason } from "../../backup/history/events.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { ClusterCut, PointPlan } from "../../backup/points/point-writer.ts";
 import { MoldauError } from "../../core/errors.ts";
@@ -48,6 +49,7 @@ export class CutCoordinator {
       sequence,
       contentsKey,
       missingKeys,
+      timeMs: context.clock.nowMs(),
     };
   }
 
@@ -91,8 +93,10 @@ export class CutCoordinator {
     // A cluster that was started from an old copy of its disks lacks topics, and has not deleted them.
     const isRolledBack =
       image.provenance.offset < (this.#options.plan.previous?.point.metadataOffset ?? 0);
-    const losses = isRolledBack ? ["__cluster_metadata-0", ...verdict.losses] : verdict.losses;
-    return { ...verdict, losses, timeMs };
+    if (!isRolledBack) return { ...verdict, timeMs };
+    const topic = "__cluster_metadata";
+    const changes = [{ reason: Reason.RECORDS_LOST, topic }, ...verdict.changes];
+    return { ...verdict, losses: [`${topic}-0`, ...verdict.losses], changes, timeMs };
   }
 
   async #step(step: number): Promise<void> {

@@ -1,4 +1,5 @@
 import type { PartEntry } from "../../backup/format/schemas.ts";
+import { Reason, type TopicChange } from "../../backup/history/events.ts";
 import { partsWith, type ClusterCut } from "../../backup/points/point-writer.ts";
 import { inSlices } from "../../backup/slices.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
@@ -37,13 +38,17 @@ export async function judgeCut(
   const stale = [];
   const problems: string[] = [];
   const losses: string[] = [];
+  const changes: TopicChange[] = [];
   for await (const led of inSlices(clock, partitionsOf(image))) {
     const { topic, topicId, partition, leader } = led;
     const report = brokers.get(leader)?.reports.get(partitionKey(led));
     const reason = problemOf(led, results.get(leader), report);
     if (reason === null) {
       brokers.get(leader)?.accepted.add(partitionKey(led));
-      if (report?.hasLoss === true) losses.push(topicPartitionName(topic, partition));
+      for (const change of report?.changes ?? []) changes.push({ reason: change, topic });
+      if (report?.hasLoss !== true) continue;
+      losses.push(topicPartitionName(topic, partition));
+      changes.push({ reason: Reason.RECORDS_LOST, topic });
     } else {
       problems.push(`${topicPartitionName(topic, partition)}: ${reason}`);
       if (topic !== TRANSACTION_STATE_TOPIC) stale.push({ topicId, partition, reason });
@@ -54,7 +59,7 @@ export async function judgeCut(
     parts.push(...partsWith(results.get(id)?.parts ?? [], accepted));
   const areTransactionsWhole =
     problems.length === 0 || image.topic(TRANSACTION_STATE_TOPIC) === undefined;
-  return { image, parts, stale, losses, problems, areTransactionsWhole };
+  return { image, parts, stale, losses, changes, problems, areTransactionsWhole };
 }
 
 function problemOf(

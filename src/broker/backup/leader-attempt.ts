@@ -1,4 +1,5 @@
-import type { LeaderCopies, NextPoint } from "../../backup/copying/leader-copies.ts";
+import type { LeaderCopies } from "../../backup/copying/leader-copies.ts";
+import { changesBetween, describeCleanup } from "../../backup/copying/log-changes.ts";
 import type { CopyTarget } from "../../backup/copying/log-copies.ts";
 import { LogCut } from "../../backup/copying/log-cut.ts";
 import { rollBytes } from "../../backup/copying/roll-size.ts";
@@ -25,6 +26,7 @@ import {
   Step,
   StepStatus,
   type PartitionReport,
+  type StepRequest,
   type StepResult,
 } from "./step-messages.ts";
 
@@ -47,19 +49,25 @@ interface Sample {
   endOffset?: number;
   problem?: string;
   hasLoss?: boolean;
+  changes?: readonly string[];
 }
 
 /** The work of one broker for one attempt to make a recovery point. The signal ends it, and releases all that it holds. */
 export class LeaderAttempt {
   readonly #context: BackupContext;
   readonly #copies: LeaderCopies;
-  readonly #next: NextPoint;
+  readonly #next: StepRequest;
   readonly #signal: AbortSignal;
   readonly #samples = new Map<string, Sample>();
   #canHoldCommits = false;
   #hold: CommitHold | undefined;
 
-  constructor(context: BackupContext, copies: LeaderCopies, next: NextPoint, signal: AbortSignal) {
+  constructor(
+    context: BackupContext,
+    copies: LeaderCopies,
+    next: StepRequest,
+    signal: AbortSignal,
+  ) {
     this.#context = context;
     this.#copies = copies;
     this.#next = next;
@@ -205,7 +213,8 @@ export class LeaderAttempt {
         if (sample.cut !== undefined) backups.push(await this.#backUp(sample, sample.cut, target));
       });
       sample.cut?.release();
-      reports.push({ ...led, problem: sample.problem ?? null, hasLoss: sample.hasLoss === true });
+      const { problem = null, hasLoss = false, changes = [] } = sample;
+      reports.push({ ...led, problem, hasLoss, changes });
     }
     await target.packs.finish();
     return {
@@ -252,7 +261,10 @@ export class LeaderAttempt {
     if (mayHaveMoved && tiered[0] !== undefined)
       await readManifest(this.#context.store, tiered[0], { signal: this.#signal });
     sample.hasLoss = saved !== undefined && cut.hasLost(saved, endOffset);
-    return {
+    const { clock, periodMs } = this.#context;
+    // If one of the two clocks is ahead, what it expires must not count as expected.
+    const nowMs = Math.min(clock.nowMs(), this.#next.timeMs);
+    const backup = {
       topicId: led.topicId,
       partition: led.partition,
       logStartOffset,
@@ -261,8 +273,11 @@ export class LeaderAttempt {
       leaderEpochs: cut.leaderEpochs.filter(({ startOffset }) => startOffset < endOffset),
       tiered,
       openTransactions,
+      cleanup: describeCleanup(cut, nowMs + 2 * periodMs),
       copies: await copies.update(cut, endOffset, target),
     };
+    if (saved !== undefined) sample.changes = changesBetween(saved, backup, copies.isCompacted);
+    return backup;
   }
 
   #replicaOf({ topic, topicId, partition, leaderEpoch }: LedPartition): Partition {

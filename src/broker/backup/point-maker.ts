@@ -1,79 +1,134 @@
 import type { BucketClaim } from "../../backup/claim/bucket-claim.ts";
-import { parseNumberedKey } from "../../backup/format/keys.ts";
+import { unlessLost } from "../../backup/format/framing.ts";
+import { parseNumberedKey, pointName } from "../../backup/format/keys.ts";
+import { readPoint } from "../../backup/format/points.ts";
 import { isComplete } from "../../backup/format/schemas.ts";
-import {
-  listKeptPoints,
-  LOSS_KEPT_DAYS,
-  type StoredPoint,
-} from "../../backup/points/kept-points.ts";
+import { formatEvent, Reason } from "../../backup/history/events.ts";
+import { listHolds, releaseHold, type Hold } from "../../backup/history/holds.ts";
+import { LOSS_KEPT_DAYS, remainingMs } from "../../backup/history/retention.ts";
+import { BackupInterruptedError } from "../../backup/interruption.ts";
+import { findNewestPoint, keptKeys, type StoredPoint } from "../../backup/points/kept-points.ts";
 import { NeededSegments } from "../../backup/points/needed-segments.ts";
-import { removeOldPoints } from "../../backup/points/point-removal.ts";
+import { PointRemoval } from "../../backup/points/point-removal.ts";
 import { writePoint, type PointPlan } from "../../backup/points/point-writer.ts";
+import { MoldauError } from "../../core/errors.ts";
+import { sleep } from "../../tiering/tasks/sleep.ts";
 import type { BackupContext } from "./backup-context.ts";
-import { CutCoordinator, type CutOptions } from "./cut-coordinator.ts";
+import { CutCoordinator, type CutOptions, type SendStep } from "./cut-coordinator.ts";
 import type { CutVerdict } from "./cut-verdict.ts";
+
+/** The pauses between the attempts at a point that a client waits for. */
+const RETRY_PAUSES_MS = [100, 300, 1000, 2000, 4000, 8000];
+
+export interface PointMakerOptions {
+  readonly claim: Pick<BucketClaim, "check">;
+  readonly send: SendStep;
+  /** Whether this broker takes part in an attempt. */
+  readonly isBusy: () => boolean;
+  readonly onPoint: () => void;
+}
+
+interface PointOptions extends Pick<CutOptions, "allowsStale" | "signal"> {
+  /** Packs that the point must not use. */
+  readonly avoidedPacks?: readonly string[];
+  /** Set for the point that completes an erasure: the points that it drops. */
+  readonly forgottenKeys?: readonly string[];
+}
 
 /** Follows the recovery points in the bucket, adds new ones, and removes old ones. */
 export class PointMaker {
   readonly neededSegments: NeededSegments;
+  readonly removal: PointRemoval;
   readonly #context: BackupContext;
-  readonly #claim: BucketClaim;
-  #kept: readonly StoredPoint[] = [];
+  readonly #options: PointMakerOptions;
+  #newest: StoredPoint | undefined;
+  #complete: { readonly key: string; readonly timeMs: number | undefined } | undefined;
   #missingKeys: readonly string[] = [];
+  /** Holds whose points are gone. */
+  #obsoleteHolds: Hold[] = [];
+  #making: Promise<unknown> = Promise.resolve();
 
-  constructor(context: BackupContext, claim: BucketClaim) {
+  constructor(context: BackupContext, options: PointMakerOptions) {
     this.#context = context;
-    this.#claim = claim;
+    this.#options = options;
     this.neededSegments = new NeededSegments(context);
+    this.removal = new PointRemoval(context);
   }
 
-  /** Newest first, as of the last look at the bucket. */
-  get kept(): readonly StoredPoint[] {
-    return this.#kept;
+  /** As of the last look at the bucket. */
+  get newest(): StoredPoint | undefined {
+    return this.#newest;
   }
 
-  /** Looks at the bucket. With `"fresh"` it reads the points again, so that the next one is not built on one that is lost. */
+  get completeTimeMs(): number | undefined {
+    return this.#complete?.timeMs;
+  }
+
+  /** Looks at the bucket. With `"fresh"` it reads the newest point again, so that the next one is not built on one that is lost. */
   async plan(how: "cached" | "fresh", signal: AbortSignal): Promise<PointPlan> {
     const { clock, clusterId } = this.#context;
-    const { generation } = await this.#claim.check();
+    const claim = await this.#options.claim.check();
+    const { generation } = claim;
     const listedAtMs = clock.monotonicMs();
-    const listing = await listKeptPoints(this.#context, how === "fresh" ? [] : this.#kept, signal);
-    const last = parseNumberedKey(listing.lastKey ?? "");
+    const listing = await findNewestPoint(
+      this.#context,
+      how === "fresh" ? undefined : this.#newest,
+      signal,
+    );
+    const { newest, lastKey } = listing;
+    const last = parseNumberedKey(lastKey ?? "");
     const sequence = last?.generation === generation ? last.sequence : 0;
-    const previous = listing.kept[0]?.point.generation === generation ? listing.kept[0] : undefined;
-    this.#kept = listing.kept;
     // A listing whose newest point is gone may be out of date.
-    if (listing.kept[0]?.key === listing.lastKey)
-      this.neededSegments.update(listing.kept, { sequence, listedAtMs });
+    if (newest?.key === lastKey)
+      this.neededSegments.update({ newest, round: sequence, listedAtMs });
+    await this.#follow(newest, signal);
     return {
+      claim,
       generation,
       sequence: sequence + 1,
       clusterId,
       listing,
-      previous,
+      previous: newest?.point.generation === generation ? newest : undefined,
       missingKeys: this.#missingKeys,
     };
   }
 
-  /** Resolves with the key of the new point. */
-  async make(options: Omit<CutOptions, "plan">): Promise<string> {
-    const plan = await this.plan("fresh", options.signal);
-    return new CutCoordinator(this.#context, { ...options, plan }).run(async (cut) => {
-      const stored = await writePoint(this.#context, plan, cut, options.signal);
-      const earlier = plan.listing.kept.filter(({ key }) =>
-        stored.point.earlier.some((one) => one.key === key),
-      );
-      this.#kept = [stored, ...earlier];
-      this.#log(stored, cut, plan.previous);
-      return stored.key;
-    });
+  /** Makes one attempt, after those that this broker has already begun. */
+  make(options: PointOptions): Promise<StoredPoint> {
+    const made = this.#making.then(() => this.#make(options));
+    this.#making = made.catch(() => undefined);
+    return made;
+  }
+
+  /** Makes a complete point that begins after this call. It tries for about 15 s. */
+  async makeComplete(options: Omit<PointOptions, "allowsStale">): Promise<StoredPoint> {
+    const { clock } = this.#context;
+    for (let failed = 0; ; failed++) {
+      try {
+        return await this.make({ ...options, allowsStale: false });
+      } catch (error) {
+        if (!(error instanceof MoldauError) || !error.retriable) throw error;
+        const pauseMs = RETRY_PAUSES_MS[failed];
+        if (pauseMs === undefined)
+          throw new BackupInterruptedError(
+            `no complete recovery point can be made: ${error.message}`,
+          );
+        do await sleep(clock, pauseMs, options.signal);
+        while (this.#options.isBusy());
+      }
+    }
   }
 
   async removeOld(signal: AbortSignal): Promise<void> {
-    const { logger, store } = this.#context;
-    const kept = this.#kept;
-    this.#missingKeys = await removeOldPoints(this.#context, kept, signal);
-    if (this.#missingKeys.length === 0 || kept[0]?.key !== this.#kept[0]?.key) return;
+    const { logger, store, policy } = this.#context;
+    const newest = this.#newest;
+    if (newest === undefined) return;
+    this.#missingKeys = await this.removal.runIfDue(newest, signal);
+    for (const hold of this.#obsoleteHolds.splice(0)) {
+      await policy.checkWritable();
+      await releaseHold(store, hold, { signal });
+    }
+    if (this.#missingKeys.length === 0 || newest.key !== this.#newest?.key) return;
     logger.warn(
       `${store.url} has lost ${firstOf(this.#missingKeys)}, so the next recovery point copies their content again`,
       {
@@ -81,6 +136,55 @@ export class PointMaker {
         remedy: "Check that no lifecycle rule and no other program deletes objects there.",
       },
     );
+  }
+
+  async #make({
+    allowsStale,
+    signal,
+    avoidedPacks = [],
+    forgottenKeys,
+  }: PointOptions): Promise<StoredPoint> {
+    const { store, periodMs, retentionMs } = this.#context;
+    const { send, onPoint } = this.#options;
+    const fresh = await this.plan("fresh", signal);
+    const plan = { ...fresh, missingKeys: [...fresh.missingKeys, ...avoidedPacks] };
+    return new CutCoordinator(this.#context, { plan, allowsStale, send, signal }).run(
+      async (cut) => {
+        const holds = await listHolds(store, { signal });
+        const history = { periodMs, retentionMs, holds, forgottenKeys };
+        const stored = await writePoint(this.#context, { ...plan, ...history }, cut, signal);
+        const kept = new Set(keptKeys(stored));
+        this.#obsoleteHolds = holds.filter(({ pointKey }) => !kept.has(pointKey));
+        await this.#follow(stored, signal);
+        this.#log(stored, cut, plan.previous);
+        this.#logEvents(stored, plan.listing.newest);
+        onPoint();
+        return stored;
+      },
+    );
+  }
+
+  async #follow(newest: StoredPoint | undefined, signal: AbortSignal): Promise<void> {
+    this.#newest = newest;
+    const key = newest?.point.earlier.find((entry) => entry.isComplete)?.key;
+    if (newest !== undefined && isComplete(newest.point))
+      this.#complete = { key: newest.key, timeMs: newest.point.timeMs };
+    else if (key === undefined) this.#complete = undefined;
+    else if (key !== this.#complete?.key) {
+      const point = await unlessLost(readPoint(this.#context.store, key, { signal }));
+      this.#complete = { key, timeMs: point?.timeMs };
+    }
+  }
+
+  #logEvents({ point }: StoredPoint, before: StoredPoint | undefined): void {
+    const [entry] = point.earlier;
+    if (before === undefined || entry === undefined || remainingMs(entry, point) <= 0) return;
+    for (const event of entry.events) {
+      const level = event.reason === Reason.RECORDS_EXPIRED ? "debug" : "info";
+      this.#context.logger[level](
+        `recovery point ${pointName(before.point)} is kept as the last one before ${formatEvent(event)}`,
+      );
+    }
   }
 
   #log(
@@ -97,7 +201,7 @@ export class PointMaker {
     else logger.info(`${line} is complete`);
     if (losses.length === 0) return;
     logger.warn(
-      `${firstOf(losses)} lost committed records; the recovery point with them stays for up to ${LOSS_KEPT_DAYS} days`,
+      `${firstOf(losses)} lost committed records; the recovery point with them stays for at least ${LOSS_KEPT_DAYS} days`,
       {
         code: "BACKUP_HAS_LOST_RECORDS",
         remedy: 'To get them back, see "moldau restore --dry-run".',

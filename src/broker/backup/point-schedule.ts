@@ -1,7 +1,6 @@
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { StoredPoint } from "../../backup/points/kept-points.ts";
-import type { BackupContext } from "./backup-context.ts";
-import type { SendStep } from "./cut-coordinator.ts";
+import { rankOf, type BackupContext } from "./backup-context.ts";
 import type { PointMaker } from "./point-maker.ts";
 
 /** The pause before the first point, and between the turns of two brokers to take over. */
@@ -12,10 +11,8 @@ const COMPLETE_ATTEMPTS_MIN = 3;
 
 export interface PointScheduleOptions {
   readonly maker: PointMaker;
-  readonly send: SendStep;
   /** Whether another broker is making a point. */
   readonly isBusy: () => boolean;
-  readonly onPoint: () => void;
 }
 
 /**
@@ -51,20 +48,19 @@ export class PointSchedule {
 
   async #attempt(signal: AbortSignal): Promise<number> {
     const { clock, random, logger, periodMs } = this.#context;
-    const { maker, send, onPoint } = this.#options;
+    const { maker } = this.#options;
     const attempts = (this.#attempts ??= { sinceMs: clock.monotonicMs(), failed: 0 });
     const allowsStale =
       attempts.failed >= COMPLETE_ATTEMPTS_MIN &&
       clock.monotonicMs() - attempts.sinceMs >= periodMs / 2;
     try {
-      const key = await maker.make({ allowsStale, send, signal });
+      const { key } = await maker.make({ allowsStale, signal });
       // Compaction and retention need time between two points, however long these take.
       this.#last = {
         key,
         dueAtMs: Math.max(attempts.sinceMs + periodMs, clock.monotonicMs() + periodMs / 4),
       };
       this.#attempts = undefined;
-      onPoint();
       return 0;
     } catch (error) {
       if (!(error instanceof BackupInterruptedError) || allowsStale) throw error;
@@ -75,15 +71,12 @@ export class PointSchedule {
   }
 
   #takeOverMs(previous: StoredPoint | undefined): number {
-    const { clock, metadata, brokerId, periodMs } = this.#context;
-    const rank = [...metadata.image.brokers.values()].filter(
-      ({ id, fenced }) => !fenced && id < brokerId,
-    ).length;
+    const { clock, periodMs } = this.#context;
     const ageMs = clock.nowMs() - (previous?.point.timeMs ?? -Infinity);
     return (
       periodMs -
       Math.min(Math.max(ageMs, 0), periodMs) +
-      (rank + 1) * Math.min(TURN_MS_MAX, periodMs / 4)
+      (rankOf(this.#context) + 1) * Math.min(TURN_MS_MAX, periodMs / 4)
     );
   }
 }

@@ -61,6 +61,8 @@ const stepRequest = struct("BackupStep", {
   sequence: int64("0+"),
   contentsKey: string("0+", { nullableVersions: "0+", default: null }),
   missingKeys: array("0+", "string"),
+  /** By the clock of the coordinator; −1 from versions without a history. */
+  timeMs: int64("0+", { tag: 1, taggedVersions: "0+", default: -1 }),
 });
 export type StepRequest = ValueOf<typeof stepRequest>;
 
@@ -70,6 +72,8 @@ const partitionReport = struct("BackupPartitionReport", {
   /** Why the point cannot have the partition. */
   problem: string("0+", { nullableVersions: "0+", default: null }),
   hasLoss: bool("0+"),
+  /** The reasons of the events since the previous point. */
+  changes: array("0+", "string", { tag: 1, taggedVersions: "0+" }),
 });
 export type PartitionReport = ValueOf<typeof partitionReport>;
 

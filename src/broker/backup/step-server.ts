@@ -24,10 +24,13 @@ interface Session {
 export class StepServer {
   readonly copies: LeaderCopies;
   readonly #context: BackupContext;
+  readonly #hasHistory: () => boolean;
   #session: Session | undefined;
+  #lastAttempt: StepRequest | undefined;
   #isClosed = false;
 
-  constructor(context: BackupContext) {
+  constructor(context: BackupContext, hasHistory: () => boolean) {
+    this.#hasHistory = hasHistory;
     this.#context = context;
     this.copies = new LeaderCopies(context);
   }
@@ -36,10 +39,17 @@ export class StepServer {
     return this.#session !== undefined;
   }
 
+  /** The first step of the last attempt in which this broker took part. */
+  get lastAttempt(): StepRequest | undefined {
+    return this.#lastAttempt;
+  }
+
   async serve(request: StepRequest): Promise<StepResult> {
     const { clock } = this.#context;
     const { step, attemptId, coordinatorId } = request;
     if (this.#isClosed) return resultOf(StepStatus.FAILED, "it is stopping");
+    // The point of an older version would drop the history. No coordinator goes on after `BUSY`.
+    if (request.timeMs === -1 && this.#hasHistory()) return resultOf(StepStatus.BUSY);
     let session = this.#session;
     if (session?.first.attemptId !== attemptId) {
       if (step !== Step.PREPARE)
@@ -71,6 +81,7 @@ export class StepServer {
 
   #begin(first: StepRequest): Session {
     this.#end();
+    this.#lastAttempt = first;
     const abort = new AbortController();
     const attempt = new LeaderAttempt(this.#context, this.copies, first, abort.signal);
     this.#session = {

@@ -15,6 +15,16 @@ export const backupList = command({
   shape: async () => (await import("../shapes/backup.ts")).pointShape,
 });
 
+export const backupNow = command({
+  name: "backup now",
+  about: "Make a complete recovery point, and wait for it",
+  args: [],
+  options: changing,
+  examples: [["moldau backup now", "before a risky change or a move"]],
+  changes: true,
+  shape: changeShape,
+});
+
 export const backupHold = command({
   name: "backup hold",
   about: "Keep a recovery point beyond its retention",

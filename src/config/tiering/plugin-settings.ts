@@ -7,6 +7,7 @@ import { boolean, int16, int32, int64, password, string, type ValueType } from "
 
 const MIB = 1024 * 1024;
 const text = string({ default: null, nonEmpty: true });
+const DAY_MS = 24 * 3_600_000;
 const secret = password({ default: null, nonEmpty: true });
 const timeout = int32({ default: null, min: 1 });
 
@@ -19,6 +20,7 @@ const storageTypes = {
   "read.cache.bytes": int64({ default: 128 * MIB, min: 4096 }),
   "backup.enable": boolean({ default: true }),
   "backup.interval.ms": int32({ default: 300_000, min: 1000 }),
+  "backup.retention.ms": int64({ default: 7 * DAY_MS, min: 0, max: 36_500 * DAY_MS }),
 
   "key.prefix": string({ default: "" }),
   "chunk.size": int32({ default: 4 * MIB, min: 1, max: 1024 * MIB - 1 }),

@@ -38,6 +38,8 @@ export interface TieringConfig {
     readonly isEnabled: boolean;
     /** The time within which an acknowledged record can be restored. */
     readonly intervalMs: number;
+    /** How long a recovery point stays after the next one was made. 0 keeps no history. */
+    readonly retentionMs: number;
   };
 }
 
@@ -65,6 +67,7 @@ export function tieringConfigOf(config: BrokerConfig): TieringConfig | undefined
     backup: {
       isEnabled: storage.get("backup.enable"),
       intervalMs: storage.get("backup.interval.ms"),
+      retentionMs: storage.get("backup.retention.ms"),
     },
   };
 }

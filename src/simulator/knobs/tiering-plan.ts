@@ -56,6 +56,7 @@ export function planTiering(seed: number): TieringPlan {
 const needed = {
   "rsm.config.tier": [BUCKET],
   "rsm.config.backup.interval.ms": [2000, 4000],
+  "rsm.config.backup.retention.ms": [0, 0, 5000],
   "rlmm.config.remote.log.metadata.topic.num.partitions": [1, 1, 2],
   "remote.log.manager.task.interval.ms": [500, 1000],
   "remote.log.manager.task.retry.backoff.max.ms": [1000],

@@ -1,6 +1,17 @@
-import { readCopy, readMetadata, readPartitions } from "../../backup/format/points.ts";
+import {
+  listPointKeys,
+  readCopy,
+  readMetadata,
+  readPartitions,
+} from "../../backup/format/points.ts";
 import type { PartitionBackup } from "../../backup/format/schemas.ts";
-import { dataKeysOf, listKeptPoints, type StoredPoint } from "../../backup/points/kept-points.ts";
+import {
+  dataKeysOf,
+  findNewestPoint,
+  keptKeys,
+  readStoredPoint,
+  type StoredPoint,
+} from "../../backup/points/kept-points.ts";
 import { planRestore } from "../../backup/restore/restore-plan.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { missingError, type ObjectStore } from "../../platform/object-store.ts";
@@ -31,13 +42,16 @@ export class StoredPoints {
   /** The newest point, and then those that it keeps. Rejects if one of them cannot be read. */
   async read(): Promise<readonly PointWithObjects[]> {
     const context = { store: this.#store, clock: this.#clock };
-    const { kept, lastKey } = await listKeptPoints(context, this.#kept, this.#signal);
-    if (kept[0]?.key !== lastKey) throw new Error(`${lastKey} cannot be read`);
-    const lost = kept[0]?.point.earlier.find(({ key }) => !kept.some((one) => one.key === key));
-    if (lost !== undefined) throw new Error(`${lastKey} keeps ${lost.key}, which cannot be read`);
+    const { newest, lastKey } = await findNewestPoint(context, this.#kept[0], this.#signal);
+    if (newest?.key !== lastKey) throw new Error(`${lastKey} cannot be read`);
+    const listed = new Set(await listPointKeys(this.#store));
     const points: PointWithObjects[] = [];
-    for (const one of kept) {
-      points.push(this.#kept.find(({ key }) => key === one.key) ?? (await this.#withObjects(one)));
+    for (const key of newest === undefined ? [] : keptKeys(newest)) {
+      const known = this.#kept.find((point) => point.key === key);
+      const stored = known ?? (await readStoredPoint(context, key));
+      if (stored === undefined || !listed.has(key))
+        throw new Error(`${lastKey} keeps ${key}, which cannot be read`);
+      points.push(known ?? (await this.#withObjects(stored)));
     }
     this.#kept = points;
     return points;

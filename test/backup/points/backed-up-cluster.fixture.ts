@@ -27,6 +27,7 @@ export interface SavedPartition extends PartitionBackup {
   readonly batches: readonly Buffer[];
 }
 
+/** The cluster keeps no history, unless `set` gives it a retention. */
 export function withBackup(
   options: TieredClusterOptions,
   work: (tiered: TieredCluster, backup: Backup) => Promise<void>,
@@ -34,6 +35,7 @@ export function withBackup(
   const set = [
     "rsm.config.backup.enable=true",
     `rsm.config.backup.interval.ms=${INTERVAL_MS}`,
+    "rsm.config.backup.retention.ms=0",
     ...(options.set ?? []),
   ];
   return TieredCluster.run({ ...options, set }, (tiered) => work(tiered, new Backup(tiered)));

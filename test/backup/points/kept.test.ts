@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readPoint } from "../../../src/backup/format/points.ts";
-import { earlierPoints } from "../../../src/backup/points/kept-points.ts";
 import { Step } from "../../../src/broker/backup/step-messages.ts";
 import { decodeProducerSnapshot } from "../../../src/storage/producers/producer-snapshot.ts";
 import { ending, transactional } from "../../../src/storage/producers/producer-batches.fixture.ts";
 import { INTERVAL_MS, UNTIERED, withBackup } from "./backed-up-cluster.fixture.ts";
-
-const DAY_MS = 24 * 3_600_000;
 
 for (const how of ["retention", "deletion of the topic"]) {
   test(`after ${how} tiered segments stay for as long as a point names them`, () =>
@@ -89,21 +86,6 @@ test("a partition without a leader keeps its last state, and a broker that retur
       (await backup.partition(await readPoint(backup.store, key), "single")).batches.length,
       1,
     );
-  }));
-
-test("points with lost records stay for seven days, and later losses do not push out the first", () =>
-  withBackup({}, async (_tiered, backup) => {
-    let point = await backup.next();
-    const add = (key: string, hasLoss: boolean, timeMs: number): string => {
-      point = {
-        ...point,
-        earlier: earlierPoints({ key, point }, { isComplete: true, hasLoss, timeMs }),
-      };
-      return point.earlier.map((one) => one.key).join("");
-    };
-    for (const key of "abcdefg") add(key, true, 0);
-    assert.equal(add("h", false, 7 * DAY_MS - 1), "hgdcba");
-    assert.equal(add("i", false, 7 * DAY_MS), "ih");
   }));
 
 test("foreign objects stay, and an abandoned pack is deleted", () =>

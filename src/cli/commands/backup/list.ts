@@ -1,9 +1,6 @@
+import { formatEvent } from "../../../backup/history/events.ts";
 import { requestBackup } from "../../../client/admin/backup.ts";
-import {
-  BackupAction,
-  type DescribedPoint,
-  type HistoryEvent,
-} from "../../../protocol/backup-request.ts";
+import { BackupAction, type DescribedPoint } from "../../../protocol/backup-request.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { printItems } from "../../output/listing.ts";
 import type { Column } from "../../output/table.ts";
@@ -83,10 +80,4 @@ function formatRemaining({ holds, expiring, events, remainingMs }: PointRow): st
   if (expiring) return "expiring";
   if (remainingMs === 0) return "until replaced";
   return `${events.length > 0 ? "" : "up to "}${durationText(remainingMs)}`;
-}
-
-function formatEvent({ reason, topics, topicCount }: HistoryEvent): string {
-  if (topicCount === 0) return reason;
-  const more = topicCount > topics.length ? ` and ${topicCount - topics.length} more` : "";
-  return `${reason}: ${topics.join(", ")}${more}`;
 }
