@@ -98,9 +98,9 @@ function* collect(plan: FetchPlan, reading: Reading): Steps<TopicAnswer[]> {
     if (plan.incremental && !hasChanged(wanted, answer)) continue;
     // The next fetch compares the partition with what this response tells.
     plan.session?.active.activate(wanted);
-    // After an error the next answer without one is a change.
-    const isError = answer.errorCode !== ErrorCode.NONE;
-    wanted.sentHighWatermark = isError ? -1 : (answer.highWatermark ?? -1);
+    // A client ignores the offsets beside an error or a divergence, so the next answer repeats them.
+    const isIgnored = answer.errorCode !== ErrorCode.NONE || answer.divergingEpoch !== undefined;
+    wanted.sentHighWatermark = isIgnored ? -1 : (answer.highWatermark ?? -1);
     wanted.sentLogStartOffset = answer.logStartOffset ?? -1;
     if (plan.session !== undefined && hasRecords(answer)) plan.session.moveToEnd(wanted);
     const topicKey = plan.usesTopicIds ? wanted.topicId : wanted.topic;
