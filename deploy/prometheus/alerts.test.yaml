@@ -197,6 +197,34 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'moldau_broker_awaited_partitions{job="kafka",instance="one:9404",broker="3"}'
+        values: 0x9 1x60
+    alert_rule_test:
+      - { alertname: MoldauPartitionsWaitForBroker, eval_time: 10m }
+      - alertname: MoldauPartitionsWaitForBroker
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka", broker: "3" }
+            exp_annotations:
+              summary: "Partitions without a leader wait for broker 3."
+              description: "It may be the only one with all committed records, so start or repair it. If it is gone for good, and you accept the loss of those records, run: moldau kafka-leader-election --election-type unclean --all-topic-partitions"
+
+  - interval: 1m
+    input_series:
+      - series: 'moldau_controller_cannot_ask_broker{job="kafka",instance="one:9404",broker="3"}'
+        values: 0x9 1x60
+    alert_rule_test:
+      - { alertname: MoldauControllerCannotAskBroker, eval_time: 14m }
+      - alertname: MoldauControllerCannotAskBroker
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "kafka", broker: "3" }
+            exp_annotations:
+              summary: "The controller cannot ask broker 3 where its logs end."
+              description: That can hold up elections after a crash. moldau cluster health names the cause and the remedy.
+
+  - interval: 1m
+    input_series:
       - series: 'kafka_server_replicamanager_underminisrpartitioncount{job="kafka",instance="one:9404"}'
         values: 0x9 3x60
     alert_rule_test:

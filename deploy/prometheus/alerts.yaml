@@ -98,6 +98,22 @@ groups:
           summary: "Partitions without a leader: {{ $value }}."
           description: They can be neither read nor written. moldau cluster health names the brokers that they need.
 
+      - alert: MoldauPartitionsWaitForBroker
+        expr: max by (job, namespace, broker) (moldau_broker_awaited_partitions) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Partitions without a leader wait for broker {{ $labels.broker }}."
+          description: "It may be the only one with all committed records, so start or repair it. If it is gone for good, and you accept the loss of those records, run: moldau kafka-leader-election --election-type unclean --all-topic-partitions"
+
+      - alert: MoldauControllerCannotAskBroker
+        expr: max by (job, namespace, broker) (moldau_controller_cannot_ask_broker) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The controller cannot ask broker {{ $labels.broker }} where its logs end."
+          description: That can hold up elections after a crash. moldau cluster health names the cause and the remedy.
+
       - alert: MoldauUnderMinIsr
         expr: sum by (job, namespace) (kafka_server_replicamanager_underminisrpartitioncount) > 0
         for: 1m

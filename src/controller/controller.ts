@@ -7,6 +7,7 @@ import { NO_LEADER } from "../metadata/partition-image.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Random } from "../platform/random.ts";
 import type { ControllerRegistrationRequest } from "../protocol/messages/controller-registration.ts";
+import type { RecoveryReport } from "../protocol/recovery-report.ts";
 import { NotLeaderError } from "../raft/errors.ts";
 import type { RaftBatch } from "../raft/state-machine.ts";
 import type { QuorumDescription } from "../raft/quorum-description.ts";
@@ -16,13 +17,14 @@ import type { StandardAuthorizer } from "../security/authorizer/standard-authori
 import type { Logger } from "../logging/logger.ts";
 import { authorizeRequest } from "./authorization.ts";
 import { BrokerSessions } from "./broker-sessions.ts";
+import { BrokerTrials, type TryBroker } from "./broker-trials.ts";
 import { logChange, type DecidedChange } from "./change-lines.ts";
 import { decideBootstrap } from "./decisions/bootstrap.ts";
 import { decideFenceBroker } from "./decisions/fence-broker.ts";
 import { EarlyFencing } from "./early-fencing.ts";
 import type { QuorumListener } from "./quorum-member.ts";
 import { MutationQuotas } from "./mutation-quotas.ts";
-import { PartitionRecoveries, type AskBroker } from "./partition-recoveries.ts";
+import { PartitionRecoveries, type AskBroker, type OwnBroker } from "./partition-recoveries.ts";
 import { PeriodicDecisions } from "./periodic-decisions.ts";
 import { refusalOf } from "./refusal.ts";
 import type { ControllerApi, DecidingController, SubmitOptions } from "./rules/controller-api.ts";
@@ -60,6 +62,8 @@ export interface ControllerOptions {
   readonly clusterId: string;
   readonly logger: Logger;
   readonly askBroker: AskBroker;
+  readonly tryBroker: TryBroker;
+  readonly ownBroker?: OwnBroker | undefined;
   /** Fences brokers that send no heartbeat for so long. */
   readonly brokerSessionMs: number;
   /** The broker in this process, if no other controller can fence it: it sends no heartbeats at intervals. */
@@ -134,6 +138,7 @@ export class Controller implements DecidingController, QuorumListener {
   #sessionTimer: Timer | undefined;
   readonly #periodic: PeriodicDecisions;
   readonly #quotas: MutationQuotas;
+  readonly #trials: BrokerTrials;
   #takeover = new Takeover(MetadataImage.empty);
   /** While this controller is active. */
   #recoveries: PartitionRecoveries | undefined;
@@ -154,6 +159,7 @@ export class Controller implements DecidingController, QuorumListener {
       onChange: () => this.#checkSessions(),
     });
     this.#quotas = new MutationQuotas(options);
+    this.#trials = new BrokerTrials(options);
   }
 
   get isActive(): boolean {
@@ -170,7 +176,7 @@ export class Controller implements DecidingController, QuorumListener {
 
   heardFrom(heartbeat: Heartbeat, connection: ClientConnection | undefined): void {
     const { brokerId, brokerEpoch, currentMetadataOffset } = heartbeat;
-    const { state, config, logger, localBrokerId } = this.#options;
+    const { state, logger, localBrokerId, ownBroker } = this.#options;
     this.#sessions.heard(brokerId, brokerEpoch);
     const broker = state.head.brokers.get(brokerId);
     if (broker?.epoch === brokerEpoch) {
@@ -183,9 +189,8 @@ export class Controller implements DecidingController, QuorumListener {
         );
       }
       if (!seemedAlive) this.#recoveries?.lookSoon();
-      // A node that is a broker too replicates with the same settings.
-      const isDedicated = !config.get("process.roles").includes("broker");
-      if (isDedicated && !broker.fenced) this.#recoveries?.check(broker);
+      this.#recoveries?.takeLogs(broker, heartbeat.leaderlessLogs ?? []);
+      if (this.isActive && brokerId !== ownBroker?.id) this.#trials.heard(broker, state.head);
     }
     const isRemote = brokerId !== localBrokerId;
     if (isRemote && this.#sessionTimer === undefined && this.isActive) this.#checkSessions();
@@ -201,6 +206,18 @@ export class Controller implements DecidingController, QuorumListener {
   async askReplicas(): Promise<(state: ControllerState) => FindingsOf> {
     if (this.#recoveries === undefined) throw notActive();
     return this.#recoveries.askReplicas();
+  }
+
+  wantsLogsOf(brokerId: number): boolean {
+    return this.#recoveries?.wantsLogsOf(brokerId) ?? false;
+  }
+
+  describeRecovery(): RecoveryReport {
+    const { head } = this.#options.state;
+    return {
+      awaited: this.#recoveries?.awaited(head) ?? [],
+      failedTrials: this.#trials.failures(head),
+    };
   }
 
   describeQuorum(): QuorumDescription {
@@ -436,6 +453,7 @@ export class Controller implements DecidingController, QuorumListener {
     this.#sessionTimer?.cancel();
     this.#sessionTimer = undefined;
     this.#sessions.clear();
+    this.#trials.clear();
     this.#early.stop();
     this.#periodic.stop();
     this.#recoveries?.stop();
@@ -528,11 +546,12 @@ function notActive(): NotLeaderError {
   return new NotLeaderError("this node is not the active controller");
 }
 
-/** Whether a partition loses its leader by this record, a replica gets a directory, or a broker comes or goes. */
+/** Whether a partition loses its leader by this record, or may be able to get one. */
 function concernsRecoveries(record: ClusterRecord): boolean {
   if (record.kind === "PartitionChangeRecord") {
     return record.value.leader === NO_LEADER || record.value.directories !== null;
   }
+  if (record.kind === "ConfigRecord") return record.value.name === "unclean.leader.election.enable";
   return record.kind === "BrokerRegistrationChangeRecord";
 }
 

@@ -4,9 +4,11 @@
  */
 import type { PeerConnections } from "../raft/peers/peer-connections.ts";
 import { ApiKey } from "../protocol/apis.ts";
+import { AclOperation } from "../protocol/constants.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { listOffsetsRequest, listOffsetsResponse } from "../protocol/messages/list-offsets.ts";
+import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
 import type { BrokerAddress } from "../wire/address.ts";
 import { apiCall } from "../wire/api-call.ts";
 import { WireError } from "../wire/wire-error.ts";
@@ -14,6 +16,7 @@ import type { LogExtent } from "./rules/unclean-recovery.ts";
 
 const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
 const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
+const metadataCall = apiCall(ApiKey.METADATA, metadataRequest, metadataResponse);
 /** With this replica id any replica answers ListOffsets, and counts records that are not committed. */
 const DEBUGGING_REPLICA_ID = -2;
 /** Timestamps of ListOffsets. */
@@ -55,9 +58,11 @@ export async function askLogExtents(
   const ends = await listOffsets(broker, partitions, LATEST);
   let searches = partitions.flatMap((asked): Search[] => {
     const key = keyOf(asked.topic, asked.partition);
-    const [startOffset, endOffset] = [starts.get(key), ends.get(key)];
-    if (startOffset === undefined || endOffset === undefined) return [];
-    const [low, high] = startOffset < endOffset ? [0, asked.leaderEpoch] : [-1, -1];
+    const [start, end] = [starts.get(key), ends.get(key)];
+    if (start === undefined || end === undefined) return [];
+    const [startOffset, endOffset] = [start.offset, end.offset];
+    const emptyEpoch = endOffset === 0 ? -1 : start.leaderEpoch;
+    const [low, high] = startOffset < endOffset ? [0, asked.leaderEpoch] : [emptyEpoch, emptyEpoch];
     return [{ ...asked, asked, startOffset, endOffset, low, high }];
   });
   const extents = new Map<AskedPartition, LogExtent>();
@@ -71,11 +76,37 @@ export async function askLogExtents(
   }
 }
 
+/**
+ * Checks the connection, the login and the permissions that {@link askLogExtents} needs.
+ * @throws WireError
+ */
+export async function checkAccess(
+  { connections, address }: AskedBroker,
+  topics: readonly string[],
+): Promise<void> {
+  const response = await connections.request(address, metadataCall, {
+    topics: topics.map((name) => ({ name })),
+    allowAutoTopicCreation: false,
+    includeTopicAuthorizedOperations: true,
+  });
+  const denied = response.topics.find(({ errorCode, topicAuthorizedOperations }) =>
+    errorCode === ErrorCode.NONE
+      ? (topicAuthorizedOperations & (1 << AclOperation.READ)) === 0
+      : errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  );
+  if (denied !== undefined) throw readDenied();
+}
+
+interface ListedOffset {
+  readonly offset: number;
+  readonly leaderEpoch: number;
+}
+
 async function listOffsets(
   { connections, address }: AskedBroker,
   partitions: readonly AskedPartition[],
   timestamp: number,
-): Promise<Map<string, number>> {
+): Promise<Map<string, ListedOffset>> {
   const topics = Array.from(
     Map.groupBy(partitions, ({ topic }) => topic),
     ([name, asked]) => ({
@@ -87,10 +118,11 @@ async function listOffsets(
   );
   const request = { replicaId: DEBUGGING_REPLICA_ID, topics };
   const response = await connections.request(address, listOffsetsCall, request);
-  const offsets = new Map<string, number>();
+  const offsets = new Map<string, ListedOffset>();
   for (const { name, partitions: answers } of response.topics) {
-    for (const { partitionIndex, errorCode, offset } of answers) {
-      if (errorCode === ErrorCode.NONE) offsets.set(keyOf(name, partitionIndex), offset);
+    for (const { partitionIndex, errorCode, offset, leaderEpoch } of answers) {
+      if (errorCode === ErrorCode.NONE)
+        offsets.set(keyOf(name, partitionIndex), { offset, leaderEpoch });
     }
   }
   checkRights(response.topics.flatMap(({ partitions: answers }) => answers));
@@ -144,7 +176,12 @@ async function halve(
 function checkRights(answers: readonly { readonly errorCode: number }[]): void {
   const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   if (answers.length === 0 || answers.some((answer) => answer.errorCode !== errorCode)) return;
-  throw new WireError("REFUSED", "this node may not read the topics", { errorCode });
+  throw readDenied();
+}
+
+function readDenied(): WireError {
+  const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  return new WireError("REFUSED", "the controller's user may not read all topics", { errorCode });
 }
 
 function middleOf({ low, high }: Search): number {

@@ -4,13 +4,22 @@ import { DIRECTORY_LOST } from "../core/uuid.ts";
 import { pause } from "../simulator/eventually.fixture.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
 import { silentLogger } from "../logging/logger.ts";
+import { WAITING_REMEDY, type ReportedLog } from "../protocol/recovery-report.ts";
 import { WireError } from "../wire/wire-error.ts";
-import { describeRecord, stateWith, type Cluster } from "./cluster-state.fixture.ts";
+import { describeRecord, ORDERS_ID, stateWith, type Cluster } from "./cluster-state.fixture.ts";
 import { PartitionRecoveries } from "./partition-recoveries.ts";
 import { inOneStep, stateAfter } from "./rules/decision.ts";
 
-const lost = { leader: -1, isr: [], lastKnownElr: [3] };
+const lost = { leader: -1, leaderEpoch: 6, isr: [], lastKnownElr: [3] };
 const away = { brokers: { 3: { fenced: true } }, orders: [lost] };
+const reported: ReportedLog = {
+  topicId: ORDERS_ID,
+  partition: 0,
+  leaderEpoch: 6,
+  startOffset: 0,
+  endOffset: 30,
+  lastEpoch: 4,
+};
 const elected = (id: number): string =>
   `orders-0 isr=[${id}] leader=${id} recovering=1 lastKnownElr=[]`;
 
@@ -22,18 +31,18 @@ class Run {
   readonly asked: number[] = [];
   /** By broker id; a broker without one cannot be reached. */
   ends: Readonly<Record<number, number>> = { 1: 10, 2: 20, 3: 15 };
-  failure = new WireError("CONNECTION_FAILED", "refused");
   state;
   looks = 0;
   refusals = 0;
   readonly recoveries = new PartitionRecoveries({
     clock: this.clock,
     logger: { ...silentLogger, warn: (line) => void this.lines.push(line) },
+    ownBroker: { id: 4, leaderlessLogs: () => [reported] },
     askBroker: async ({ id }, partitions) => {
       this.asked.push(id);
       await pause(this.clock, 10);
       const endOffset = this.ends[id];
-      if (endOffset === undefined) throw this.failure;
+      if (endOffset === undefined) throw new WireError("CONNECTION_FAILED", "refused");
       return new Map(
         partitions.map((asked) => [asked, { startOffset: 0, endOffset, lastEpoch: 4 }]),
       );
@@ -123,7 +132,7 @@ for (const [event, later, expected] of [
   });
 }
 
-test("after 15 s the log says once whom partitions wait for, and the looks end with the last answer", async () => {
+test("after 15 s the log says whom partitions wait for, and the looks end with the last answer", async () => {
   const run = new Run({ ...away, orders: Array(11).fill(lost) });
   run.ends = { 1: 10 };
   await run.look(14_900);
@@ -131,35 +140,72 @@ test("after 15 s the log says once whom partitions wait for, and the looks end w
   await run.look(3000);
   const names = Array.from(
     { length: 10 },
-    (_, i) => `orders-${i} (broker 2 does not answer: refused, broker 3 is away)`,
+    (_, i) =>
+      `orders-${i} (broker 2 has not reported its log: refused, broker 3 is not in service)`,
   );
   const subject = "no leader, because a replica may have records that the others lack";
-  assert.deepEqual(run.lines, [`${subject}: ${names.join("; ")}; and 1 more`]);
+  assert.deepEqual(run.lines, [`${subject}: ${names.join("; ")}; and 1 more. ${WAITING_REMEDY}`]);
   run.ends = { 2: 10 };
   await run.look(2000);
+  assert.equal(run.lines.length, 2);
+  assert.match(run.lines[1]!, /orders-0 \(broker 3 is not in service\)/);
   const { looks } = run;
   await run.look(5000);
   assert.equal(run.looks, looks + 1);
 });
 
-for (const [failure, lines] of [
-  [new WireError("CONNECTION_FAILED", "refused"), 0],
-  [new WireError("SASL_REQUIRED", "it wants a login"), 1],
+for (const [behaviour, log, process, expected] of [
+  ["counts as an answer", {}, {}, [elected(3)]],
+  ["does not count for another leader epoch", { leaderEpoch: 5 }, {}, []],
+  ["does not count for another process", {}, { epoch: 1 }, []],
 ] as const) {
-  test(`each process of a broker is tried once before a crash, and ${failure.code} makes ${lines} warnings`, async () => {
-    const run = new Run({ orders: [{}] });
-    run.ends = {};
-    run.failure = failure;
-    const broker = run.state.image.brokers.get(2)!;
-    for (const epoch of [200, 200, 900]) {
-      run.recoveries.check({ ...broker, epoch });
-      await run.look(100);
-    }
-    assert.deepEqual([run.asked, run.lines.length], [[2, 2], lines]);
-    for (const line of run.lines)
-      assert.match(line, /broker 2 .*a login.*inter\.broker\.listener\.name/);
+  test(`a log in a heartbeat ${behaviour}`, async () => {
+    const run = new Run({ orders: [lost] });
+    run.ends = { 1: 10, 2: 20 };
+    await run.look(2000);
+    assert.deepEqual(
+      [2, 3].map((id) => run.recoveries.wantsLogsOf(id)),
+      [false, true],
+    );
+    run.recoveries.takeLogs({ ...run.state.image.brokers.get(3)!, ...process }, [
+      { ...reported, ...log },
+    ]);
+    await run.clock.wait(pause(run.clock, 1));
+    assert.deepEqual(run.records, expected);
   });
 }
+
+test("the broker in the controller's process is asked without a connection", async () => {
+  const run = new Run({ orders: [{ ...lost, replicas: [3, 4] }] });
+  await run.look(100);
+  assert.deepEqual([run.asked, run.records], [[3], [elected(4)]]);
+});
+
+test("the log says if the most complete replica brings deleted records back", async () => {
+  const run = new Run({ orders: [lost] });
+  run.ends = { 1: 10, 2: 40 };
+  await run.look(100);
+  run.recoveries.takeLogs(run.state.image.brokers.get(3)!, [{ ...reported, startOffset: 5 }]);
+  await run.look(1);
+  assert.match(
+    run.lines.join(),
+    /led by broker 2 .*below offset 5 that another replica had deleted/,
+  );
+});
+
+test("a partition that is deleted or has a leader waits for no broker, even before the next look", async () => {
+  const run = new Run({ ...away, orders: [lost, lost] });
+  await run.look(100);
+  const states = [
+    run.state,
+    stateWith({ ...away, orders: [lost, { leaderEpoch: 7 }] }),
+    stateWith(),
+  ];
+  assert.deepEqual(
+    states.map(({ image }) => run.recoveries.awaited(image)[0]?.partitionCount),
+    [2, 1, undefined],
+  );
+});
 
 test("a look whose records are refused is repeated, but none after the stop", async () => {
   const run = new Run(away);

@@ -3,11 +3,17 @@ import type { BrokerImage, MetadataImage, TopicImage } from "../metadata/image.t
 import { NO_LEADER } from "../metadata/partition-image.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Logger } from "../logging/logger.ts";
+import {
+  WAITING_REMEDY,
+  type RecoveryReport,
+  type ReportedLog,
+} from "../protocol/recovery-report.ts";
 import { WireError } from "../wire/wire-error.ts";
 import { recoverPartitions } from "./decisions/recover-partitions.ts";
 import type { AskedPartition } from "./log-extents.ts";
 import { isActive, type ControllerState, type Decide, type Decision } from "./rules/decision.ts";
 import {
+  latestStart,
   needsRecovery,
   type Findings,
   type FindingsOf,
@@ -30,10 +36,17 @@ export type AskBroker = (
   partitions: readonly AskedPartition[],
 ) => Promise<ReadonlyMap<AskedPartition, LogExtent>>;
 
+export interface OwnBroker {
+  readonly id: number;
+  readonly leaderlessLogs: () => readonly ReportedLog[];
+}
+
 export interface PartitionRecoveriesOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly askBroker: AskBroker;
+  /** The broker in this process, which is asked without a connection. */
+  readonly ownBroker?: OwnBroker | undefined;
   readonly submit: <R>(decide: Decide<R>) => Promise<R>;
 }
 
@@ -42,7 +55,8 @@ interface Waiting extends AskedPartition {
   readonly sinceMs: number;
   /** By broker id. A broker that has restarted since its answer may have lost records. */
   readonly answers: Map<number, { readonly brokerEpoch: number; readonly log: LogExtent }>;
-  isReported: boolean;
+  /** The ids of the missing brokers, as they were last logged. */
+  logged: string | undefined;
 }
 
 /** Finds leaders for partitions without one, while this controller is active: asks their replicas, and elects. */
@@ -53,8 +67,8 @@ export class PartitionRecoveries {
   readonly #asking = new Set<number>();
   /** By broker id, why its last question failed. */
   readonly #failures = new Map<number, WireError>();
-  /** By broker id, the epoch of the last process that {@link check} has tried. */
-  readonly #checked = new Map<number, number>();
+  /** The active brokers whose answers were missing at the last look. */
+  #unanswered: ReadonlySet<number> = new Set();
   /** The topics of the last look, if all their partitions had a leader. */
   #ledTopics: MetadataImage["topicsById"] | undefined;
   #timer: Timer | undefined;
@@ -71,11 +85,32 @@ export class PartitionRecoveries {
     this.#lookAfter(0);
   }
 
-  /** Tries once for each process whether this node can ask it, so that the operator hears of wrong settings before a crash. */
-  check(broker: BrokerImage): void {
-    if (this.#checked.get(broker.id) === broker.epoch || this.#asking.has(broker.id)) return;
-    this.#checked.set(broker.id, broker.epoch);
-    void this.#askBroker(broker, []);
+  /** Whether a broker should report its logs in a heartbeat, because a question may not reach it. */
+  wantsLogsOf(brokerId: number): boolean {
+    return this.#unanswered.has(brokerId);
+  }
+
+  /** Takes the logs that the registered process of a broker has reported. */
+  takeLogs({ id, epoch }: BrokerImage, logs: readonly ReportedLog[]): void {
+    let hasNews = false;
+    for (const log of logs) {
+      const answers = this.#waiting.get(epochKey(log))?.answers;
+      if (answers === undefined || answers.get(id)?.brokerEpoch === epoch) continue;
+      answers.set(id, { brokerEpoch: epoch, log });
+      hasNews = true;
+    }
+    if (hasNews) this.lookSoon();
+  }
+
+  /** The brokers for which partitions wait, sorted by id. */
+  awaited(image: MetadataImage): RecoveryReport["awaited"] {
+    const counts = new Map<number, number>();
+    for (const waiting of this.#waiting.values()) {
+      for (const id of this.#missing(image, waiting)) counts.set(id, (counts.get(id) ?? 0) + 1);
+    }
+    return Array.from(counts, ([brokerId, partitionCount]) => {
+      return { brokerId, partitionCount, state: this.#describeBroker(image, brokerId) };
+    }).sort((a, b) => a.brokerId - b.brokerId);
   }
 
   stop(): void {
@@ -130,10 +165,12 @@ export class PartitionRecoveries {
       const { logs } = findingsOf(topic, value.partitionId);
       if (!this.#waiting.delete(keyOf(topic, value.partitionId))) continue;
       const name = topicPartitionName(topic.name, value.partitionId);
-      elected.push(`${name} is led by broker ${value.leader} (${describeLogs(logs)})`);
+      elected.push(
+        `${name} is led by broker ${value.leader} (${describeLogs(logs, value.leader)})`,
+      );
     }
     this.#reportWaiting(image);
-    if (isAsking || [...this.#waiting.values()].some(({ isReported }) => !isReported)) {
+    if (isAsking || [...this.#waiting.values()].some(({ logged }) => logged === undefined)) {
       this.#lookAfter(this.#pauseMs);
       this.#pauseMs = Math.min(PAUSE_MS_MAX, this.#pauseMs * 2);
     }
@@ -160,8 +197,12 @@ export class PartitionRecoveries {
         }
       }
     }
+    this.#unanswered = new Set(questions.keys());
+    const { ownBroker } = this.#options;
     for (const [id, partitions] of questions) {
-      if (!this.#asking.has(id)) void this.#askBroker(image.brokers.get(id)!, partitions);
+      const broker = image.brokers.get(id)!;
+      if (id === ownBroker?.id) this.takeLogs(broker, ownBroker.leaderlessLogs());
+      else if (!this.#asking.has(id)) void this.#askBroker(broker, partitions);
     }
     return questions.size > 0;
   }
@@ -174,7 +215,7 @@ export class PartitionRecoveries {
       leaderEpoch: partitions[partition]!.leaderEpoch,
       sinceMs: this.#options.clock.monotonicMs(),
       answers: new Map(),
-      isReported: false,
+      logged: undefined,
     };
   }
 
@@ -191,22 +232,10 @@ export class PartitionRecoveries {
     } catch (thrown) {
       // The next look asks again.
       if (!(thrown instanceof WireError)) throw thrown;
-      this.#noteFailure(broker.id, thrown);
+      this.#failures.set(broker.id, thrown);
     } finally {
       this.#asking.delete(broker.id);
     }
-  }
-
-  /** A failure that does not pass by itself comes from the settings, and is logged once. */
-  #noteFailure(brokerId: number, failure: WireError): void {
-    const isKnown = this.#failures.get(brokerId)?.code === failure.code;
-    this.#failures.set(brokerId, failure);
-    if (isKnown || failure.retriable || this.#isStopped) return;
-    this.#options.logger.warn(
-      `this controller cannot ask broker ${brokerId} where its logs end: ${failure.message}. After a crash of all in-sync ` +
-        "replicas their partitions stay without a leader until it can. Give this node the brokers' inter.broker.listener.name, " +
-        "with its security protocol, certificate or login, and the right to read all topics",
-    );
   }
 
   #findings(image: MetadataImage, topic: TopicImage, partitionId: number): Findings {
@@ -221,42 +250,65 @@ export class PartitionRecoveries {
     return { logs, waitedMs: this.#options.clock.monotonicMs() - waiting.sinceMs };
   }
 
-  /** Says once for each partition whom it waits for. */
+  /** The replicas without an answer; none if the partition has got a leader or was deleted. */
+  #missing(image: MetadataImage, { topicId, partition, leaderEpoch }: Waiting): number[] {
+    const topic = image.topicById(topicId);
+    if (topic?.partitions[partition]?.leaderEpoch !== leaderEpoch) return [];
+    const { logs } = this.#findings(image, topic, partition);
+    return topic.partitions[partition].replicas.filter((id) => !logs.has(id));
+  }
+
+  /** Logs for which brokers each partition waits, and does so again when they change. */
   #reportWaiting(image: MetadataImage): void {
+    const nowMs = this.#options.clock.monotonicMs();
     const lines: string[] = [];
     for (const waiting of this.#waiting.values()) {
-      const topic = image.topicById(waiting.topicId)!;
-      const { logs, waitedMs } = this.#findings(image, topic, waiting.partition);
-      if (waiting.isReported || waitedMs < REPORT_AFTER_MS) continue;
-      waiting.isReported = true;
-      const missing = topic.partitions[waiting.partition]!.replicas.filter(
-        (id) => !logs.has(id),
-      ).map((id) => `broker ${id} ${isActive(image, id) ? this.#describeSilence(id) : "is away"}`);
-      lines.push(`${topicPartitionName(topic.name, waiting.partition)} (${missing.join(", ")})`);
+      if (nowMs - waiting.sinceMs < REPORT_AFTER_MS) continue;
+      const missing = this.#missing(image, waiting);
+      if (waiting.logged === missing.join()) continue;
+      waiting.logged = missing.join();
+      const states = missing.map((id) => `broker ${id} ${this.#describeBroker(image, id)}`);
+      lines.push(`${topicPartitionName(waiting.topic, waiting.partition)} (${states.join(", ")})`);
     }
-    this.#warn("no leader, because a replica may have records that the others lack", lines);
+    const subject = "no leader, because a replica may have records that the others lack";
+    this.#warn(subject, lines, `. ${WAITING_REMEDY}`);
   }
 
-  #describeSilence(brokerId: number): string {
-    const failure = this.#failures.get(brokerId);
-    return failure === undefined ? "does not answer" : `does not answer: ${failure.message}`;
+  #describeBroker(image: MetadataImage, brokerId: number): string {
+    if (!isActive(image, brokerId)) return "is not in service";
+    const cause = this.#failures.get(brokerId)?.message ?? "its log directory may be offline";
+    return `has not reported its log: ${cause}`;
   }
 
-  #warn(subject: string, partitions: readonly string[]): void {
+  #warn(subject: string, partitions: readonly string[], ending = ""): void {
     if (partitions.length === 0) return;
     const more = partitions.length > NAMES_MAX ? `; and ${partitions.length - NAMES_MAX} more` : "";
-    this.#options.logger.warn(`${subject}: ${partitions.slice(0, NAMES_MAX).join("; ")}${more}`);
+    this.#options.logger.warn(
+      `${subject}: ${partitions.slice(0, NAMES_MAX).join("; ")}${more}${ending}`,
+    );
   }
 }
 
 /** Answers count for one leader epoch: with a leader the logs change. */
 function keyOf({ id, partitions }: TopicImage, partitionId: number): string {
-  return `${id} ${partitionId} ${partitions[partitionId]!.leaderEpoch}`;
+  return epochKey({
+    topicId: id,
+    partition: partitionId,
+    leaderEpoch: partitions[partitionId]!.leaderEpoch,
+  });
 }
 
-function describeLogs(logs: Findings["logs"]): string {
+function epochKey({ topicId, partition, leaderEpoch }: Omit<AskedPartition, "topic">): string {
+  return `${topicId} ${partition} ${leaderEpoch}`;
+}
+
+function describeLogs(logs: Findings["logs"], leader: number): string {
   const ends = Array.from(logs, ([id, { endOffset, lastEpoch }]) => {
     return `broker ${id} ends at offset ${endOffset} in epoch ${lastEpoch}`;
   });
+  const start = latestStart(logs);
+  if (start > (logs.get(leader)?.startOffset ?? start)) {
+    ends.push(`the leader has records below offset ${start} that another replica had deleted`);
+  }
   return ends.length === 0 ? "no replica has answered" : ends.join(", ");
 }

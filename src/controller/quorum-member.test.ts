@@ -78,6 +78,7 @@ async function startNode(
   const controller = new Controller({
     logger: silentLogger,
     askBroker: () => Promise.resolve(new Map()),
+    tryBroker: () => Promise.resolve(),
     state: member.state,
     proposer: member.driver,
     random: platform.random,

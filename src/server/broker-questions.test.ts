@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { loadNodeConfig } from "../config/node-config.ts";
 import { stateWith } from "../controller/cluster-state.fixture.ts";
 import { SimWorld } from "../simulator/sim-platform.ts";
-import { askBrokerOf } from "./broker-questions.ts";
+import { brokerQuestions } from "./broker-questions.ts";
 
 const listener = (name: string, securityProtocol: number) => ({
   name,
@@ -30,7 +30,11 @@ for (const [behaviour, endpoints, outcome] of [
     const world = new SimWorld({ seed: 1 });
     const { config } = loadNodeConfig({ dataDirectory: "/data", flags: {} });
     const security = { brokers: undefined, controllers: undefined };
-    const ask = askBrokerOf(world.host("controller").start().platform, config, security);
+    const { askBroker: ask } = brokerQuestions(
+      world.host("controller").start().platform,
+      config,
+      security,
+    );
     const asking = ask({ ...stateWith().image.brokers.get(1)!, endpoints }, []);
     assert.match(
       await world.clock.wait(asking.then(({ size }) => `${size} logs`, String)),

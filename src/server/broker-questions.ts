@@ -1,7 +1,9 @@
 import type { BrokerConfig } from "../config/broker-config.ts";
 import { nodeListeners, protocolOfListener, SECURITY_PROTOCOLS } from "../config/listeners.ts";
-import { askLogExtents } from "../controller/log-extents.ts";
+import type { TryBroker } from "../controller/broker-trials.ts";
+import { askLogExtents, checkAccess, type AskedBroker } from "../controller/log-extents.ts";
 import type { AskBroker } from "../controller/partition-recoveries.ts";
+import type { BrokerImage } from "../metadata/image.ts";
 import type { Platform } from "../platform/platform.ts";
 import { PeerConnections } from "../raft/peers/peer-connections.ts";
 import { WireError } from "../wire/wire-error.ts";
@@ -13,12 +15,15 @@ const REQUEST_MS_MAX = 5000;
  * How a controller asks brokers for their logs: as a broker would reach them. A node that is only a controller may not know
  * the name of the listener for other brokers, and takes one with the same security protocol then.
  */
-export function askBrokerOf(
+export function brokerQuestions(
   platform: Platform,
   config: BrokerConfig,
   security: NodeSecurity,
-): AskBroker {
-  return async ({ endpoints }, partitions) => {
+): { readonly askBroker: AskBroker; readonly tryBroker: TryBroker } {
+  const withBroker = async <T>(
+    { endpoints }: BrokerImage,
+    use: (broker: AskedBroker) => Promise<T>,
+  ): Promise<T> => {
     const { interBroker } = nodeListeners(config);
     const protocol = SECURITY_PROTOCOLS.indexOf(protocolOfListener(config, interBroker));
     const address =
@@ -36,9 +41,16 @@ export function askBrokerOf(
       security: security.brokers,
     });
     try {
-      return await askLogExtents({ connections, address }, partitions);
+      return await use({ connections, address });
     } finally {
       connections.close();
     }
+  };
+  const hasAuthorizer = Boolean(config.get("authorizer.class.name"));
+  return {
+    askBroker: (broker, partitions) =>
+      withBroker(broker, (asked) => askLogExtents(asked, partitions)),
+    tryBroker: (broker, topics) =>
+      withBroker(broker, (asked) => checkAccess(asked, hasAuthorizer ? topics : [])),
   };
 }

@@ -52,10 +52,6 @@ import {
   assignReplicasToDirsResponse,
 } from "../protocol/messages/assign-replicas-to-dirs.ts";
 import {
-  brokerHeartbeatRequest,
-  brokerHeartbeatResponse,
-} from "../protocol/messages/broker-heartbeat.ts";
-import {
   brokerRegistrationRequest,
   brokerRegistrationResponse,
 } from "../protocol/messages/broker-registration.ts";
@@ -78,6 +74,10 @@ import {
   updateRaftVoterResponse,
 } from "../protocol/messages/update-raft-voter.ts";
 import { Reader } from "../protocol/reader.ts";
+import {
+  heartbeatWithLogsRequest,
+  heartbeatWithLogsResponse,
+} from "../protocol/recovery-report.ts";
 
 /** The APIs with which other nodes reach the active controller. */
 export function controllerRoutes(controller: Controller): readonly Route[] {
@@ -85,7 +85,7 @@ export function controllerRoutes(controller: Controller): readonly Route[] {
     route(brokerRegistrationRequest, brokerRegistrationResponse, (body, context) =>
       controller.answerClient(brokerRegistration, body, context),
     ),
-    route(brokerHeartbeatRequest, brokerHeartbeatResponse, (body, context) =>
+    route(heartbeatWithLogsRequest, heartbeatWithLogsResponse, (body, context) =>
       controller.answerClient(brokerHeartbeat, body, context),
     ),
     route(controllerRegistrationRequest, controllerRegistrationResponse, (body, context) =>

@@ -8,9 +8,13 @@ import type { BrokerConfig } from "../config/broker-config.ts";
 import { nodeListeners } from "../config/listeners.ts";
 import { BrokerWatches } from "../controller/broker-watches.ts";
 import { Controller } from "../controller/controller.ts";
+import { describeLeaderlessLogs } from "../broker/controller/leaderless-logs.ts";
+import type { Partition } from "../broker/partition/partition.ts";
+import type { TryBroker } from "../controller/broker-trials.ts";
 import type { AskBroker } from "../controller/partition-recoveries.ts";
 import { QuorumMember } from "../controller/quorum-member.ts";
 import { supportedFeatures } from "../metadata/features.ts";
+import type { Uuid } from "../core/uuid.ts";
 import type { EndpointImage } from "../metadata/image.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
@@ -48,6 +52,9 @@ export interface NodeRolesOptions {
   /** Notices the end of a broker's process. Without it sessions alone count. */
   readonly watchBroker?: WatchProcess | undefined;
   readonly askBroker: AskBroker;
+  readonly tryBroker: TryBroker;
+  /** The replicas of this node, once its broker has loaded them. */
+  readonly replicas: () => Iterable<Partition>;
   /** Without one every client may do everything. */
   readonly authorizer?: StandardAuthorizer | undefined;
   /** The metadata log failed or can't be understood: the process must end. */
@@ -91,15 +98,9 @@ export class NodeRoles {
     const [listenerName = "CONTROLLER"] = nodeListeners(config).controllerNames;
     const { clusterId } = logManager;
     this.quorumRequests = new PeerRequests(this.quorum.driver, { clusterId, listenerName });
-    const registration: ControllerRegistrationRequest = {
-      controllerId: nodeId,
-      incarnationId,
-      zkMigrationReady: false,
-      listeners: options.controllerListeners,
-      features: supportedFeatures.map(({ name, min, max }) => {
-        return { name, minSupportedVersion: min, maxSupportedVersion: max };
-      }),
-    };
+    const registration = controllerRegistration(options, incarnationId);
+    const roles = config.get("process.roles");
+    const leaderlessLogs = () => describeLeaderlessLogs(options.replicas());
     this.controller = new Controller({
       state: this.quorum.state,
       proposer: this.quorum.driver,
@@ -110,6 +111,8 @@ export class NodeRoles {
       registration,
       logger,
       askBroker: options.askBroker,
+      tryBroker: options.tryBroker,
+      ownBroker: roles.includes("broker") ? { id: nodeId, leaderlessLogs } : undefined,
       authorizer: options.authorizer,
       onFailure: options.onFatal,
       brokerSessionMs: config.get("broker.session.timeout.ms"),
@@ -120,7 +123,6 @@ export class NodeRoles {
       others === undefined
         ? new LocalControllerChannel(this.controller)
         : this.#openChannel(options, others);
-    const roles = config.get("process.roles");
     if (others !== undefined && roles.includes("controller")) {
       const { channel } = this;
       const manager = new ControllerRegistrationManager({ registration, channel, clock });
@@ -136,6 +138,7 @@ export class NodeRoles {
       rack: config.get("broker.rack"),
       listeners: options.brokerListeners,
       controller: this.channel,
+      leaderlessLogs,
       metadata: () => (others === undefined ? this.quorum.head : this.quorum.image),
       logManager,
       logger,
@@ -236,4 +239,19 @@ export class NodeRoles {
     this.brokerWatches?.close();
     if (this.channel instanceof QuorumChannel) this.channel.close();
   }
+}
+
+function controllerRegistration(
+  options: NodeRolesOptions,
+  incarnationId: Uuid,
+): ControllerRegistrationRequest {
+  return {
+    controllerId: options.config.nodeId,
+    incarnationId,
+    zkMigrationReady: false,
+    listeners: options.controllerListeners,
+    features: supportedFeatures.map(({ name, min, max }) => {
+      return { name, minSupportedVersion: min, maxSupportedVersion: max };
+    }),
+  };
 }

@@ -65,7 +65,7 @@ import type { FrameHandler } from "./connections/connection.ts";
 import { ConnectionGate } from "./connections/connection-gate.ts";
 import { ConnectionRates } from "./connections/connection-rates.ts";
 import { connectionBoundsOf, ConnectionLimits } from "./connections/connection-limits.ts";
-import { askBrokerOf } from "./broker-questions.ts";
+import { brokerQuestions } from "./broker-questions.ts";
 import { makeDispatcher } from "./dispatch.ts";
 import { tokenVerifierOf } from "./security/listener-tokens.ts";
 import { refusedCertificates, renewOwnConnections } from "./security/certificate-changes.ts";
@@ -540,7 +540,8 @@ class Node implements RunningNode {
       logger: logger.child({ module: "controller" }),
       config,
       ...(others === undefined ? {} : { others }),
-      askBroker: askBrokerOf(platform, config, security),
+      ...brokerQuestions(platform, config, security),
+      replicas: () => this.#broker?.replicas.partitions() ?? [],
       watchBroker: brokerWatchOf({ platform, config, security }),
       logManager: this.#logManager,
       brokerListeners: advertised.map((listener) => this.#endpoint(listener)),

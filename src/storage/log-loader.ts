@@ -402,7 +402,10 @@ class Loading {
       this.#segments.push(segment);
       this.#producers.restartAt(logStartOffset);
     }
-    this.epochs.forgetUnwritten(logEndOffset);
+    // A log whose records were all deleted keeps its epoch, by which an unclean recovery ranks it.
+    const firstOffset = this.#log.config.tiered ? 0 : this.#segments[0]!.baseOffset;
+    const isEmptied = logEndOffset > 0 && logEndOffset === Math.max(logStartOffset, firstOffset);
+    this.epochs.forgetUnwritten(isEmptied ? logEndOffset + 1 : logEndOffset);
     this.#findStart();
     const { state } = this.#producers;
     const isReplayed = this.#recoveredBytes > 0 && state.endOffset === logEndOffset;

@@ -7,6 +7,10 @@ import { askLogExtents } from "../../src/controller/log-extents.ts";
 import { ElectionType } from "../../src/protocol/constants.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import {
+  deleteRecordsRequest,
+  deleteRecordsResponse,
+} from "../../src/protocol/messages/delete-records.ts";
+import {
   electLeadersRequest,
   electLeadersResponse,
 } from "../../src/protocol/messages/elect-leaders.ts";
@@ -198,6 +202,38 @@ test("an election that an operator forces takes the most complete replica, not t
       [3, 4 * BATCH_BYTES],
     );
   }));
+
+for (const hasFirewall of [false, true]) {
+  test(`a stale replica with an uncommitted end does not bring deleted records back${hasFirewall ? " behind a firewall" : ""}`, () =>
+    Orders.run(
+      {
+        set: ["log.initial.task.delay.ms=0", "log.flush.start.offset.checkpoint.interval.ms=1000"],
+      },
+      async (orders) => {
+        const { cluster } = orders;
+        for (const id of hasFirewall ? BROKERS : [])
+          cluster.world.network.refuse("node-9", cluster.hostOf(id), [9092]);
+        await write(orders, RECORDS);
+        orders.append();
+        cluster.kill(orders.node(1));
+        await cluster.pause(3000);
+        const client = await cluster.connect(orders.node(2));
+        const topics = [{ name: "orders", partitions: [{ partitionIndex: 0, offset: -1 }] }];
+        await client.send(deleteRecordsRequest, deleteRecordsResponse, 2, {
+          topics,
+          timeoutMs: 5000,
+        });
+        // The leader epoch of the emptied log reaches the disk with a flush.
+        await orders.leader!.log.flush();
+        await cluster.pause(2000);
+        for (const id of [2, 3]) cluster.kill(orders.node(id));
+        await Promise.all(BROKERS.map((id) => orders.start(id)));
+        const { log } = await orders.areEqual();
+        assert.match(cluster.warnings.join(), /broker 1 ends at offset 7/);
+        assert.deepEqual([log.logStartOffset, log.logEndOffset], [RECORDS, RECORDS]);
+      },
+    ));
+}
 
 test("any replica tells where its log ends and in which epoch, but only in the leader epoch that it knows", () =>
   Orders.run({}, async (orders) => {

@@ -24,6 +24,7 @@ test("a broker does not join a controller whose log has no metadata.version", ()
     });
     const send = () => Promise.resolve({ errorCode: 0, brokerEpoch: 5 });
     const lifecycle = new BrokerLifecycle({
+      leaderlessLogs: () => [],
       nodeId: 2,
       incarnationId: broker.clusterId,
       rack: null,

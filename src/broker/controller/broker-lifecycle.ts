@@ -1,7 +1,11 @@
 import { assert } from "../../core/assert.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
-import { brokerHeartbeat } from "../../controller/decisions/broker-heartbeat.ts";
+import {
+  brokerHeartbeat,
+  type HeartbeatRequest,
+  type HeartbeatResponse,
+} from "../../controller/decisions/broker-heartbeat.ts";
 import { brokerRegistration } from "../../controller/decisions/broker-registration.ts";
 import { supportedFeatures, supports, type Ability } from "../../metadata/features.ts";
 import type { EndpointImage, MetadataImage } from "../../metadata/image.ts";
@@ -9,13 +13,10 @@ import type { Clock, Timer } from "../../platform/clock.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import type {
-  BrokerHeartbeatRequest,
-  BrokerHeartbeatResponse,
-} from "../../protocol/messages/broker-heartbeat.ts";
-import type {
   BrokerRegistrationRequest,
   BrokerRegistrationResponse,
 } from "../../protocol/messages/broker-registration.ts";
+import type { ReportedLog } from "../../protocol/recovery-report.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { ControllerChannel } from "./controller-channel.ts";
@@ -34,6 +35,8 @@ export interface BrokerLifecycleOptions {
   readonly heartbeats?: { readonly clock: Clock; readonly intervalMs: number };
   /** With the controller in this process all records, else the committed ones. */
   readonly metadata: () => MetadataImage;
+  /** Sent in heartbeats while the controller waits for them. */
+  readonly leaderlessLogs: () => readonly ReportedLog[];
   readonly logManager: LogManager;
   readonly logger: Logger;
 }
@@ -76,6 +79,7 @@ export class BrokerLifecycle {
   #shutdown: Promise<void> | undefined;
   #brokers: MetadataImage["brokers"] | undefined;
   #isAmending = false;
+  #areLogsWanted = false;
   /** The last line about fencing says that this broker is fenced. */
   #isLoggedAsFenced = false;
 
@@ -248,8 +252,11 @@ export class BrokerLifecycle {
         if (this.#timer !== timer) return;
         this.#scheduleHeartbeat(isTooEarly && this.#quickRetries-- > 0 ? RETRY_MS : undefined);
       };
-      this.#heartbeat({}).then(
-        ({ errorCode }) => {
+      const hasLogs = this.#areLogsWanted;
+      this.#heartbeat(hasLogs ? { leaderlessLogs: this.#options.leaderlessLogs() } : {}).then(
+        ({ errorCode, wantsLeaderlessLogs = false }) => {
+          this.#areLogsWanted = wantsLeaderlessLogs;
+          if (wantsLeaderlessLogs && !hasLogs) return this.#scheduleHeartbeat(0);
           if (errorCode !== ErrorCode.NONE && !passing.has(errorCode)) {
             const reason = errorName(errorCode);
             this.#options.logger.warn(`the controller refused a heartbeat: ${reason}`);
@@ -317,18 +324,18 @@ export class BrokerLifecycle {
   }
 
   /** A stop that is not in the metadata is noticed at the next start. */
-  #reportStop({ errorCode }: BrokerHeartbeatResponse): void {
+  #reportStop({ errorCode }: HeartbeatResponse): void {
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.NOT_CONTROLLER) return;
     const reason = errorName(errorCode);
     this.#options.logger.warn(`the controller did not confirm that this broker stops: ${reason}`);
   }
 
   /** Sends a heartbeat whose answer does not matter: the next request shows whether it had an effect. */
-  #notify(state: Partial<BrokerHeartbeatRequest>): void {
+  #notify(state: Partial<HeartbeatRequest>): void {
     this.#heartbeat(state).catch(() => undefined);
   }
 
-  #heartbeat(state: Partial<BrokerHeartbeatRequest>): Promise<BrokerHeartbeatResponse> {
+  #heartbeat(state: Partial<HeartbeatRequest>): Promise<HeartbeatResponse> {
     const { nodeId, controller, metadata } = this.#options;
     return controller.send(brokerHeartbeat, {
       brokerId: nodeId,

@@ -1,10 +1,12 @@
 import { describeQuorum as describeQuorumApi } from "../../controller/decisions/describe-quorum.ts";
-import {
-  describeQuorumRequest,
-  describeQuorumResponse,
-  type DescribeQuorumRequest,
-  type DescribeQuorumResponse,
+import type {
+  DescribeQuorumRequest,
+  DescribeQuorumResponse,
 } from "../../protocol/messages/describe-quorum.ts";
+import {
+  quorumWithRecoveryRequest,
+  quorumWithRecoveryResponse,
+} from "../../protocol/recovery-report.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
 
@@ -21,4 +23,4 @@ function handle(
   return broker.controller.forward(describeQuorumApi, request, context);
 }
 
-export const describeQuorum = route(describeQuorumRequest, describeQuorumResponse, handle);
+export const describeQuorum = route(quorumWithRecoveryRequest, quorumWithRecoveryResponse, handle);

@@ -5,16 +5,17 @@ import {
   addRaftVoterRequest,
   addRaftVoterResponse,
 } from "../../protocol/messages/add-raft-voter.ts";
-import {
-  describeQuorumRequest,
-  describeQuorumResponse,
-  type DescribeQuorumResponse,
-} from "../../protocol/messages/describe-quorum.ts";
+import type { DescribeQuorumResponse } from "../../protocol/messages/describe-quorum.ts";
 import {
   removeRaftVoterRequest,
   removeRaftVoterResponse,
 } from "../../protocol/messages/remove-raft-voter.ts";
 import type { ElementOf } from "../../protocol/schema.ts";
+import {
+  quorumWithRecoveryRequest,
+  quorumWithRecoveryResponse,
+  type RecoveryReport,
+} from "../../protocol/recovery-report.ts";
 import type { BrokerConnection, RequestOptions } from "../../wire/connection.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
@@ -28,8 +29,8 @@ import { orNull } from "./names/enumeration.ts";
 
 const describeQuorumCall = apiCall(
   ApiKey.DESCRIBE_QUORUM,
-  describeQuorumRequest,
-  describeQuorumResponse,
+  quorumWithRecoveryRequest,
+  quorumWithRecoveryResponse,
 );
 const addVoterCall = apiCall(ApiKey.ADD_RAFT_VOTER, addRaftVoterRequest, addRaftVoterResponse);
 const removeVoterCall = apiCall(
@@ -118,14 +119,15 @@ export async function describeMetadataQuorum(
   return quorumOf(await askAny(cluster, describeQuorumCall, quorumRequest, deadline, checkQuorum));
 }
 
-/** Asks one node for the quorum, once. */
+/** Asks one node, once, for the quorum and for the state of unclean recoveries. */
 export async function describeQuorumAt(
   connection: BrokerConnection,
   bounds: RequestOptions,
-): Promise<QuorumDescription> {
-  const response = await connection.request(describeQuorumCall, quorumRequest, bounds);
+): Promise<{ readonly quorum: QuorumDescription; readonly recovery: RecoveryReport }> {
+  const request = { ...quorumRequest, includeRecovery: true };
+  const response = await connection.request(describeQuorumCall, request, bounds);
   checkQuorum(response);
-  return quorumOf(response);
+  return { quorum: quorumOf(response), recovery: response.recovery };
 }
 
 function checkQuorum(response: DescribeQuorumResponse): void {

@@ -1,12 +1,14 @@
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import type { BrokerImage, MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import {
-  brokerHeartbeatRequest,
-  brokerHeartbeatResponse,
-  type BrokerHeartbeatRequest,
-  type BrokerHeartbeatResponse,
+import type {
+  BrokerHeartbeatRequest,
+  BrokerHeartbeatResponse,
 } from "../../protocol/messages/broker-heartbeat.ts";
+import {
+  heartbeatWithLogsRequest,
+  heartbeatWithLogsResponse,
+} from "../../protocol/recovery-report.ts";
 import {
   beginControlledShutdown,
   cordonLogDirs,
@@ -14,18 +16,26 @@ import {
   loseLogDirs,
   unfence,
 } from "../rules/broker-changes.ts";
-import type { ControllerApi } from "../rules/controller-api.ts";
+import type { ControllerApi, Heartbeat } from "../rules/controller-api.ts";
 import { isActive, stateAfter, type ControllerState, type Decision } from "../rules/decision.ts";
 import { remoteCall } from "../rules/remote-call.ts";
 
-export const brokerHeartbeat: ControllerApi<BrokerHeartbeatRequest, BrokerHeartbeatResponse> = {
-  call: remoteCall(brokerHeartbeatRequest, brokerHeartbeatResponse),
-  answer(controller, request, _apiVersion, { connection }) {
+export type HeartbeatRequest = BrokerHeartbeatRequest & Heartbeat;
+export type HeartbeatResponse = BrokerHeartbeatResponse & {
+  readonly wantsLeaderlessLogs?: boolean;
+};
+
+export const brokerHeartbeat: ControllerApi<HeartbeatRequest, HeartbeatResponse> = {
+  call: remoteCall(heartbeatWithLogsRequest, heartbeatWithLogsResponse),
+  async answer(controller, request, _apiVersion, { connection }) {
     controller.heardFrom(request, connection);
-    return controller.submit((state) => decideBrokerHeartbeat(state, request), {
+    const reply = await controller.submit((state) => decideBrokerHeartbeat(state, request), {
       inParts: true,
       reason: (before) => reasonOf(request, before),
     });
+    return controller.wantsLogsOf(request.brokerId)
+      ? { ...reply, wantsLeaderlessLogs: true }
+      : reply;
   },
   refuse: (_request, { code }) => refuse(code),
 };

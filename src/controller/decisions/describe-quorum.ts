@@ -1,10 +1,13 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
-import {
-  describeQuorumRequest,
-  describeQuorumResponse,
-  type DescribeQuorumRequest,
-  type DescribeQuorumResponse,
+import type {
+  DescribeQuorumRequest,
+  DescribeQuorumResponse,
 } from "../../protocol/messages/describe-quorum.ts";
+import {
+  quorumWithRecoveryRequest,
+  quorumWithRecoveryResponse,
+  type RecoveryReport,
+} from "../../protocol/recovery-report.ts";
 import type { QuorumDescription, ReplicaDescription } from "../../raft/quorum-description.ts";
 import type { ControllerApi } from "../rules/controller-api.ts";
 import { remoteCall } from "../rules/remote-call.ts";
@@ -14,8 +17,11 @@ const METADATA_TOPIC = "__cluster_metadata";
 const NODES_VERSION = 2;
 
 /** DescribeQuorum (KIP-595): only the leader knows how far the other replicas are. */
-export const describeQuorum: ControllerApi<DescribeQuorumRequest, DescribeQuorumResponse> = {
-  call: remoteCall(describeQuorumRequest, describeQuorumResponse),
+export const describeQuorum: ControllerApi<
+  DescribeQuorumRequest & { readonly includeRecovery?: boolean },
+  DescribeQuorumResponse & { readonly recovery?: RecoveryReport }
+> = {
+  call: remoteCall(quorumWithRecoveryRequest, quorumWithRecoveryResponse),
   answer(controller, request, apiVersion) {
     if (!isMetadataPartition(request)) {
       return Promise.resolve(refuseAll(request, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
@@ -23,7 +29,10 @@ export const describeQuorum: ControllerApi<DescribeQuorumRequest, DescribeQuorum
     if (!controller.isActive) {
       return Promise.resolve(refuseAll(request, ErrorCode.NOT_LEADER_OR_FOLLOWER));
     }
-    const response = describe(controller.describeQuorum());
+    const response = {
+      ...describe(controller.describeQuorum()),
+      ...(request.includeRecovery === true ? { recovery: controller.describeRecovery() } : {}),
+    };
     return Promise.resolve(apiVersion >= NODES_VERSION ? response : { ...response, nodes: [] });
   },
   refuse: (request, { code, message }) =>

@@ -1,4 +1,5 @@
 import type { MetadataImage, PartitionImage } from "../../metadata/image.ts";
+import type { RecoveryReport, ReportedLog } from "../../protocol/recovery-report.ts";
 import type { QuorumDescription } from "../../raft/quorum-description.ts";
 import type { VoterChanges } from "../../raft/voters/voter-changes.ts";
 import type { ApiError, ControllerState, Decide } from "./decision.ts";
@@ -30,6 +31,9 @@ export interface DecidingController {
   heardFrom(heartbeat: Heartbeat, connection: ClientConnection | undefined): void;
   /** Asks the replicas of partitions without a leader for their logs. The result tells which answers hold in a state. */
   askReplicas(): Promise<(state: ControllerState) => FindingsOf>;
+  /** Whether a partition without a leader waits to learn where the log of this broker ends. */
+  wantsLogsOf(brokerId: number): boolean;
+  describeRecovery(): RecoveryReport;
 }
 
 /** Who has sent a heartbeat, and how far its metadata are. */
@@ -37,6 +41,7 @@ export interface Heartbeat {
   readonly brokerId: number;
   readonly brokerEpoch: number;
   readonly currentMetadataOffset: number;
+  readonly leaderlessLogs?: readonly ReportedLog[];
 }
 
 /** The connection on which a request has arrived. */

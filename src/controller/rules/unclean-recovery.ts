@@ -2,6 +2,7 @@
  * Unclean recovery (KIP-966): the choice of a leader when no replica is known to have all committed records. The other
  * replicas cut their logs to the leader's, so every record that the leader lacks leaves the partition.
  */
+import { largest } from "../../core/lists.ts";
 import type { PartitionImage, TopicImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { isActive, type ControllerState } from "./decision.ts";
@@ -15,7 +16,7 @@ const ANSWER_WAIT_MS = 15_000;
 export interface LogExtent {
   readonly startOffset: number;
   readonly endOffset: number;
-  /** The leader epoch of its last record; -1 without records. */
+  /** The leader epoch of its last record, or of its start if all were deleted; -1 if it has none. */
   readonly lastEpoch: number;
 }
 
@@ -69,21 +70,45 @@ export function recoveredLeader(state: ControllerState, recovery: Recovery): num
  * that were never committed. A log that ends before another one starts has only records that were deleted, and would
  * give their offsets to new ones.
  */
-function mostComplete({ replicas }: PartitionImage, logs: Findings["logs"]): number | undefined {
-  const start = Math.max(...Array.from(logs.values(), ({ startOffset }) => startOffset));
-  const ranked = replicas
-    .flatMap((id) => {
-      const log = logs.get(id);
-      return log === undefined || log.endOffset < start ? [] : [{ id, ...log }];
-    })
-    .sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset);
-  return ranked[0]?.id;
+function mostComplete(partition: PartitionImage, logs: Findings["logs"]): number | undefined {
+  const start = latestStart(logs);
+  const candidates = partition.replicas.flatMap((id) => {
+    const log = logs.get(id);
+    return log === undefined || log.endOffset < start ? [] : [{ id, ...log }];
+  });
+  // An emptied log has the epoch in which it led, even if its successor has committed older records.
+  const hasLeaderRecords = candidates.some(
+    (log) => hasLedLast(partition, log.id) && log.endOffset > start,
+  );
+  const ranked = candidates
+    .filter((log) => !hasLeaderRecords || log.startOffset < log.endOffset)
+    .sort(
+      (a, b) =>
+        b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset || b.startOffset - a.startOffset,
+    );
+  // If all records of the best log were deleted elsewhere, its election would bring them back.
+  const emptied = ranked.find(
+    (log) => log.startOffset === ranked[0]!.endOffset && log.startOffset === log.endOffset,
+  );
+  return (emptied ?? ranked[0])?.id;
+}
+
+/** The offset below which at least one replica has deleted all records. */
+export function latestStart(logs: Findings["logs"]): number {
+  return largest(
+    Array.from(logs.values(), ({ startOffset }) => startOffset),
+    0,
+  );
+}
+
+function hasLedLast({ lastKnownElr, isr }: PartitionImage, brokerId: number): boolean {
+  return lastKnownElr.includes(brokerId) || isr.includes(brokerId);
 }
 
 /** Of replicas whose logs are unknown: the last leader, else one that no reassignment has just added. */
 function likeliest(partition: PartitionImage, ids: readonly number[]): number | undefined {
   return (
-    ids.find((id) => partition.lastKnownElr.includes(id) || partition.isr.includes(id)) ??
+    ids.find((id) => hasLedLast(partition, id)) ??
     ids.find((id) => !partition.addingReplicas.includes(id)) ??
     ids[0]
   );

@@ -91,6 +91,10 @@ export class RealOperator implements AsyncDisposable {
     return jsonLines(await this.moldau(line));
   }
 
+  signal(id: number, signal: NodeJS.Signals): void {
+    process.kill(this.#nodes.get(id)!.pid, signal);
+  }
+
   async stop(ids: readonly number[], signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
     await Promise.all(ids.map((id) => this.#nodes.get(id)!.stop(signal)));
   }

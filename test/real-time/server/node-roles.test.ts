@@ -100,6 +100,8 @@ async function start(folder: string, setup: Setup = {}): Promise<Running> {
     config,
     logManager,
     askBroker: () => Promise.resolve(new Map()),
+    tryBroker: () => Promise.resolve(),
+    replicas: () => [],
     brokerListeners: [{ name: "PLAINTEXT", ...endpoint }],
     controllerListeners: [{ name: "CONTROLLER", ...endpoint, port: 9093 }],
     onFatal: setup.onFatal ?? ((error) => assert.fail(error)),

@@ -1,5 +1,6 @@
 /** Asks every node for its state, so that neither a node that hangs nor a missing controller hides the rest. */
 import type { BucketReport } from "../../../protocol/bucket-report.ts";
+import type { RecoveryReport } from "../../../protocol/recovery-report.ts";
 import type { BrokerConnection } from "../../../wire/connection.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { AuthorizationError, KafkaError, UnsupportedError } from "../../errors.ts";
@@ -40,6 +41,8 @@ export interface ClusterFacts {
   readonly isLimited: boolean;
   readonly nodes: readonly NodeFacts[];
   readonly quorum: QuorumDescription | "no controller" | "not reported";
+  /** Empty if the active controller is Apache Kafka. */
+  readonly recovery?: RecoveryReport | undefined;
   /** Without a controller: the controllers in the settings of a broker, if the user may read them. */
   readonly configuredControllers: string | undefined;
   readonly topics: readonly TopicDescription[];
@@ -54,6 +57,7 @@ export interface ClusterFactsOptions {
   readonly before?: ClusterFacts | undefined;
 }
 
+type ControllerFacts = Pick<ClusterFacts, "quorum" | "recovery">;
 type Probe = Partial<Pick<NodeFacts, "failure" | "lastSeenMs" | "logDirs" | "bucket">>;
 
 /** Collects the facts. It throws only if no node describes the cluster. */
@@ -62,7 +66,7 @@ export async function clusterFacts(
   { withReplicas = false, before }: ClusterFactsOptions = {},
 ): Promise<ClusterFacts> {
   const { isOfControllers } = cluster;
-  const { probes, quorum, sourceId } = await askNodes(cluster, withReplicas);
+  const { probes, quorum, recovery, sourceId } = await askNodes(cluster, withReplicas);
   const deadline = cluster.deadline();
   // If no advertised address can be reached from here, a bootstrap address may still answer.
   const source = await (sourceId === undefined
@@ -91,6 +95,7 @@ export async function clusterFacts(
     isLimited,
     nodes,
     quorum,
+    recovery,
     configuredControllers,
     topics,
     minInSyncReplicas,
@@ -100,13 +105,13 @@ export async function clusterFacts(
 /** Asks all nodes at once. `sourceId` is a node that answers, if possible one that reaches the controller. */
 async function askNodes(cluster: Cluster, withReplicas: boolean) {
   const probes = new Map<number, Probe>();
-  const found: { quorum: ClusterFacts["quorum"]; sourceId?: number } = { quorum: "no controller" };
+  const found: ControllerFacts & { sourceId?: number } = { quorum: "no controller" };
   const decided = new AbortController();
   const questions: Promise<void>[] = [];
   const askQuorum = async (id: number | undefined): Promise<void> => {
-    const quorum = await quorumAt(cluster, id, decided.signal);
-    if (quorum === "no controller" || decided.signal.aborted) return;
-    found.quorum = quorum;
+    const facts = await quorumAt(cluster, id, decided.signal);
+    if (facts.quorum === "no controller" || decided.signal.aborted) return;
+    Object.assign(found, facts);
     if (id !== undefined) found.sourceId = id;
     decided.abort();
   };
@@ -155,7 +160,7 @@ async function quorumAt(
   cluster: Cluster,
   id: number | undefined,
   signal: AbortSignal,
-): Promise<ClusterFacts["quorum"]> {
+): Promise<ControllerFacts> {
   const deadline = cluster.deadline({ ...soon(cluster), signal });
   const answer = await orError(
     deadline.retry(async () => {
@@ -167,8 +172,8 @@ async function quorumAt(
     }),
   );
   if (answer instanceof AuthorizationError || answer instanceof UnsupportedError)
-    return "not reported";
-  return answer instanceof KafkaError ? "no controller" : answer;
+    return { quorum: "not reported" };
+  return answer instanceof KafkaError ? { quorum: "no controller" } : answer;
 }
 
 function lastFetchMs(quorum: ClusterFacts["quorum"], id: number): number | undefined {

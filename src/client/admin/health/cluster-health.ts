@@ -4,6 +4,7 @@ import type { ClusterFacts } from "./cluster-facts.ts";
 import type { HealthCheck } from "./health-check.ts";
 import { partitionsHealth } from "./partition-health.ts";
 import { quorumHealth } from "./quorum-health.ts";
+import { recoveryHealth } from "./recovery-health.ts";
 
 /**
  * The rules of `moldau cluster health` and of the console's warnings. With `needsAllVoters` one voter that is behind is a
@@ -11,12 +12,13 @@ import { quorumHealth } from "./quorum-health.ts";
  */
 export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): HealthCheck[] {
   const quorum = quorumHealth(facts, needsAllVoters);
-  if (facts.isOfControllers) return [quorum];
+  if (facts.isOfControllers) return [quorum, ...recoveryHealth(facts)];
   return [
     brokersHealth(facts),
     ...partitionsHealth(facts),
     directoriesHealth(facts),
     ...bucketHealth(facts),
     quorum,
+    ...recoveryHealth(facts),
   ];
 }

@@ -1,5 +1,6 @@
 import type { Steps } from "../../../broker/turns/turns.ts";
 import type { MetadataImage } from "../../../metadata/image.ts";
+import type { RecoveryReport } from "../../../protocol/recovery-report.ts";
 import { counter, gauge, type Exposition } from "./exposition.ts";
 import type { WatchedNode } from "./watched-node.ts";
 
@@ -36,6 +37,16 @@ export const controllerFamilies = {
     "Registered brokers that are fenced.",
   ),
   fenced: gauge("moldau_broker_fenced", "1 if the broker is fenced.", ["broker"]),
+  awaited: gauge(
+    "moldau_broker_awaited_partitions",
+    "Partitions without a leader that wait for the replica on this broker.",
+    ["broker"],
+  ),
+  cannotAsk: gauge(
+    "moldau_controller_cannot_ask_broker",
+    "1 if the controller has found that it cannot ask the broker where its logs end.",
+    ["broker"],
+  ),
   brokers: gauge("kafka_brokers", "Brokers that are not fenced, under kafka_exporter's name."),
   partitions: gauge("kafka_topic_partitions", "Partitions of the topic.", ["topic"]),
   leader: gauge(
@@ -70,7 +81,18 @@ export function* addController(out: Exposition, { roles, events }: WatchedNode):
   out.add(controllerFamilies.fencedBrokers, fencedCount);
   out.add(controllerFamilies.activeBrokers, brokers.length - fencedCount);
   out.add(controllerFamilies.brokers, brokers.length - fencedCount);
+  addRecovery(out, image, roles.controller.describeRecovery());
   yield* addPartitions(out, image);
+}
+
+function addRecovery(out: Exposition, { brokers }: MetadataImage, report: RecoveryReport): void {
+  const counts = new Map(report.awaited.map((broker) => [broker.brokerId, broker.partitionCount]));
+  const failed = new Set(report.failedTrials.map(({ brokerId }) => brokerId));
+  // A partition may wait for a broker that is not registered.
+  for (const id of new Set([...brokers.keys(), ...counts.keys()])) {
+    out.add(controllerFamilies.awaited, counts.get(id) ?? 0, [id]);
+    out.add(controllerFamilies.cannotAsk, failed.has(id), [id]);
+  }
 }
 
 function* addPartitions(out: Exposition, { topicsByName }: MetadataImage): Steps<void> {
