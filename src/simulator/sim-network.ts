@@ -75,6 +75,14 @@ export interface SimNetworkOptions {
   readonly conditions?: Partial<NetworkConditions>;
 }
 
+interface Refusal {
+  readonly from: string;
+  readonly to: string;
+  readonly ports: readonly number[];
+  /** The firewall drops the attempt, which then times out. */
+  readonly isSilent: boolean;
+}
+
 /** One direction between two hosts. */
 class Link {
   conditions: LinkConditions = {};
@@ -95,7 +103,7 @@ export class SimNetwork {
   readonly requestWatchers = new Set<RequestWatcher>();
   /** By host. */
   readonly machineNames = new Map<string, MachineName>();
-  readonly #refusals = new Set<{ from: string; to: string; ports: readonly number[] }>();
+  readonly #refusals = new Set<Refusal>();
   readonly #listeners = new Map<string, SimListener>();
   readonly #connections = new Set<SimConnection>();
   /** By the host that sends, then by the one that receives. */
@@ -135,14 +143,20 @@ export class SimNetwork {
   }
 
   /** Refuses new connections from one host to these ports of another, as a firewall does, until the result is called. */
-  refuse(from: string, to: string, ports: readonly number[]): () => void {
-    const refusal = { from, to, ports };
+  refuse(
+    from: string,
+    to: string,
+    ports: readonly number[],
+    { isSilent = false } = {},
+  ): () => void {
+    const refusal = { from, to, ports, isSilent };
     this.#refusals.add(refusal);
     return () => this.#refusals.delete(refusal);
   }
 
-  isRefused(from: string, to: string, port: number): boolean {
+  isRefused(from: string, to: string, port: number, { onlySilently = false } = {}): boolean {
     for (const refusal of this.#refusals) {
+      if (onlySilently && !refusal.isSilent) continue;
       if (refusal.from === from && refusal.to === to && refusal.ports.includes(port)) return true;
     }
     return false;
@@ -372,7 +386,8 @@ export class SimProcessNetwork implements Network {
         return;
       }
       const isCarried = !network.isBlocked(this.host, host) && !network.isBlocked(host, this.host);
-      if (!isCarried || delayMs > address.timeoutMs) {
+      const isDropped = network.isRefused(this.host, host, address.port, { onlySilently: true });
+      if (!isCarried || isDropped || delayMs > address.timeoutMs) {
         network.clock.schedule(address.timeoutMs, "network connect", () => {
           refuse("ETIMEDOUT", `no answer within ${address.timeoutMs} ms`);
         });

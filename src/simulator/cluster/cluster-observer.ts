@@ -52,11 +52,15 @@ export class ClusterObserver {
       const replicas = found.map(({ node: { address, host, losses }, files }) => {
         const segments = files.get(partition) ?? [];
         const logStart = Number(basename(segments[0] ?? "0", ".log"));
+        const strays = [...files]
+          .filter(([folder]) => folder.startsWith(`${partition}.`) && folder.endsWith("-stray"))
+          .flatMap(([, paths]) => paths);
         return {
           node: address.id,
           losses,
           logStart,
           batches: readWholeBatches(host.disk, segments),
+          strayBatches: readWholeBatches(host.disk, strays),
         };
       });
       this.#history.emit({ kind: "replicas read", partition, replicas });

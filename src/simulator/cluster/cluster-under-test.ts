@@ -8,7 +8,7 @@ import type { SimRandom } from "../sim-random.ts";
 import { CLIENT_PORT, clusterSettings, nodeAddresses } from "./node-settings.ts";
 import { NodeUnderTest } from "./node-under-test.ts";
 
-const CLUSTER_ID = "kqRcYTpmTYqc3Vb-Q2Zt0A";
+export const CLUSTER_ID = "kqRcYTpmTYqc3Vb-Q2Zt0A";
 
 export interface ClusterUnderTestOptions {
   readonly world: SimWorld;

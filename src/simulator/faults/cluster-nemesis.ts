@@ -1,15 +1,20 @@
 import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/disk-space/space-reserve.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { ClusterFaultKind, ClusterPlan } from "../knobs/cluster-plan.ts";
+import type { Incident } from "../knobs/incident-plan.ts";
 import { CAPACITY_BYTES } from "../sim-disk.ts";
 import type { SimRandom } from "../sim-random.ts";
 import type { Scene } from "../workloads/scene.ts";
+import { losePowerBesideAbsentNode } from "./absent-node.ts";
 import { ClockSteps } from "./clock-steps.ts";
 import { between, NetworkCuts, type Direction } from "./network-cuts.ts";
 import { FaultTargets } from "./fault-targets.ts";
+import { blockControllersToBrokers, blockOneDirection } from "./firewalls.ts";
 import { resetSome } from "./network-faults.ts";
 import { Outages } from "./outages.ts";
+import { SeparateQuorum } from "./separate-quorum.ts";
 
+const POLL_MS = 100;
 const CUT_MS_MAX = 8000;
 const FULL_MS_MAX = 8000;
 /** Free space of a full volume, at most. */
@@ -32,6 +37,8 @@ export class ClusterNemesis {
   readonly #clocks: ClockSteps;
   /** Hosts of the clients. */
   readonly #clients: readonly string[];
+  /** No other fault begins while incidents wait for all replicas to be in sync. */
+  #waitingIncidents = 0;
 
   constructor(scene: Scene, plan: ClusterPlan, clients: readonly string[]) {
     this.#scene = scene;
@@ -49,10 +56,11 @@ export class ClusterNemesis {
     const kinds = [...this.#plan.clusterFaults].flatMap(([kind, weight]) =>
       Array<ClusterFaultKind>(weight).fill(kind),
     );
-    if (kinds.length === 0) return;
-    await Promise.all(
-      Array.from({ length: this.#plan.faultsAtOnce }, () => this.#bringFaults(kinds)),
-    );
+    const length = kinds.length === 0 ? 0 : this.#plan.faultsAtOnce;
+    await Promise.all([
+      ...Array.from({ length }, () => this.#bringFaults(kinds)),
+      ...this.#plan.incidents.map((incident) => this.#bringIncident(incident)),
+    ]);
   }
 
   /** Ends all faults, and starts the nodes that are down. */
@@ -71,8 +79,32 @@ export class ClusterNemesis {
       await scene.sleep(random.fraction() * 2 * this.#plan.faultIntervalMs);
       if (scene.isOver) return;
       scene.observer.observe();
-      await this.#bring(random.pick(kinds));
+      if (this.#waitingIncidents === 0) await this.#bring(random.pick(kinds));
     }
+  }
+
+  async #bringIncident(incident: Incident): Promise<void> {
+    const scene = this.#scene;
+    const outages = this.#outages;
+    // The supervisor is part of every outage.
+    if (incident === "supervisor") return;
+    if (incident === "controller firewall") return blockControllersToBrokers(scene);
+    const random = scene.random(`start of ${incident}`);
+    const startProgress = 0.1 + 0.4 * random.fraction();
+    while (!scene.isOver && scene.progress < startProgress) await scene.sleep(POLL_MS);
+    if (incident === "one-way firewall") return blockOneDirection(scene, random);
+
+    this.#waitingIncidents++;
+    let isClaimed = false;
+    while (!isClaimed && !scene.isOver) {
+      await this.#targets.nextAcknowledgement();
+      isClaimed = outages.claimDataLoss();
+    }
+    this.#waitingIncidents--;
+    if (!isClaimed) return;
+    if (incident === "absent node") return losePowerBesideAbsentNode(scene, outages, this.#cuts);
+    const voters = scene.cluster.nodes.filter(({ address }) => address.isVoter);
+    return new SeparateQuorum(scene, this.#targets.pick(voters)).run(outages);
   }
 
   async #bring(kind: ClusterFaultKind): Promise<void> {

@@ -10,18 +10,18 @@ import type { FaultTargets } from "./fault-targets.ts";
 
 const DOWN_MS_MAX = 6000;
 /** A reboot takes longer than any message is on its way. */
-const REBOOT_MS_MIN = 1000;
+export const REBOOT_MS_MIN = 1000;
+/** The default delay with which systemd restarts a process. */
+const SUPERVISOR_DELAY_MS = 100;
 /** Disk calls until one of them is interrupted, at most. */
 const INTERRUPT_CALLS_MAX = 100;
 const INTERRUPT_WAIT_MS = 1000;
 /** Time between the ends of several nodes, at most. */
 const BETWEEN_MS_MAX = 1500;
-/** A node that returns so late after a crash of all finds that the others have elected leaders without it. */
+/** After a crash of all nodes one may return this late, and its partitions have to wait for it. */
 const LATE_MS = 25_000;
-/** Longest gaps between two nodes that return: within each wait of the controller for a replica, and beyond it. */
-const GAPS_MS_MAX = [0, 0, 3000, 3000, 30_000, 30_000] as const;
-const LONGEST_GAP_MS = 330_000;
-const LONGEST_GAP_PROBABILITY = 0.01;
+/** Upper bounds for the gap between two nodes that return. */
+const GAPS_MS_MAX = [0, 0, 3000, 3000, 3000, 30_000] as const;
 const LAG_MS_MAX = 1000;
 
 /** Ends nodes of a cluster, and starts them again after a while. */
@@ -39,6 +39,7 @@ export class Outages {
   #lostMetadataEnd = 0;
   /** A sync has failed there: the page cache says that the data is clean, and the disk does not have it. */
   readonly #needReboot = new Set<NodeUnderTest>();
+  readonly #keptDown = new Set<NodeUnderTest>();
 
   constructor(scene: Scene, plan: ClusterPlan, random: SimRandom, targets: FaultTargets) {
     this.#scene = scene;
@@ -82,20 +83,19 @@ export class Outages {
       this.#plan.clusterFaults.has("lost disk") &&
       random.chance(0.7) &&
       this.#mayLoseDisk(first) &&
-      this.#allowsLostDisk();
+      this.claimDataLoss();
     // Without syncs one replica has to keep what it has not written yet, and movers leave partitions with only two.
-    // That replica may also be away for so long that the others elect a leader, which KIP-966 allows after one loss.
-    const losers = this.#plan.clients.movers === 0 && !hasLongGaps ? [first, second] : [first];
+    const losers = this.#plan.clients.movers === 0 ? [first, second] : [first];
     const losesUnsynced = powerLosses === "one" && (losesDisk || this.#allows("power loss"));
     world.trace.milestone("fault", "crash of all nodes");
     world.trace.reached("crashes of all nodes");
     for (const node of running) {
       const mayLose = isStrict || (losesUnsynced && losers.includes(node));
-      if (node === first && losesDisk) this.#wipe(node);
+      if (node === first && losesDisk) this.wipe(node);
       else endNow(node, mayLose ? "power loss" : "kill");
     }
     if (hasLongGaps) return this.#comeBackInAnyOrder(running);
-    const late = !losesUnsynced && !losesDisk && random.chance(0.3) ? first : undefined;
+    const late = random.chance(0.15) ? random.pick(running) : undefined;
     await Promise.all(
       running.map(async (node) => {
         if (node === late) await this.#scene.sleep(LATE_MS);
@@ -109,12 +109,9 @@ export class Outages {
     await this.#scene.sleep(REBOOT_MS_MIN);
     for (const left = [...nodes]; ;) {
       const node = left.splice(gaps.below(left.length), 1)[0]!;
-      if (node.state === "down") this.#start(node);
+      this.start(node);
       if (left.length === 0) return;
-      const isLongest = left.length === 1 && gaps.chance(LONGEST_GAP_PROBABILITY);
-      await this.#scene.sleep(
-        isLongest ? LONGEST_GAP_MS : gaps.fraction() * gaps.pick(GAPS_MS_MAX),
-      );
+      await this.#scene.sleep(gaps.fraction() * gaps.pick(GAPS_MS_MAX));
     }
   }
 
@@ -136,16 +133,19 @@ export class Outages {
 
   /** Ends a node, which returns with an empty disk. */
   async loseDisk(): Promise<void> {
-    if (!this.#allowsLostDisk()) return;
+    if (!this.claimDataLoss()) return;
     const node = this.#targets.pick(
       this.#scene.cluster.nodes.filter((one) => this.#mayLoseDisk(one)),
     );
-    this.#wipe(node);
+    this.wipe(node);
     await this.#comeBack(node);
   }
 
-  /** All replicas are in sync, so that two others have each record, and the last new disk has its metadata again. */
-  #allowsLostDisk(): boolean {
+  /**
+   * Whether a fault may destroy data now: all replicas are in sync, and the last new disk has its
+   * metadata again. If so, the caller must bring that fault at once.
+   */
+  claimDataLoss(): boolean {
     const { cluster } = this.#scene;
     const hasMetadata = ({ host }: NodeUnderTest): boolean =>
       metadataEndOnDisk(host.disk) >= this.#lostMetadataEnd;
@@ -156,7 +156,7 @@ export class Outages {
     );
   }
 
-  #wipe(node: NodeUnderTest): void {
+  wipe(node: NodeUnderTest): void {
     this.#scene.world.trace.milestone("fault", "lost disk", node.host.name);
     this.#scene.world.trace.reached("lost disks");
     this.#lostMetadataEnd = metadataEndOnDisk(node.host.disk);
@@ -165,9 +165,19 @@ export class Outages {
     node.loseDisk();
   }
 
+  /** No other fault starts these nodes during `work`. They start when it is done. */
+  async keepDown(nodes: readonly NodeUnderTest[], work: () => Promise<void>): Promise<void> {
+    for (const node of nodes) this.#keptDown.add(node);
+    await work();
+    for (const node of nodes) {
+      this.#keptDown.delete(node);
+      this.start(node);
+    }
+  }
+
   /** Starts all nodes that are down. */
   startAll(): void {
-    for (const node of this.#scene.cluster.nodes) if (node.state === "down") this.#start(node);
+    for (const node of this.#scene.cluster.nodes) this.start(node);
   }
 
   /**
@@ -235,12 +245,17 @@ export class Outages {
 
   async #comeBack(node: NodeUnderTest): Promise<void> {
     const random = this.#random;
-    await this.#scene.sleep(REBOOT_MS_MIN + (random.chance(0.3) ? 0 : random.below(DOWN_MS_MAX)));
+    const downMs = REBOOT_MS_MIN + (random.chance(0.3) ? 0 : random.below(DOWN_MS_MAX));
+    const reboots = node.hasLostPower || this.#needReboot.has(node);
+    const isSupervised = this.#plan.incidents.includes("supervisor") && !reboots;
+    await this.#scene.sleep(isSupervised ? SUPERVISOR_DELAY_MS : downMs);
     // A start waits for the other nodes, which may be down too.
-    if (node.state === "down") this.#start(node);
+    this.start(node);
   }
 
-  #start(node: NodeUnderTest): void {
+  /** Starts a node if it is down. */
+  start(node: NodeUnderTest): void {
+    if (node.state !== "down" || this.#keptDown.has(node)) return;
     node.host.disk.faults.clear();
     if (this.#needReboot.delete(node)) node.losePower();
     if (node.hasLostPower) this.#isLosing = false;

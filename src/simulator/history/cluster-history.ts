@@ -29,6 +29,8 @@ export interface ReplicaOnDisk {
   /** The first offset of its first segment. */
   readonly logStart: number;
   readonly batches: readonly StoredBatch[];
+  /** The batches in its `-stray` folders, which no consumer can read. */
+  readonly strayBatches: readonly StoredBatch[];
 }
 
 /** A consumer or streams group after a batch of committed records. Its parts are partitions, or active tasks. */

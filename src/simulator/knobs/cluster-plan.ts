@@ -1,4 +1,5 @@
 import { SimRandom } from "../sim-random.ts";
+import { planIncidents, type Incident } from "./incident-plan.ts";
 import { planLinkFaults, type LinkFaultKind } from "./link-plan.ts";
 import { planOf, type SeedPlan } from "./seed-plan.ts";
 import { shareSettings } from "./share-settings.ts";
@@ -59,7 +60,8 @@ export interface ClusterPlan extends SeedPlan {
   readonly clusterFaults: ReadonlyMap<ClusterFaultKind, number>;
   /** Faults of single connections between nodes. They come besides the others. */
   readonly linkFaults: readonly LinkFaultKind[];
-  /** After a crash of all nodes, each may stay away for longer than the others wait for it. */
+  readonly incidents: readonly Incident[];
+  /** After a crash of all nodes, they return one by one with long gaps. */
   readonly hasLongGaps: boolean;
   /** `eligible.leader.replicas.version` is 1 (KIP-966), as in a cluster that Kafka 4.1 or later has formatted. */
   readonly hasEligibleReplicas: boolean;
@@ -83,6 +85,13 @@ export const FAILOVER_TIMEOUTS = [
 
 /** The plan of a seed for a cluster of several nodes, which only client programs use. */
 export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
+  const plan = planCommonParts(seed, nodeCount);
+  const incidents = planIncidents(plan);
+  const losesUnsynced = incidents.includes("absent node") && !plan.isStrict;
+  return { ...plan, incidents, powerLosses: losesUnsynced ? "one" : plan.powerLosses };
+}
+
+function planCommonParts(seed: number, nodeCount: number): ClusterPlan {
   const base = planOf(seed);
   const random = new SimRandom(seed, "cluster plan");
   const { isStrict } = base;
@@ -131,6 +140,7 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
     faults: new Map(),
     clusterFaults,
     linkFaults,
+    incidents: [],
     hasEligibleReplicas: !new SimRandom(seed, "eligible replicas").chance(0.15),
     hasLongGaps,
     // Longer than with one node: leaders change within seconds.
@@ -143,7 +153,7 @@ export function planClusterOf(seed: number, nodeCount: number): ClusterPlan {
 
 /** The plan of a seed for a cluster that only a program of `moldau/streams` uses. */
 export function planStreamsClusterOf(seed: number, nodeCount: number): ClusterPlan {
-  const plan = planClusterOf(seed, nodeCount);
+  const plan = planCommonParts(seed, nodeCount);
   // The program has some sixty partitions, and fetches of one batch at a time could not keep up with its commits.
   const settings = plan.brokerSettings.filter((setting) => !/fetch\..*bytes=/.test(setting));
   return {
@@ -162,7 +172,7 @@ export function planStreamsClusterOf(seed: number, nodeCount: number): ClusterPl
 
 /** The plan of a seed for a cluster with a bucket, in which the topics of the client programs are tiered. */
 export function planTieredClusterOf(seed: number, nodeCount: number): ClusterPlan {
-  const plan = planClusterOf(seed, nodeCount);
+  const plan = planCommonParts(seed, nodeCount);
   const random = new SimRandom(seed, "tiered cluster");
   const clusterFaults = new Map(plan.clusterFaults);
   if (random.chance(0.6)) clusterFaults.set("lost disk", 1 + clusterFaults.size);

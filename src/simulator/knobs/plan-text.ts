@@ -9,6 +9,7 @@ export function linesOfPlan(
   const kinds: (readonly [string, number])[] = [...plan.faults, ...(plan.clusterFaults ?? [])];
   const faults = kinds.map(([kind, weight]) => (weight === 1 ? kind : `${kind} ×${weight}`));
   faults.push(...(plan.linkFaults ?? []));
+  for (const incident of plan.incidents ?? []) faults.push(incident);
   if (plan.hasLongGaps === true && plan.clusterFaults?.has("crash of all nodes") === true) {
     faults.push("long gaps");
   }

@@ -39,6 +39,7 @@ export function reductionsOf(plan: Plan): string[] {
     ...plan.faults.keys(),
     ...(plan.clusterFaults?.keys() ?? []),
     ...(plan.linkFaults ?? []),
+    ...(plan.incidents ?? []),
     ...(plan.tiering?.faults ?? []),
     ...(plan.tiering?.parts ?? []),
     ...(plan.hasLongGaps === true ? ["long gaps"] : []),
@@ -53,7 +54,7 @@ export function reductionsOf(plan: Plan): string[] {
 
 /**
  * Whether a plan has all these parts, and one of those in `a or b`. Besides the parts that it can do without, it has its
- * settings; `requests`, `programs` or both; and perhaps `early failover` and `only transaction version 2`.
+ * settings; `requests`, `programs` or both; and perhaps `early failover`, `unsynced records` and `only transaction version 2`.
  */
 export function hasParts(plan: Plan, names: readonly string[]): boolean {
   const settings = plan.brokerSettings.map(nameOf);
@@ -62,6 +63,7 @@ export function hasParts(plan: Plan, names: readonly string[]): boolean {
     ...settings,
     ...(FAILOVER_TIMEOUTS.some((name) => settings.includes(name)) ? [] : ["early failover"]),
     ...(plan.clients.transactionVersions.includes(1) ? [] : ["only transaction version 2"]),
+    ...(plan.isStrict ? [] : ["unsynced records"]),
     ...(plan.cast === "clients" ? [] : ["requests"]),
     ...(plan.cast === "requests" ? [] : ["programs"]),
   ];
@@ -78,6 +80,7 @@ export function reduced<P extends Plan>(plan: P, names: readonly string[]): P {
     streamProgram,
     tiering,
     linkFaults = [],
+    incidents = [],
     hasLongGaps = false,
   } = plan;
   return {
@@ -88,6 +91,7 @@ export function reduced<P extends Plan>(plan: P, names: readonly string[]): P {
       : {
           clusterFaults: new Map([...clusterFaults].filter(([kind]) => has(kind))),
           linkFaults: linkFaults.filter(has),
+          incidents: incidents.filter(has),
           hasEligibleReplicas:
             plan.hasEligibleReplicas === true || !has("no eligible leader replicas"),
           hasLongGaps: hasLongGaps && has("long gaps"),

@@ -6,6 +6,7 @@ import { TestRun } from "../checked-run.fixture.ts";
 const batch = (baseOffset: number, nextOffset: number, leaderEpoch = 3) => ({
   batches: [{ baseOffset, nextOffset, leaderEpoch, checksum: 0 }],
 });
+const stray = { strayBatches: batch(7, 8).batches };
 type Look = readonly Partial<ReplicaOnDisk>[];
 
 // Node 1 has acknowledged offset 7 in epoch 3. A look has nodes 1 and 2.
@@ -20,6 +21,9 @@ const rows: readonly [string, readonly Look[], isFound: boolean][] = [
   ["goes with the only disk that had it", [[{ losses: 1 }, {}], [{ losses: 1 }, {}]], false],
   ["is cut from a replica after the disk of another was lost", [[batch(7, 8), batch(7, 8)], [{ losses: 1 }, {}]], true],
   ["is cut from a replica that kept it in a power loss", [[{ ...batch(7, 8), losses: 1 }, {}], [{ losses: 1 }, {}]], true],
+  ["is left only in a stray folder after a power loss of its known holder", [[{ losses: 1 }, stray]], true],
+  ["is in a stray folder and in a log", [[batch(7, 8), stray]], false],
+  ["is in a stray folder and goes by retention", [[{ logStart: 8 }, stray]], false],
 ];
 for (const [fate, looks, isFound] of rows) {
   test(`an acknowledged record that ${fate} is ${isFound ? "" : "not "}reported`, () => {
@@ -33,6 +37,7 @@ for (const [fate, looks, isFound] of rows) {
         losses: 0,
         logStart: 0,
         batches: [],
+        strayBatches: [],
         ...one,
       }));
       run.emit({ kind: "replicas read", partition, replicas });

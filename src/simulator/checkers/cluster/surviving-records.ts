@@ -1,4 +1,4 @@
-import type { ReplicaOnDisk } from "../../history/cluster-history.ts";
+import type { ReplicaOnDisk, StoredBatch } from "../../history/cluster-history.ts";
 import type { Checker, Fail, HistoryEvent } from "../../history/history.ts";
 
 interface AcknowledgedRecord {
@@ -10,6 +10,9 @@ interface AcknowledgedRecord {
 /**
  * A record that was acknowledged and that some replica still had is never removed, except by retention or compaction. Only
  * a fault of its disk may take it from the last replica.
+ *
+ * A record that is left only in a `-stray` folder is lost too. Only a forced or unclean election
+ * may cause that, and a run holds such elections before it follows any records.
  */
 export class SurvivingRecords implements Checker {
   readonly name = "surviving-records";
@@ -33,13 +36,17 @@ export class SurvivingRecords implements Checker {
     const logStart = Math.max(...replicas.map((replica) => replica.logStart));
     for (const [offset, record] of this.#records.get(partition) ?? []) {
       const before = record.holders;
-      record.holders = replicas.filter(({ batches }) =>
-        batches.some(
-          ({ baseOffset, nextOffset, leaderEpoch }) =>
-            baseOffset <= offset && offset < nextOffset && leaderEpoch === record.leaderEpoch,
-        ),
-      );
+      const hasRecord = ({ baseOffset, nextOffset, leaderEpoch }: StoredBatch): boolean =>
+        baseOffset <= offset && offset < nextOffset && leaderEpoch === record.leaderEpoch;
+      record.holders = replicas.filter(({ batches }) => batches.some(hasRecord));
       if (record.holders.length > 0 || offset < logStart) continue;
+      const stray = replicas.find(({ strayBatches }) => strayBatches.some(hasRecord));
+      if (stray !== undefined) {
+        this.#fail(
+          `${partition} offset ${offset} was acknowledged, and is left only in a -stray folder of node ${stray.node}`,
+        );
+        continue;
+      }
       const remover = before.find((holder) =>
         replicas.some(({ node, losses }) => node === holder.node && losses === holder.losses),
       );
