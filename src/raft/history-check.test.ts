@@ -212,3 +212,23 @@ for (const [what, voterCount, error, refusal] of [
     assert.deepEqual([quorum.leader?.id, lost.driver.epoch], [lost.id, 1]);
   });
 }
+
+test("an observer that knows no voters ignores one empty controller, and exits for two", async () => {
+  const quorum = new Quorum(new SimWorld({ seed: 1 }), 3, { observerCount: 1 });
+  const failures: Error[] = [];
+  await quorum.members[3]!.start({
+    staticVoters: staticVoters().voters,
+    onFatal: (error) => void failures.push(error),
+  });
+  await quorum.start();
+  await commit(quorum, ["a"]);
+  for (const member of quorum.members.slice(0, 3)) member.kill();
+  await startAlone(quorum.members[0]!, 2);
+  await quorum.world.clock.advance(2000);
+  assert.equal(failures.length, 0);
+  const two = quorum.members.slice(0, 2);
+  for (const member of two) member.loseDisk();
+  for (const member of two) await member.start();
+  await quorum.world.clock.advance(10_000);
+  assert.match(String(failures[0]), /lacks the committed metadata of node 4/);
+});

@@ -266,6 +266,13 @@ test("a refusal concerns one direction and its ports, and ends", async () => {
   assert.equal(await reached(world, "client", "broker"), "broker");
 });
 
+test("a connection that a firewall drops times out", async () => {
+  const { world } = await connected(1);
+  world.network.refuse("client", "broker", [9092], { isSilent: true });
+  assert.equal(await reached(world, "client", "broker"), "ETIMEDOUT");
+  assert.equal(await reached(world, "other", "broker"), "broker");
+});
+
 test("the name of a machine leads to it from others only if it is public", async () => {
   const { world } = await connected(1);
   const { machineNames } = world.network;

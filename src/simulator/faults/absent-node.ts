@@ -5,10 +5,10 @@ import { REBOOT_MS_MIN, type Outages } from "./outages.ts";
 
 /** These outlast the sessions of brokers, the lag of replicas and the timeouts of requests. */
 const ABSENCES_MS = [5000, 22_000, 22_000, 22_000, 40_000] as const;
-/** This outlasts the longest timeout of a node, the 15 minutes of `transaction.max.timeout.ms`. */
+/** This outlasts every timeout of a node, up to the 15 minutes of `transaction.max.timeout.ms`. */
 const LONGEST_ABSENCE_MS = 16 * 60_000;
 /** Virtual time is most of the cost of a seed. */
-const LONGEST_ABSENCE_PROBABILITY = 0.015;
+const LONGEST_ABSENCE_PROBABILITY = 0.03;
 
 /**
  * Some nodes lose power, while a broker that keeps all its records is cut off or stopped. It
