@@ -7,6 +7,7 @@ import { delimiter, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { cachedBundle, keepWhileRunning, makeCachedBundle } from "./cached-bundle.mjs";
 import { chooseNode, fail, root, setUp } from "./set-up.mjs";
+import { swallowedFlagMessage } from "./swallowed-flags.mjs";
 
 /** How often to check that npm is still running. */
 const PARENT_CHECK_MS = 250;
@@ -85,6 +86,8 @@ const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
 if (command === undefined) {
   fail(`no such script "${name}"; there are ${Object.keys(commands).join(", ")}.`, 2);
 }
+const swallowed = command.bundled ? swallowedFlagMessage(name, process.env) : undefined;
+if (swallowed !== undefined) fail(swallowed, 2);
 const source = join(root, command.file);
 if (!existsSync(source)) fail(`"${name}" has nothing to run: ${command.file} is missing.`);
 await setUp();
