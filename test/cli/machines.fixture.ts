@@ -29,6 +29,8 @@ export class Machines implements Disposable {
   readonly time = new VirtualTime({ startMs: 1_800_000_000_000, flows: true });
   /** The errors with which nodes have ended, by node id. */
   readonly failures = new Map<number, Error>();
+  /** The nodes that have started and were not killed, by id. */
+  readonly nodes = new Map<number, RunningNode>();
   readonly bucket = new SimObjectStore({ clock: this.time, random: new SimRandom(1, "bucket") });
   readonly #random = new SimRandom(1);
   readonly #network = new SimNetwork({ clock: this.time, random: this.#random.fork("network") });
@@ -58,17 +60,19 @@ export class Machines implements Disposable {
     ];
   }
 
-  start(id: number, ...more: string[]): Promise<RunningNode> {
+  async start(id: number, ...more: string[]): Promise<RunningNode> {
     this.kill(id);
     const flags = { set: this.settingsOf(id, more) };
     const { config } = loadNodeConfig({ dataDirectory: "/data", flags });
-    return startNode({
+    const node = await startNode({
       platform: this.platformOf(id),
       config,
       logger: silentLogger,
       ...(this.clusterId === undefined ? {} : { clusterId: this.clusterId }),
       onFatal: (error) => void this.failures.set(id, error),
     });
+    this.nodes.set(id, node);
+    return node;
   }
 
   async startAll(ids: readonly number[], ...more: string[]): Promise<void> {
@@ -108,6 +112,7 @@ export class Machines implements Disposable {
 
   kill(...ids: number[]): void {
     for (const id of ids) {
+      this.nodes.delete(id);
       this.#processes.get(id)?.stop(false);
       if (this.#processes.delete(id)) this.diskOf(id).killProcess();
     }

@@ -6,6 +6,8 @@ import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { InputPosition, RecordCheck, RecordRuns } from "./input.ts";
 import { untilStopped } from "./stoppable.ts";
+import { describeTopics } from "../../client/admin/describe-topics.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
 
 /** Failures that are reported one by one; the others are only counted. */
 const REPORTED_FAILURES_MAX = 5;
@@ -186,7 +188,7 @@ function lineOf({ files: [file], line }: Pick<Position, "line" | "files">): stri
 }
 
 /** Refuses records for a partition that the topic does not have: a line can come from another topic. */
-export function partitionCheck(topic: string, count: number): RecordCheck {
+function partitionCheck(topic: string, count: number): RecordCheck {
   return ({ partition }, position) => {
     if (partition === undefined || partition < count) return;
     const where = position.line === 0 ? "" : `${lineOf(position)}: `;
@@ -195,4 +197,21 @@ export function partitionCheck(topic: string, count: number): RecordCheck {
       `it has partitions 0 to ${count - 1}`,
     );
   };
+}
+
+/** Finds or creates the topic, and returns the check for its records. A dry run creates nothing. */
+export async function prepareTopic(
+  cluster: Cluster,
+  topic: string,
+  {
+    create = false,
+    "dry-run": isDryRun = false,
+  }: { readonly create?: boolean; readonly "dry-run"?: boolean },
+): Promise<RecordCheck> {
+  if (create && isDryRun) {
+    const [described] = await describeTopics(cluster, [topic]);
+    if (described?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return () => undefined;
+  }
+  const { partitions } = await cluster.topic(topic, { create: create && !isDryRun });
+  return partitionCheck(topic, partitions.length);
 }

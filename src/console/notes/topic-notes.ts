@@ -77,7 +77,12 @@ export class TopicNotes {
   async set(topic: string, change: TopicNoteChange, dryRun: boolean): Promise<void> {
     const note = checkedNote(change);
     if (!dryRun) await this.#create();
-    await this.#refresh();
+    await this.#refresh().catch((thrown: unknown) => {
+      // The dry run of the first note finds no topic.
+      const isMissing =
+        thrown instanceof KafkaError && thrown.code === "UNKNOWN_TOPIC_OR_PARTITION";
+      if (!dryRun || !isMissing) throw thrown;
+    });
     if ((this.#notes.get(topic)?.noteOffset ?? -1) !== change.noteOffset) {
       const remedy = "Close the dialog and open it again to see the new text.";
       throw new BadRequest("Another user has changed the description.", remedy, "NOTE_CHANGED");

@@ -15,7 +15,11 @@ export interface Commands {
 /** Commands against a cluster, as a user and with its registry if the options say so. */
 export function commandsOf(
   { cluster }: Pick<Features, "cluster">,
-  { user, schemas }: { user?: string; schemas?: true } = {},
+  {
+    user,
+    schemas,
+    env: variables,
+  }: { user?: string; schemas?: true; env?: Record<string, string> } = {},
 ): Commands {
   const { http } = cluster.serving.platform;
   assert.ok(http instanceof SimHttp);
@@ -24,6 +28,7 @@ export function commandsOf(
     XDG_CONFIG_HOME: "/nonexistent",
     ...(schemas ? { MOLDAU_REGISTRY: REGISTRY } : {}),
     ...(user === undefined ? {} : { MOLDAU_USER: user, MOLDAU_PASSWORD: PASSWORD }),
+    ...variables,
   };
   const run: Commands["run"] = (line, input = "") =>
     moldauHere(line.split(" "), {

@@ -49,6 +49,7 @@ export interface FeatureOptions {
   readonly schemas?: true;
   readonly logins?: true;
   readonly brokers?: 3;
+  readonly settings?: Readonly<Record<string, string | number>>;
   /** Of the topic `orders`. Default 1. */
   readonly partitions?: number;
 }
@@ -71,9 +72,13 @@ export class Features implements AsyncDisposable {
   }
 
   static async start(options: FeatureOptions = {}): Promise<Features> {
-    const { schemas, logins, brokers, partitions = 1 } = options;
+    const { schemas, logins, brokers, settings, partitions = 1 } = options;
     if (schemas) await loadFormats();
-    const cluster = await ConsoleCluster.startBrokers({ brokers, users: logins && USERS });
+    const cluster = await ConsoleCluster.startBrokers({
+      brokers,
+      settings,
+      users: logins && USERS,
+    });
     const features = new Features(cluster, options);
     await cluster.connectShop(logins && saslOf({ user: "ada", password: PASSWORD }));
     await cluster.kafka.admin.createTopic({ name: "orders", partitions });

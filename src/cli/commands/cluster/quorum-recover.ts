@@ -10,6 +10,7 @@ import { startProblem } from "../../start/start-problem.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference, type Change } from "../change-plan.ts";
+import { DryRunDisk } from "../../../platform/dry-run-disk.ts";
 
 /** Partitions that are named for people; the others are counted. */
 const NAMED_MAX = 10;
@@ -22,7 +23,9 @@ export async function run(
 ): Promise<ExitCode> {
   const { config } = readNodeConfiguration(terminal, file, options).loaded;
   const { platform } = terminal;
-  const recovery = { platform, config, logger: loggerFor(terminal, {}) };
+  // Opening the metadata log repairs it, which a dry run must not do on the real disk.
+  const disk = options["dry-run"] ? new DryRunDisk(platform.disk) : platform.disk;
+  const recovery = { platform: { ...platform, disk }, config, logger: loggerFor(terminal, {}) };
   const exitCode = await withQuorumRecovery(recovery, (plan, recover) =>
     carryOut(terminal, options, {
       changes: [changeOf(plan, config.nodeId)],

@@ -18,7 +18,7 @@ import {
   checkedRecords,
   Import,
   nothingWritten,
-  partitionCheck,
+  prepareTopic,
   type HowToContinue,
 } from "../../records/import.ts";
 import {
@@ -121,9 +121,7 @@ export async function produce(
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
       // Before any input is read, so that a missing topic is reported before the user has typed lines.
-      const create = options.create === true && !options["dry-run"];
-      const { partitions } = await cluster.topic(topic, { create });
-      const check = partitionCheck(topic, partitions.length);
+      const check = await prepareTopic(cluster, topic, options);
       if (options["dry-run"]) return dryRun(terminal, topic, input, check);
       await input.check?.(stoppable(check, stop)).catch((thrown: unknown) => {
         throw nothingWritten(thrown);

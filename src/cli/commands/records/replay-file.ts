@@ -8,7 +8,7 @@ import type { replay } from "../../specs/record.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { ExitCode } from "../../terminal/exit-code.ts";
 import { filterOf } from "../../records/filter.ts";
-import { checkedRecords, Import, nothingWritten, partitionCheck } from "../../records/import.ts";
+import { checkedRecords, Import, nothingWritten, prepareTopic } from "../../records/import.ts";
 import { checkFiles, InputPosition, recordRunsIn, type RecordRuns } from "../../records/input.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
 import { PLAIN_INPUT, type InputOptions } from "../../records/record-maker.ts";
@@ -34,11 +34,8 @@ export function fromFile(
   const runs = selected(recordRunsIn(terminal, [file], input, position), selectionOf(options));
   return withStop((stop) =>
     withCluster(terminal, options, async (cluster, properties) => {
-      const isDry = options["dry-run"];
-      const create = options.create && !isDry;
-      const { partitions } = await cluster.topic(target, { create });
-      const check = partitionCheck(target, partitions.length);
-      if (isDry) {
+      const check = await prepareTopic(cluster, target, options);
+      if (options["dry-run"]) {
         let found = 0;
         for await (const _record of checkedRecords({ runs, position, count }, check)) found++;
         return printPlan(terminal, options, target, found);

@@ -1,0 +1,227 @@
+/** Runs the dry run of every route and command, and compares the state before and after it. */
+import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { join, sep } from "node:path";
+import { test, type TestContext } from "node:test";
+import { crc32 } from "node:zlib";
+import { allCommands } from "../../src/cli/command-line/catalog.ts";
+import { ConnectClient } from "../../src/console/connect/connect-client.ts";
+import { stateRoutes } from "../../src/console/console-app.ts";
+import type { AuditList } from "../../src/console/shared/audit-api.ts";
+import { ConsoleState } from "../../src/console/state/console-state.ts";
+import { silentLogger } from "../../src/logging/logger.ts";
+import type { Clock } from "../../src/platform/clock.ts";
+import type { HttpAnswer, HttpCall } from "../../src/platform/http.ts";
+import type { RunningNode } from "../../src/server/node.ts";
+import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { DYNAMIC, Machines } from "../cli/machines.fixture.ts";
+import { scratchFolder } from "../cli/moldau.fixture.ts";
+import { commandsOf } from "../cli/pairs/commands.fixture.ts";
+import { jsonRequest } from "../console/console-client.fixture.ts";
+import { Features, PASSWORD, REGISTRY } from "../console/pairs/features.fixture.ts";
+import {
+  BUCKET,
+  FILES,
+  ON_ONE_BROKER,
+  ON_THREE_NODES,
+  WITH_A_BACKUP,
+  WITHOUT_DRY_RUN,
+  type Step,
+} from "./commands.fixture.ts";
+import { ROUTES, ROUTES_WITHOUT_CHANGE } from "./routes.fixture.ts";
+import { checkDryRun, folderState, nodeState, type Observed } from "./state.fixture.ts";
+
+/** The virtual time in which a cluster comes to rest after a preparation, such as a node's crash. */
+const REST_MS = 3000;
+
+test("every command has a line in the tables, or is known to change nothing", async () => {
+  const lines = [...ON_ONE_BROKER, ...ON_THREE_NODES, ...WITH_A_BACKUP].filter(
+    (step) => typeof step === "string",
+  );
+  const missing = (await allCommands()).filter(({ name, options }) =>
+    options.some(({ flags }) => flags === "--dry-run")
+      ? !lines.some((line) => `${line} `.startsWith(`${name} `))
+      : !WITHOUT_DRY_RUN.includes(name),
+  );
+  assert.deepEqual(
+    missing.map(({ name }) => name),
+    [],
+    "commands must be in commands.fixture.ts",
+  );
+});
+
+test("every route that is not a GET has a row in the table", async () => {
+  await using features = await Features.start();
+  const { kafka, bootstrap } = features.cluster;
+  const state = new ConsoleState({ kafka, bootstrap, logger: silentLogger, insight: undefined });
+  features.cluster.defer(() => state.close());
+  const known = [
+    ...ROUTES.flatMap((step) => (typeof step === "function" ? [] : step[0])),
+    ...ROUTES_WITHOUT_CHANGE,
+  ];
+  const missing = stateRoutes(state, silentLogger)
+    .routes.filter(({ method, path }) => method !== "GET" && path !== "/api/*")
+    .map(({ method, path }) => new RegExp(`^${method} ${path.replaceAll(/:\w+/g, "[^/]+")}$`))
+    .filter((route) => !known.some((request) => route.test(request)));
+  assert.deepEqual(missing, [], "routes must be in routes.fixture.ts");
+});
+
+/** Stands in for Kafka Connect, which needs Java, and collects the calls that change something. */
+function connectWorker(clock: Clock, changes: string[]): ConnectClient {
+  const body = Buffer.from('{"connector":{},"tasks":[],"configs":[]}');
+  const call = ({ method, url }: HttpCall): Promise<HttpAnswer> => {
+    if (method !== "GET" && !String(url).endsWith("/validate"))
+      changes.push(`call ${changes.length}`);
+    return Promise.resolve({ status: 200, body });
+  };
+  return new ConnectClient("http://worker:8083", { call }, clock);
+}
+
+test("the dry run of a route changes nothing, and only the real run is in the audit log", async () => {
+  await using features = await Features.start({
+    brokers: 3,
+    logins: true,
+    schemas: true,
+    settings: { "default.replication.factor": 3 },
+  });
+  const { clock, folder, node } = features.cluster;
+  await features.register("first", '"int"');
+  const connectChanges: string[] = [];
+  const api = await features.console("ada", {
+    auditFile: join(folder, "audit.jsonl"),
+    connectCluster: connectWorker(clock, connectChanges),
+  });
+  const audit = async (): Promise<string[]> =>
+    (await api.get<AuditList>("/api/audit")).entries
+      .map(({ result }) => result)
+      .filter((result) => result !== "started");
+  const observed = { clock, state: () => [...nodeState(node), ...connectChanges] };
+  for (const step of ROUTES) {
+    if (typeof step === "function") {
+      await step(features);
+      await pause(clock, REST_MS);
+      continue;
+    }
+    const [route, body] = step;
+    const [method = "", path = ""] = route.split(" ");
+    const send = async (query: string, fields: object): Promise<string> => {
+      const response = await api.fetch(path + query, jsonRequest(method, { ...body, ...fields }));
+      return `${response.status} ${route}: ${await response.text()}`;
+    };
+    await checkDryRun(observed, route, async (dryRun) => {
+      const before = await audit();
+      assert.match(await send("", { dryRun }), /^20/);
+      if (dryRun) {
+        assert.match(await send("?dryRun=true", {}), /^200.*"applied":false/);
+        assert.match(await send("", { dry_run: true }), /^400.*did you mean/);
+      }
+      assert.deepEqual(await audit(), [dryRun ? "failed" : "done", ...before], route);
+    });
+  }
+});
+
+/** Writes the input files of the commands, and returns their folder with a slash at its end. */
+function writeFiles(t: TestContext): string {
+  const scratch = scratchFolder();
+  t.after(() => scratch.remove());
+  const folder = `${scratch.path.replaceAll(sep, "/")}/`;
+  for (const [name, text] of Object.entries(FILES))
+    fs.writeFileSync(folder + name, text.replace("@/", folder));
+  return folder;
+}
+
+async function walk<Cluster>(
+  cluster: Cluster,
+  steps: readonly Step<Cluster>[],
+  observed: Observed,
+  run: (line: string) => Promise<unknown>,
+): Promise<void> {
+  for (const step of steps) {
+    if (typeof step === "function") {
+      await step(cluster);
+      await pause(observed.clock, REST_MS);
+      continue;
+    }
+    const real = step.includes("--reset-offsets") ? `${step} --execute` : step;
+    await checkDryRun(observed, step, (isDryRun) => run(isDryRun ? `${step} --dry-run` : real));
+  }
+}
+
+test("dry runs change nothing in a broker, its registry and the user's files", async (t) => {
+  const settings = { "delegation.token.secret.key": "secret" };
+  await using features = await Features.start({ logins: true, schemas: true, settings });
+  await features.register("first", '"int"');
+  const { clock, node } = features.cluster;
+  const folder = writeFiles(t);
+  const env = {
+    MOLDAU_REGISTRY: REGISTRY.replace("//", `//ada:${PASSWORD}@`),
+    XDG_CONFIG_HOME: folder,
+    VISUAL: "echo client.id=edited >>",
+  };
+  const { ok } = commandsOf(features, { user: "ada", env });
+  const state = (): string[] => [...nodeState(node), ...folderState(folder)];
+  await walk(features, ON_ONE_BROKER, { clock, state }, async (line) => {
+    const token = line.includes("TOKEN") ? await ok("token list -o id") : "";
+    await ok(line.replaceAll("@/", folder).replace("TOKEN", token.trim()), "a line\n");
+  });
+});
+
+/** The running nodes, the bucket, and the disk of machine 2, on which the commands run. */
+function observe(machines: Machines): Observed {
+  const disk = machines.diskOf(2);
+  const state = async (): Promise<string[]> => [
+    ...[...machines.nodes.values()].flatMap(nodeState),
+    ...(machines.nodes.has(2)
+      ? [await machines.ok("quorum replication --template %{id}:%{role}")]
+      : disk
+          .files()
+          .filter((path) => path !== "/data/.lock")
+          .map((path) => `${path} ${crc32(disk.readWritten(path))}`)),
+    ...[...machines.bucket.objects]
+      .filter(([url]) => !url.includes("/heartbeats/"))
+      .map(([url, { bytes }]) => `${url} ${crc32(bytes)}`),
+  ];
+  return { clock: machines.time, state };
+}
+
+test("dry runs change nothing in the quorum and the placement of replicas", async (t) => {
+  using machines = new Machines();
+  await machines.startDynamic();
+  await machines.pause(REST_MS);
+  const folder = writeFiles(t);
+  const directory = machines.nodes.get(2)?.state.logManager.metadataDirectory.id ?? "";
+  const settings = machines
+    .settingsOf(2, [DYNAMIC])
+    .map((setting) => `--set ${setting}`)
+    .join(" ");
+  await walk(machines, ON_THREE_NODES, observe(machines), (line) =>
+    machines.ok(
+      line.replace("@/", folder).replace("DIRECTORY", directory).replace("SETTINGS", settings),
+      { on: 2 },
+    ),
+  );
+});
+
+test("dry runs change nothing in a backup", async () => {
+  using machines = new Machines();
+  const start = (): Promise<RunningNode> =>
+    machines.start(
+      1,
+      "controller.quorum.voters=1@one:9093",
+      "default.replication.factor=1",
+      `rsm.config.tier=${BUCKET}`,
+      // No regular point falls into the walk. The node writes one when it stops.
+      "rsm.config.backup.interval.ms=600000",
+      "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+    );
+  const node = await start();
+  await machines.ok("produce orders a b --create");
+  await machines.pause(10 * REST_MS);
+  await node.close();
+  await start();
+  await machines.pause(10 * REST_MS);
+  const [point = ""] = (await machines.ok("backup list -o id")).split("\n");
+  await walk(machines, WITH_A_BACKUP, observe(machines), (line) =>
+    machines.ok(line.replace("POINT", point), { on: 2 }),
+  );
+});
