@@ -501,6 +501,26 @@ tests:
               description: Copy them back before retention deletes them. moldau cluster health names their offsets.
       - { alertname: MoldauTieredRecordsLost, eval_time: 71m }
 
+  # Each sign of a new loss fires for an hour.
+  - interval: 1m
+    input_series:
+      - series: 'moldau_backup_refilled_partitions{job="kafka",instance="one:9404"}'
+        values: 0x9 2x150
+      - series: 'moldau_backup_loss_points{job="kafka",instance="one:9404"}'
+        values: 0x79 1x80
+    alert_rule_test:
+      - { alertname: MoldauRecordsLost, eval_time: 9m }
+      - alertname: MoldauRecordsLost
+        eval_time: 10m
+        exp_alerts: &recordsLost
+          - exp_labels: { severity: "critical", job: "kafka" }
+            exp_annotations:
+              summary: "Partitions have lost their disks or committed records."
+              description: Records that were not in the bucket are gone. moldau cluster health names the partitions or the last recovery point before the loss.
+      - { alertname: MoldauRecordsLost, eval_time: 71m }
+      - { alertname: MoldauRecordsLost, eval_time: 80m, exp_alerts: *recordsLost }
+      - { alertname: MoldauRecordsLost, eval_time: 141m }
+
   # It is enough that one broker of a cluster knows a recent point.
   - interval: 1m
     input_series:

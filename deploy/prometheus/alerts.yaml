@@ -215,6 +215,19 @@ groups:
           summary: "The bucket has records of {{ $labels.topic }} that its replicas have lost."
           description: Copy them back before retention deletes them. moldau cluster health names their offsets.
 
+      - alert: MoldauRecordsLost
+        expr: |-
+          (max by (job, namespace) (moldau_backup_loss_points) > 0
+            unless max by (job, namespace) (moldau_backup_loss_points)
+              <= max by (job, namespace) (moldau_backup_loss_points offset 1h))
+          or (sum by (job, namespace) (moldau_backup_refilled_partitions) > 0
+            unless sum by (job, namespace) (moldau_backup_refilled_partitions)
+              <= sum by (job, namespace) (moldau_backup_refilled_partitions offset 1h))
+        labels: { severity: critical }
+        annotations:
+          summary: "Partitions have lost their disks or committed records."
+          description: Records that were not in the bucket are gone. moldau cluster health names the partitions or the last recovery point before the loss.
+
       - alert: MoldauBackupTooOld
         expr: |-
           max by (job, namespace) (moldau_backup_active) == 1

@@ -48,6 +48,7 @@ import { ShareGroups } from "./share/share-groups.ts";
 import { BrokerPeers, type BrokerPeersOptions } from "./peers/broker-peers.ts";
 import { ClientTelemetry } from "./telemetry/client-telemetry.ts";
 import type { BrokerTiering } from "./tiering/broker-tiering.ts";
+import type { FillListener } from "./topic-restore/partition-fills.ts";
 import { TransactionPeers } from "./transactions/transaction-peers.ts";
 import { ShareStateClient } from "./share/share-state-client.ts";
 import { TurnQueue } from "./turns/turn-queue.ts";
@@ -125,6 +126,13 @@ export class Broker implements BrokerParts {
   readonly quotas: ClientQuotas;
   readonly clientSoftware = new ClientSoftware();
   readonly clientTelemetry: ClientTelemetry;
+  readonly fillListener: FillListener = {
+    filled: (partition) => {
+      this.tiering?.update(partition);
+      this.#coordinate({ elected: [partition], resigned: [] });
+    },
+    reportRecovered: (partition) => this.#replication.reportRecovered(partition),
+  };
   readonly #replication: BrokerReplication;
   readonly #directories: DirectoryAssignments;
   #observer: Observer | undefined;
@@ -267,12 +275,16 @@ export class Broker implements BrokerParts {
         this.#directories.remove(partition);
         this.replicaMoves.remove(partition);
         this.tiering?.remove(partition);
+        this.backup?.restores.remove(partition);
       },
     };
   }
 
   #replicaChanged(partition: Partition): void {
     this.#directories.update(partition);
+    if (this.backup !== undefined) this.backup.restores.update(partition);
+    // A broker without backups cannot fill the log, and must not pass it on as it is.
+    else partition.isFilling = partition.isRestoring && partition.isRecovering;
     this.tiering?.update(partition);
   }
 
@@ -296,8 +308,8 @@ export class Broker implements BrokerParts {
       const isGone = this.replicas.partitionOf(topic, index) !== partition;
       this.#coordinatorOf(topic)?.onResigned(index, isGone ? undefined : partition.leaderEpoch);
     }
-    for (const { topic, partition, leaderEpoch } of changes.elected) {
-      this.#coordinatorOf(topic)?.onElected(partition, leaderEpoch);
+    for (const { topic, partition, leaderEpoch, isFilling } of changes.elected) {
+      if (!isFilling) this.#coordinatorOf(topic)?.onElected(partition, leaderEpoch);
     }
   }
 

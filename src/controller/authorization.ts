@@ -1,5 +1,6 @@
 import { ZERO_UUID } from "../core/uuid.ts";
 import type { MetadataImage } from "../metadata/image.ts";
+import { RESTORE_SETTING } from "../metadata/restore-order.ts";
 import { ApiKey } from "../protocol/apis.ts";
 import { AclOperation, ConfigResourceType } from "../protocol/constants.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
@@ -90,7 +91,7 @@ const checks: ReadonlyMap<number, Check> = new Map([
     check<CreateDelegationTokenRequest, CreateDelegationTokenResponse>(createDelegationToken),
   ],
   [ApiKey.CREATE_PARTITIONS, check(createPartitions)],
-  [ApiKey.CREATE_TOPICS, check(createTopics)],
+  [ApiKey.CREATE_TOPICS, check<CreateTopicsRequest, CreateTopicsResponse>(createTopics)],
   [ApiKey.DELETE_TOPICS, check(deleteTopics)],
   [
     ApiKey.INCREMENTAL_ALTER_CONFIGS,
@@ -127,7 +128,15 @@ export function authorizeRequest<Request, Response>(
 function createTopics(
   request: CreateTopicsRequest,
   access: Access,
+  _image: MetadataImage,
+  api: ControllerApi<CreateTopicsRequest, CreateTopicsResponse>,
 ): Verdict<CreateTopicsRequest, CreateTopicsResponse> {
+  // A restore under another name would let its owner read the records of any topic.
+  const restores = request.topics.some(({ configs }) =>
+    configs.some(({ name }) => name === RESTORE_SETTING),
+  );
+  if (restores && !access.toCluster(AclOperation.ALTER))
+    return { response: api.refuse(request, clusterFailed) };
   const names = uniqueNames(request.topics.map(({ name }) => name));
   const { CREATE, DESCRIBE_CONFIGS } = AclOperation;
   const creatable = access.toCluster(CREATE, OPTIONAL) ? names : access.topicsFor(CREATE, names);

@@ -2,9 +2,21 @@
  * Requests about the backup. They travel in a tagged field of DescribeLogDirs, so other clients see
  * no further API, and Apache Kafka answers without the field.
  */
-import { array, bool, int32, int64, int8, string, struct, uuid, type ValueOf } from "./schema.ts";
+import {
+  array,
+  bool,
+  int32,
+  int64,
+  int8,
+  nested,
+  string,
+  struct,
+  uuid,
+  type ValueOf,
+} from "./schema.ts";
+import { deletedTopic, restoreChoice, topicRestorePlan } from "./topic-restore.ts";
 
-/** `DESCRIBE` needs the permission to describe the cluster, and all others that to alter it. */
+/** `DESCRIBE` and `LIST_DELETED_TOPICS` need `Describe` on the cluster, and all others `Alter`. */
 export const BackupAction = {
   NONE: 0,
   DESCRIBE: 1,
@@ -12,6 +24,8 @@ export const BackupAction = {
   HOLD: 3,
   RELEASE: 4,
   FORGET: 5,
+  LIST_DELETED_TOPICS: 6,
+  PREPARE_RESTORE: 7,
 } as const;
 
 export const BackupStatus = {
@@ -36,6 +50,7 @@ export const backupRequest = struct("BackupRequest", {
   holdMs: int64("0+"),
   /** The topics to erase from all earlier points. */
   topics: array("0+", "string"),
+  restore: nested("0+", restoreChoice),
 });
 export type BackupRequest = ValueOf<typeof backupRequest>;
 
@@ -75,5 +90,7 @@ export const backupResponse = struct("BackupResponse", {
   /** Newest first: all points for `DESCRIBE`, and otherwise those that the action concerns. */
   points: array("0+", describedPoint),
   warnings: array("0+", "string"),
+  deletedTopics: array("0+", deletedTopic),
+  plan: nested("0+", topicRestorePlan),
 });
 export type BackupResponse = ValueOf<typeof backupResponse>;

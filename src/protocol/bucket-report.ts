@@ -7,6 +7,7 @@ import { ApiKey } from "./apis.ts";
 import { backupRequest, backupResponse } from "./backup-request.ts";
 import { describeLogDirsRequest, describeLogDirsResponse } from "./messages/describe-log-dirs.ts";
 import { array, bool, int32, int64, nested, string, struct, type ValueOf } from "./schema.ts";
+import { restoreReport } from "./topic-restore.ts";
 
 /** Far above the tags that Kafka counts up from 0. */
 const TAGGED = { tag: 19_788, taggedVersions: "2+", ignorable: true } as const;
@@ -63,6 +64,7 @@ const bucketReport = struct("BucketReport", {
   completePointAgeMs: int64("0+"),
   /** Of the newest point. */
   stalePartitions: int32("0+"),
+  restore: nested("0+", restoreReport, { tag: 5, taggedVersions: "0+" }),
   verification: nested("0+", verification, { tag: 12, taggedVersions: "0+" }),
 });
 export type BucketReport = ValueOf<typeof bucketReport>;

@@ -47,7 +47,8 @@ export function backupMakerOf(
   { platform, config, logger }: NodeBasics,
   security: NodeSecurity,
 ): BrokerOptions["makeBackup"] {
-  return ({ nodeId, clusterId, metadata, replicas, transactions, topicCreator, tiering }) => {
+  return (broker) => {
+    const { nodeId, clusterId, metadata, replicas, transactions, topicCreator, tiering } = broker;
     if (tiering?.settings.backup.isEnabled !== true || tiering.settings.isReadOnly)
       return undefined;
     return new BrokerBackup({
@@ -60,6 +61,9 @@ export function backupMakerOf(
       transactions,
       topicCreator,
       tiering,
+      controller: broker.controller,
+      groups: broker.groups,
+      fillListener: broker.fillListener,
       logger: logger.child({ module: "backup" }),
       security: security.brokers,
       listenerName: nodeListeners(config).interBroker,

@@ -20,6 +20,8 @@ export interface CommandOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Default: one with the machine's files and without a network. */
   readonly platform?: HostPlatform;
+  /** Whether stderr is a terminal, in commands that run in this process. */
+  readonly showsProgress?: boolean;
 }
 
 /** The environment of this process without the variables that change what a command does, and with some others. */
@@ -36,7 +38,7 @@ export async function moldauHere(
   options: CommandOptions = {},
 ): Promise<CommandOutcome> {
   const stdout = new Collector();
-  const stderr = new Collector();
+  const stderr = Object.assign(new Collector(), { isTTY: options.showsProgress === true });
   const stdin = Readable.from(options.input === undefined ? [] : [Buffer.from(options.input)]);
   const env = environment(options.env);
   const code = await main(

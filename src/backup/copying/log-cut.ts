@@ -128,7 +128,7 @@ export function savedLogOf(backup: PartitionBackup): SavedLog {
   };
 }
 
-function epochAt(entries: readonly LeaderEpochEntry[], offset: number): number {
+export function epochAt(entries: readonly LeaderEpochEntry[], offset: number): number {
   return entries.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
 }
 

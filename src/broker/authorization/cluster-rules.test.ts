@@ -44,7 +44,9 @@ for (const [name, action] of Object.entries({ ...BackupAction, UNKNOWN: 99 })) {
   const request = { backup: { action } };
   needs(
     exchange(logDirsAndBucketRequest, logDirsAndBucketResponse, { version: 4, request }),
-    name === "NONE" || name === "DESCRIBE" ? "DESCRIBE CLUSTER" : "ALTER CLUSTER",
+    ["NONE", "DESCRIBE", "LIST_DELETED_TOPICS"].includes(name)
+      ? "DESCRIBE CLUSTER"
+      : "ALTER CLUSTER",
     { response: { errorCode } },
   );
 }

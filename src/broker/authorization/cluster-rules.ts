@@ -136,7 +136,10 @@ export const clusterRules: readonly Rule[] = [
 ];
 
 function operationFor({ action }: BackupRequest): AclOperation {
-  const onlyReads = action === BackupAction.NONE || action === BackupAction.DESCRIBE;
+  const onlyReads =
+    action === BackupAction.NONE ||
+    action === BackupAction.DESCRIBE ||
+    action === BackupAction.LIST_DELETED_TOPICS;
   return onlyReads ? AclOperation.DESCRIBE : AclOperation.ALTER;
 }
 

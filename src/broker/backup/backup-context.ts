@@ -1,5 +1,6 @@
 import type { TransactionCoordinator } from "../../coordinator/transaction/transaction-coordinator.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
+import { restoreOrderOf } from "../../metadata/restore-order.ts";
 import type { TopicIdPartition } from "../../tiering/catalogue/remote-segment.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
@@ -26,7 +27,7 @@ export interface LedPartition extends TopicIdPartition {
 /** The partitions that a point depends on, or those of one leader. A point has its own list of tiered segments. */
 export function* partitionsOf(image: MetadataImage, leaderId?: number): Generator<LedPartition> {
   for (const { name: topic, id: topicId, partitions } of image.topicsByName.values()) {
-    if (topic === REMOTE_LOG_METADATA_TOPIC) continue;
+    if (topic === REMOTE_LOG_METADATA_TOPIC || restoreOrderOf(image, topic) !== undefined) continue;
     for (const [partition, { leader, leaderEpoch }] of partitions.entries()) {
       if (leader === (leaderId ?? leader)) yield { topic, topicId, partition, leader, leaderEpoch };
     }

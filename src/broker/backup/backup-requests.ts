@@ -4,6 +4,7 @@ import { notInBackup } from "../../backup/history/history.ts";
 import { checkHoldName, holdPoint, releaseHold } from "../../backup/history/holds.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
+import type { TopicRestores } from "../topic-restore/topic-restores.ts";
 import type { BackupContext } from "./backup-context.ts";
 import type { PointMaker } from "./point-maker.ts";
 import { RunningOperations, type BackupAnswer } from "./running-operations.ts";
@@ -12,11 +13,13 @@ import { RunningOperations, type BackupAnswer } from "./running-operations.ts";
 export class BackupRequests {
   readonly #context: BackupContext;
   readonly #maker: PointMaker;
+  readonly #restores: TopicRestores;
   readonly #operations: RunningOperations;
 
-  constructor(context: BackupContext, maker: PointMaker) {
+  constructor(context: BackupContext, maker: PointMaker, restores: TopicRestores) {
     this.#maker = maker;
     this.#context = context;
+    this.#restores = restores;
     this.#operations = new RunningOperations(context.clock);
   }
 
@@ -39,6 +42,10 @@ export class BackupRequests {
         return this.#hold(request, signal);
       case BackupAction.RELEASE:
         return this.#release(request, signal);
+      case BackupAction.LIST_DELETED_TOPICS:
+        return { deletedTopics: await this.#restores.deletedTopics(signal) };
+      case BackupAction.PREPARE_RESTORE:
+        return { plan: await this.#restores.plan(request.restore, request.isDryRun, signal) };
       default:
         throw new MoldauError(`this broker does not know the backup action ${request.action}`, {
           code: "BACKUP_REFUSED",

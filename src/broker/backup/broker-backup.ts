@@ -4,6 +4,7 @@ import type { BrokerConfig } from "../../config/broker-config.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import { ApiKey } from "../../protocol/apis.ts";
+import type { RestoreReport } from "../../protocol/topic-restore.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
 import { TaskGroup } from "../../tiering/tasks/task-group.ts";
 import { apiCall } from "../../wire/api-call.ts";
@@ -11,6 +12,7 @@ import type { TopicCreator } from "../controller/topic-creator.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import { BrokerPeers, type BrokerPeersOptions } from "../peers/broker-peers.ts";
 import type { BrokerTiering } from "../tiering/broker-tiering.ts";
+import { TopicRestores, type TopicRestoresOptions } from "../topic-restore/topic-restores.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { BackupRequests } from "./backup-requests.ts";
 import type { SendStep } from "./cut-coordinator.ts";
@@ -35,6 +37,7 @@ const REMOVAL_INTERVAL_MS = 24 * 3_600_000;
 export interface BrokerBackupOptions
   extends
     Omit<BrokerPeersOptions, "purpose" | "requestTimeoutMs">,
+    Pick<TopicRestoresOptions, "disk" | "controller" | "groups" | "fillListener">,
     Pick<BackupContext, "clusterId" | "replicas" | "transactions" | "logger"> {
   readonly config: BrokerConfig;
   readonly tiering: BrokerTiering;
@@ -51,6 +54,7 @@ export interface BackupFigures {
   readonly completePointTimeMs: number | undefined;
   /** Of the newest point. */
   readonly stalePartitions: number | undefined;
+  readonly restore: RestoreReport;
   /** Of this broker, since its start. */
   readonly copiedBytes: number;
   readonly errors: number;
@@ -62,6 +66,7 @@ export interface BackupFigures {
 export class BrokerBackup {
   readonly steps: StepServer;
   readonly requests: BackupRequests;
+  readonly restores: TopicRestores;
   readonly #options: BrokerBackupOptions;
   readonly #context: BackupContext;
   readonly #heartbeatMs: number;
@@ -109,7 +114,8 @@ export class BrokerBackup {
     });
     this.#group = new TaskGroup(options, "the backup");
     this.steps = new StepServer(context, () => (this.#maker.newest?.point.retentionMs ?? 0) > 0);
-    this.requests = new BackupRequests(context, this.#maker);
+    this.restores = new TopicRestores({ ...options, ...context, peers: this.#peers });
+    this.requests = new BackupRequests(context, this.#maker, this.restores);
     tiering.policy = {
       checkWritable: async () => void (await this.#claim.check()),
       keeps: (segment) => this.#maker.neededSegments.keeps(segment),
@@ -160,6 +166,7 @@ export class BrokerBackup {
       pointTimeMs: point?.timeMs,
       completePointTimeMs: this.#maker.completeTimeMs,
       stalePartitions: point?.stale.length,
+      restore: this.restores.report(point),
       copiedBytes: this.steps.copies.copiedBytes,
       errors: this.#group.errors,
       failure: this.#group.failure,
@@ -198,6 +205,7 @@ export class BrokerBackup {
   close(): void {
     for (const task of this.#tasks) task.stop();
     this.steps.close();
+    this.restores.close();
     this.requests.close();
     this.#peers.close();
   }

@@ -5,6 +5,7 @@ import { inSlices } from "../../backup/slices.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
+import { withoutRestoringTopics } from "../../metadata/restore-order.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
@@ -59,7 +60,15 @@ export async function judgeCut(
     parts.push(...partsWith(results.get(id)?.parts ?? [], accepted));
   const areTransactionsWhole =
     problems.length === 0 || image.topic(TRANSACTION_STATE_TOPIC) === undefined;
-  return { image, parts, stale, losses, changes, problems, areTransactionsWhole };
+  return {
+    image: withoutRestoringTopics(image),
+    parts,
+    stale,
+    losses,
+    changes,
+    problems,
+    areTransactionsWhole,
+  };
 }
 
 function problemOf(

@@ -260,7 +260,8 @@ export class LeaderAttempt {
     const mayHaveMoved = saved === undefined && this.#next.generation === FIRST_GENERATION;
     if (mayHaveMoved && tiered[0] !== undefined)
       await readManifest(this.#context.store, tiered[0], { signal: this.#signal });
-    sample.hasLoss = saved !== undefined && cut.hasLost(saved, endOffset);
+    sample.hasLoss =
+      this.#reportsRefill(led) || (saved !== undefined && cut.hasLost(saved, endOffset));
     const { clock, periodMs } = this.#context;
     // If one of the two clocks is ahead, what it expires must not count as expected.
     const nowMs = Math.min(clock.nowMs(), this.#next.timeMs);
@@ -280,12 +281,20 @@ export class LeaderAttempt {
     return backup;
   }
 
+  /** One point notes a lost disk, so that the alert outlasts a restart of this broker. */
+  #reportsRefill({ topic, partition }: LedPartition): boolean {
+    const replica = this.#context.replicas.partitionOf(topic, partition);
+    if (replica?.lossPoint === "next") replica.lossPoint = this.#next.sequence;
+    return replica?.lossPoint === this.#next.sequence;
+  }
+
   #replicaOf({ topic, topicId, partition, leaderEpoch }: LedPartition): Partition {
     const replica = this.#context.replicas.partitionOf(topic, partition);
     if (replica?.topicId !== topicId || replica.isOffline)
       throw new BackupInterruptedError("its log is not open");
     if (!replica.isLeader || replica.leaderEpoch !== leaderEpoch)
       throw new BackupInterruptedError("its leader has changed");
+    if (replica.isFilling) throw new BackupInterruptedError("it is being filled from the bucket");
     // The former leader may have acknowledged records and markers above this high watermark.
     if (replica.isWatermarkLagging)
       throw new BackupInterruptedError("its new leader waits for in-sync replicas");

@@ -235,7 +235,7 @@ function readPartition(
   }
   const check = plan.readsFromFollowers
     ? partition.checkReplica(wanted.currentLeaderEpoch)
-    : partition.checkLeader(wanted.currentLeaderEpoch);
+    : partition.checkLeader(wanted.currentLeaderEpoch, plan.follower?.brokerId);
   if (check !== ErrorCode.NONE) return refuseAsLeader(apiVersion, partition, wanted, check);
   const refusal = refusalOfFollower(plan.follower, partition, wanted, metadata);
   if (refusal !== undefined) return refuseAsLeader(apiVersion, partition, wanted, refusal);

@@ -94,7 +94,7 @@ function listOffset(
   const check =
     request.replicaId === DEBUGGING_REPLICA_ID
       ? partition.checkReplica(wanted.currentLeaderEpoch)
-      : partition.checkLeader(wanted.currentLeaderEpoch);
+      : partition.checkLeader(wanted.currentLeaderEpoch, request.replicaId);
   if (check !== ErrorCode.NONE) return refuse(wanted, check);
   const { log, leaderEpoch } = partition;
   const isConsumer = request.replicaId === -1;

@@ -28,12 +28,19 @@ function handle(
   return {
     topics: request.topics.map((topic) => ({
       topic: topic.topic,
-      partitions: topic.partitions.map((wanted) => endOffset(broker, topic.topic, wanted)),
+      partitions: topic.partitions.map((wanted) =>
+        endOffset(broker, topic.topic, wanted, request.replicaId),
+      ),
     })),
   };
 }
 
-function endOffset(broker: Parts, topic: string, wanted: Wanted): PartitionAnswer {
+function endOffset(
+  broker: Parts,
+  topic: string,
+  wanted: Wanted,
+  replicaId: number,
+): PartitionAnswer {
   const partition = broker.replicas.partitionOf(topic, wanted.partition);
   if (partition === undefined) {
     return {
@@ -41,7 +48,7 @@ function endOffset(broker: Parts, topic: string, wanted: Wanted): PartitionAnswe
       errorCode: broker.replicas.missingReplicaError(topic, wanted.partition),
     };
   }
-  const errorCode = partition.checkLeader(wanted.currentLeaderEpoch);
+  const errorCode = partition.checkLeader(wanted.currentLeaderEpoch, replicaId);
   if (errorCode !== ErrorCode.NONE) return { partition: wanted.partition, errorCode };
   const { log } = partition;
   // The current epoch reaches up to the log end.

@@ -1,6 +1,7 @@
 import { MoldauError } from "../../core/errors.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import { DIRECTORY_UNASSIGNED, type Uuid } from "../../core/uuid.ts";
+import { restoreOrderOf } from "../../metadata/restore-order.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { isTiered, logConfigOf, type LogConfig } from "../../config/log-config.ts";
@@ -285,8 +286,9 @@ export class ReplicaManager {
         throw new MoldauError(message, { code: "LOG_DIRECTORY_TIERED" });
       }
       const config = this.#logConfig(image, topic.name);
+      const found = logManager.logOf(topicPartition);
       const log =
-        logManager.logOf(topicPartition) ??
+        found ??
         logManager.createLog(topicPartition, {
           topicId: topic.id,
           config,
@@ -306,6 +308,9 @@ export class ReplicaManager {
         clock,
         rules: replication,
       });
+      if (found === undefined)
+        partition.folderState = this.#mayHaveRecords.has(name) ? "missing" : "new";
+      partition.isRestoring = restoreOrderOf(image, topic.name) !== undefined;
       if (partition.isLeader) partition.startLeading();
       let partitions = this.#topics.get(topic.name);
       if (partitions === undefined) {
@@ -401,7 +406,11 @@ export class ReplicaManager {
   #updateLogConfig(image: MetadataImage, topic: TopicImage): void {
     const config = this.#logConfig(image, topic.name);
     for (const partition of this.#topics.get(topic.name) ?? []) {
-      if (partition !== undefined && partition.log.config !== config) partition.log.config = config;
+      if (partition === undefined) continue;
+      if (partition.log.config !== config) partition.log.config = config;
+      if (!partition.isRestoring || restoreOrderOf(image, topic.name) !== undefined) continue;
+      partition.isRestoring = false;
+      this.#options.directories.update(partition);
     }
   }
 }

@@ -72,6 +72,11 @@ export class BrokerReplication implements Replication {
     this.#inSyncChanges.propose(partition, [...partition.state.isr, brokerId]);
   }
 
+  /** Any change that a leader proposes tells the controller that it has recovered (KIP-704). */
+  reportRecovered(partition: Partition): void {
+    this.#inSyncChanges.propose(partition, partition.state.isr);
+  }
+
   stalled({ log }: Partition, brokerId: number, offset: number): void {
     this.#damageCheck.stalled(log, brokerId, offset);
   }

@@ -172,7 +172,7 @@ export class BrokerTiering implements TieredSegments {
     if (this.#isClosed || (replica === undefined && !tiered && !remoteLogDeleteOnDisable)) return;
     // Their readers know only the disk.
     if (isInternalTopic(partition.topic) || partition.topic === REMOTE_LOG_METADATA_TOPIC) return;
-    const isWriter = partition.isLeader && !this.settings.isReadOnly;
+    const isWriter = partition.isLeader && !partition.isFilling && !this.settings.isReadOnly;
     // A deletion that began while tiering was off must not go on once it is on again.
     if (
       replica?.partition !== partition ||

@@ -21,6 +21,7 @@ export interface BackupState extends Pick<TaskFigures, "failure"> {
   readonly completePointTimeMs: number | undefined;
   readonly stalePartitions: number | undefined;
   readonly verification?: VerificationReport | undefined;
+  readonly restore: BucketReport["restore"];
 }
 
 interface BucketState {
@@ -48,6 +49,12 @@ export function reportBucket(state: BucketState): BucketReport {
     completePointAgeMs: pointMs === undefined ? -1 : Math.max(0, Math.round(nowMs - pointMs)),
     stalePartitions: backup?.stalePartitions ?? 0,
     verification: backup?.verification ?? NOT_VERIFIED,
+    restore: backup?.restore ?? {
+      isSupported: false,
+      running: [],
+      refills: [],
+      pointsBeforeLoss: [],
+    },
   };
 }
 

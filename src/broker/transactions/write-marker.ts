@@ -8,6 +8,7 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { GROUP_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
+import type { TopicRestores } from "../topic-restore/topic-restores.ts";
 import { EPOCH_PER_TRANSACTION } from "./join-transaction.ts";
 import type { TransactionPeers } from "./transaction-peers.ts";
 import { ACKS_ALL } from "../partition/waiting-appends.ts";
@@ -38,6 +39,7 @@ interface Parts {
   readonly groups: GroupCoordinator;
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
+  readonly backup?: { readonly restores: TopicRestores } | undefined;
 }
 
 /**
@@ -53,6 +55,11 @@ export async function writeMarker(
   if (metadata.image.partition(topic, index) === undefined) return ErrorCode.NONE;
   const partition = replicas.partitionOf(topic, index);
   if (partition === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+  if (partition.isRestoring) {
+    // The topic has no records of running transactions, which must not wait for a long restore.
+    const isConfirmed = await broker.backup?.restores.confirmRestoring(topic);
+    return isConfirmed === true ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+  }
   const leaderError = partition.checkLeader(-1);
   if (leaderError !== ErrorCode.NONE) return leaderError;
   const { producerId, producerEpoch, transactionVersion } = marker;

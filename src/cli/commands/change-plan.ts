@@ -214,6 +214,7 @@ const PAST: Readonly<Record<ChangeAction, string>> = {
   rename: "renamed",
   add: "added",
   remove: "removed",
+  restore: "restored",
 };
 
 /** Differences in one line at most. */

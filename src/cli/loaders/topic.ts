@@ -25,6 +25,10 @@ export const topicCommands: readonly CommandSpec[] = [
     async () => (await import("../commands/topics/topic-change.ts")).runDelete,
   ),
   withCode(
+    specs.topicRestore,
+    async () => (await import("../commands/topics/topic-restore.ts")).run,
+  ),
+  withCode(
     specs.topicEmpty,
     async () => (await import("../commands/topics/topic-change.ts")).runEmpty,
   ),

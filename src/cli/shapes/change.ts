@@ -14,6 +14,7 @@ export const CHANGE_ACTIONS = [
   "rename",
   "add",
   "remove",
+  "restore",
 ] as const;
 
 export const CHANGE_RESULTS = ["planned", "done", "unchanged", "failed"] as const;

@@ -210,6 +210,30 @@ export const topicDelete = command({
   shape: changeShape,
 });
 
+export const topicRestore = command({
+  name: "topic restore",
+  about: "Bring a topic back from the backup in the bucket",
+  args: [{ name: "<topic>", about: "name that the topic has in the backup", completes: "topics" }],
+  options: {
+    at: text({
+      takes: "time",
+      about: "take the last recovery point up to this time, such as 2h (ago)",
+    }),
+    point: text({ takes: "name", about: "take this recovery point, such as 1.42" }),
+    as: text({ takes: "name", about: "give the restored topic another name" }),
+    groups: flag({ about: "also restore the offsets that groups had in the topic" }),
+    ...changeOptions,
+    ...outputOptions,
+    ...connectionOptions,
+  },
+  examples: [
+    ["moldau topic restore orders --groups", "undo a deletion"],
+    ["moldau topic restore orders --at 2h --as orders-old", "as it was two hours ago"],
+  ],
+  changes: true,
+  shape: changeShape,
+});
+
 export const topicEmpty = command({
   name: "topic empty",
   about: "Delete all records of topics, but keep the topics, their settings and offsets",

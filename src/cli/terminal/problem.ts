@@ -78,6 +78,8 @@ const known: Readonly<Record<string, Known>> = {
   BACKUP_NOT_FOUND: { code: "MLD1030", exitCode: ExitCode.notFound },
   BACKUP_REFUSED: { code: "MLD1031" },
   BACKUP_INTERRUPTED: { code: "MLD1031", remedy: "check moldau cluster health, and try again" },
+  TOPIC_RESTORE_REFUSED: { code: "MLD1032" },
+  TOPIC_RESTORE_STALLED: { code: "MLD1033" },
   ALREADY_FORMATTED: { code: "MLD1011" },
   DISK_FULL: { code: "MLD1007", remedy: "free some space, or choose another --data" },
   DISK_DENIED: { code: "MLD1005", remedy: "choose another --data, or change the permissions" },

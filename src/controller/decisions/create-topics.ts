@@ -1,6 +1,7 @@
 import { REMOTE_STORAGE_ENABLE } from "../../config/log-config.ts";
 import { isTieredByDefault } from "../../config/tiering/tiered-topic-config.ts";
 import { describeTopicConfig } from "../../config/topic-config.ts";
+import { parseRestoreOrder, RESTORE_SETTING } from "../../metadata/restore-order.ts";
 import { randomUuid } from "../../platform/random.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -34,6 +35,7 @@ import {
   type AssignmentOutcome,
 } from "../rules/assignment.ts";
 import { invalidTopicName, TopicNameCollisions } from "../rules/topic-names.ts";
+import { partitionToRestore } from "../rules/topic-restore.ts";
 
 type CreatableTopic = CreateTopicsRequest["topics"][number];
 type TopicResult = CreateTopicsResponse["topics"][number];
@@ -163,8 +165,10 @@ function* createTopic(
     ...configs.records,
   ];
   const metadataVersion = metadataVersionOf(state.image);
+  const order = parseRestoreOrder(textsOf(topic.configs).get(RESTORE_SETTING));
   for (const [index, partition] of newPartitions(state.image, assigned.assignments).entries()) {
-    records.push(partitionRecord(id, index, partition, metadataVersion));
+    const created = order === undefined ? partition : partitionToRestore(partition, order);
+    records.push(partitionRecord(id, index, created, metadataVersion));
     if (index % PARTITIONS_PER_STEP === PARTITIONS_PER_STEP - 1) yield;
   }
   const result: TopicResult = {

@@ -14,6 +14,7 @@ import {
   type ConfigResource,
 } from "./config-rules.ts";
 import { apiError, noError, type ApiError, type ControllerState } from "./decision.ts";
+import { refusedDuringRestore, withoutRestoreOrder } from "./topic-restore.ts";
 
 /** Operations on a setting (`AlterConfigOp.OpType`). */
 export const ConfigOperation = { SET: 0, DELETE: 1, APPEND: 2, SUBTRACT: 3 } as const;
@@ -129,7 +130,8 @@ function judged(
 ): ConfigOutcome {
   const error =
     refusedResource(resource) ??
-    refusedValues(state, resource, values) ??
+    refusedDuringRestore(state.image, resource, records) ??
+    refusedValues(state, resource, isNew ? withoutRestoreOrder(values) : values) ??
     (isNew ? undefined : missingResource(state.image, resource));
   if (error !== undefined) return { error, records: [] };
   return { error: noError, records: [...records, ...clearElrRecords(state, resource, records)] };

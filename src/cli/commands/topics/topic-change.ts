@@ -25,6 +25,7 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { lossBySettings, lossOf } from "../../../console/shared/internal-topics.ts";
 import { groupBy } from "../../../client/partitions.ts";
+import { tellUndo } from "./undo-note.ts";
 
 const UNKNOWN = "unknown";
 
@@ -293,15 +294,23 @@ export function runDelete(
       return { kind: "topic", name, action: "delete", differences, loss: lossOf(name) };
     });
     const shown = topics.map(({ name }) => name).join(", ");
-    return carryOut(terminal, options, {
+    let deleted: readonly TopicDescription[] = [];
+    const exitCode = await carryOut(terminal, options, {
       changes: [...changes, ...missing],
       question: `Delete ${countText(topics.length, "topic")} with all records: ${shown}?`,
-      apply: (open) =>
-        deleteTopics(
+      apply: async (open) => {
+        const outcomes = await deleteTopics(
           cluster,
           open.map(({ name }) => name),
-        ),
+        );
+        deleted = topics.filter((_, index) => outcomes[index]?.error === undefined);
+        return outcomes;
+      },
     });
+    // With JSON, stderr has only errors as JSON.
+    if (options.output !== "json" && options.output !== "ndjson")
+      await tellUndo(terminal, cluster, deleted);
+    return exitCode;
   });
 }
 

@@ -10,6 +10,7 @@ import {
   type HealthCheck,
   type HealthProblem,
 } from "./health-check.ts";
+import { restoreProblems } from "./restore-health.ts";
 
 const METADATA_TOPIC = "__remote_log_metadata";
 const METADATA_REPLICAS = 3;
@@ -83,6 +84,7 @@ function backupHealth(reports: readonly Report[]): HealthCheck {
       : `the last complete recovery point is ${ageText(ageMs)} old`;
   const problems = [
     ...failing(reports, "backup"),
+    ...restoreProblems(reports),
     ...warnIf(ageMs === undefined ? stale > 0 : ageMs > POINT_AGE_INTERVALS_MAX * intervalMs, {
       title: "The backup is out of date",
       why: `Records should be in the backup within ${ageText(intervalMs)}, but ${state}.`,

@@ -20,6 +20,14 @@ export const backupFamilies = {
     "moldau_backup_stale_partitions",
     "Partitions that the newest recovery point could not bring up to date.",
   ),
+  refilled: gauge(
+    "moldau_backup_refilled_partitions",
+    "Partitions that this broker has filled from the bucket in the last seven days, because it was elected with an empty disk.",
+  ),
+  lossPoints: gauge(
+    "moldau_backup_loss_points",
+    "Kept recovery points after which the cluster lost disks or committed records.",
+  ),
   copiedBytes: counter(
     "moldau_backup_copied_bytes_total",
     "Bytes that this broker has copied for recovery points, without tiered segments.",
@@ -39,6 +47,15 @@ export function addBackup(out: Exposition, { broker }: WatchedNode): void {
   out.add(backupFamilies.completeAge, ageOf(figures.completePointTimeMs));
   out.add(backupFamilies.age, ageOf(figures.pointTimeMs));
   out.add(backupFamilies.stale, figures.stalePartitions);
+  out.add(
+    backupFamilies.refilled,
+    figures.restore.refills.filter(({ offset }) => offset >= 0).length,
+  );
+  const knowsPoints = figures.pointTimeMs !== undefined;
+  out.add(
+    backupFamilies.lossPoints,
+    knowsPoints ? figures.restore.pointsBeforeLoss.length : undefined,
+  );
   out.add(backupFamilies.copiedBytes, figures.copiedBytes);
   out.add(backupFamilies.errors, figures.errors);
 }

@@ -1,0 +1,101 @@
+/** Brings the saved state of a partition up to date with what was tiered or expired after it. */
+import { listObjects, type ObjectStore } from "../../platform/object-store.ts";
+import { parseLeaderEpochs } from "../../storage/leader-epoch-cache.ts";
+import { SegmentState, type RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
+import { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
+import { decodeSegmentOfManifest } from "../../tiering/objects/manifest.ts";
+import { objectKey, parseObjectKey, partitionPrefix } from "../../tiering/objects/object-keys.ts";
+import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
+import { epochAt } from "../copying/log-cut.ts";
+import type { PartitionBackup } from "../format/schemas.ts";
+
+/**
+ * Extends the saved log to the end of the newest tiered segment, if segments continue it without a
+ * gap. The bucket is listed, because the catalogue may have been lost with the same disks.
+ */
+export async function withLaterSegments(
+  store: ObjectStore,
+  saved: PartitionBackup,
+  catalogue: SegmentCatalogue,
+  signal: AbortSignal,
+): Promise<PartitionBackup> {
+  const later = await listLater(store, saved, catalogue, signal);
+  const last = later.finished
+    .toSorted((a, b) => lastEpoch(a) - lastEpoch(b) || a.endOffset - b.endOffset)
+    .at(-1);
+  if (last === undefined || last.endOffset < saved.endOffset) return saved;
+  const { indexes } = await readManifest(store, last, { signal });
+  const epochFile = await readIndex(store, last, indexes.leaderEpoch, { signal });
+  const entries = parseLeaderEpochs(epochFile.toString(), objectKey(last, "indexes"));
+  const logStartOffset = Math.max(saved.logStartOffset, entries[0]?.startOffset ?? 0);
+  const savedEpoch = epochAt(saved.leaderEpochs, saved.endOffset - 1);
+  // An earlier unclean election may have left segments with other records at the same offsets.
+  const isSameHistory =
+    logStartOffset < saved.endOffset
+      ? epochAt(entries, saved.endOffset - 1) === savedEpoch
+      : lastEpoch(last) >= savedEpoch;
+  if (!isSameHistory) return saved;
+  const endOffset = last.endOffset + 1;
+  const tiered = saved.tiered.filter((segment) => segment.endOffset >= logStartOffset);
+  for (let next = Math.max(saved.copyStartOffset, logStartOffset); next < endOffset;) {
+    const range = later.find({ leaderEpochs: { entries }, logEndOffset: endOffset }, next);
+    if (range === undefined) return saved;
+    tiered.push(range.segment);
+    next = range.endOffset + 1;
+  }
+  return {
+    ...saved,
+    logStartOffset,
+    copyStartOffset: endOffset,
+    endOffset,
+    leaderEpochs: entries,
+    tiered,
+    openTransactions: await readIndex(store, last, indexes.producerSnapshot, { signal }),
+    copies: [],
+  };
+}
+
+/** A segment whose deletion has begun can never be read again, so the log starts behind it. */
+export function withoutExpired(
+  saved: PartitionBackup,
+  catalogue: SegmentCatalogue,
+): PartitionBackup {
+  const index = saved.tiered.findLastIndex(({ id }) => isExpired(catalogue, id));
+  const expired = saved.tiered[index];
+  if (expired === undefined) return saved;
+  const logStartOffset = Math.min(expired.endOffset + 1, saved.copyStartOffset);
+  return { ...saved, logStartOffset, tiered: saved.tiered.slice(index + 1) };
+}
+
+async function listLater(
+  store: ObjectStore,
+  saved: PartitionBackup,
+  catalogue: SegmentCatalogue,
+  signal: AbortSignal,
+): Promise<SegmentCatalogue> {
+  const known = new Set(saved.tiered.map(({ id }) => id));
+  const later = new SegmentCatalogue(catalogue);
+  for await (const { key } of listObjects(store, partitionPrefix(catalogue), { signal })) {
+    const object = parseObjectKey(key);
+    if (object?.kind !== "rsm-manifest" || known.has(object.segment.id)) continue;
+    // A superseded copy must not stand in for the segment that has replaced it.
+    if (
+      isExpired(catalogue, object.segment.id) &&
+      object.segment.startOffset > catalogue.expiredOffset
+    )
+      continue;
+    const segment = decodeSegmentOfManifest(await store.get(key, { signal }), object.segment);
+    later.apply({ kind: "add", segment });
+    later.apply({ ...segment, kind: "update", segment, state: SegmentState.COPY_FINISHED });
+  }
+  return later;
+}
+
+function isExpired(catalogue: SegmentCatalogue, id: string): boolean {
+  const state = catalogue.stateOf(id);
+  return state === SegmentState.DELETE_STARTED || state === SegmentState.DELETE_FINISHED;
+}
+
+function lastEpoch({ leaderEpochs, endOffset }: RemoteSegment): number {
+  return epochAt(leaderEpochs, endOffset);
+}

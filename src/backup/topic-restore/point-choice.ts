@@ -1,0 +1,106 @@
+import { MoldauError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/uuid.ts";
+import type { RestoreChoice } from "../../protocol/topic-restore.ts";
+import { Reason } from "../history/events.ts";
+import type { HistoryPoint } from "../history/history.ts";
+
+/** The last time that a `Date` can have. */
+const LAST_DATE_MS = 8.64e15;
+const MISTAKES = [
+  Reason.TOPIC_DELETED,
+  Reason.RECORDS_DELETED,
+  Reason.RECORDS_LOST,
+  Reason.RETENTION_LOWERED,
+];
+
+export type ChoosablePoint = Pick<
+  HistoryPoint,
+  "name" | "timeMs" | "areTransactionsWhole" | "stale" | "isExpiring" | "events"
+>;
+type Choice = Pick<RestoreChoice, "topic" | "point" | "timeMs">;
+
+export interface ChosenPoint<Point> {
+  readonly point: Point;
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Chooses the last point that has the topic with all its partitions and whole transactions. An
+ * incomplete point is taken only by its name.
+ * @param history newest first
+ * @param topicIdIn finds the id that the topic has in a point
+ */
+export async function choosePoint<Point extends ChoosablePoint>(
+  history: readonly Point[],
+  choice: Choice,
+  topicIdIn: (point: Point) => Promise<Uuid | undefined>,
+): Promise<ChosenPoint<Point>> {
+  let incomplete: Point | undefined;
+  for (const point of candidates(history, choice)) {
+    const topicId = await topicIdIn(point);
+    if (topicId === undefined) continue;
+    const isWhole =
+      point.areTransactionsWhole && point.stale.every((stale) => stale.topicId !== topicId);
+    if (choice.point !== "") return { point, warnings: isWhole ? [] : [incompleteText(point)] };
+    if (isWhole) {
+      const skipped =
+        incomplete === undefined ? [] : [`${incompleteText(incomplete)} ${takeItText(incomplete)}`];
+      return { point, warnings: [...skipped, ...earlierEvents(history, point, choice)] };
+    }
+    incomplete ??= point;
+  }
+  throw notFound(choice, incomplete);
+}
+
+function candidates<Point extends ChoosablePoint>(
+  history: readonly Point[],
+  choice: Choice,
+): Point[] {
+  const kept = history.filter(({ isExpiring }) => !isExpiring);
+  if (choice.point !== "") return kept.filter(({ name }) => name === choice.point);
+  if (choice.timeMs < 0) return kept;
+  return kept.filter(({ timeMs }) => timeMs <= choice.timeMs).sort((a, b) => b.timeMs - a.timeMs);
+}
+
+/** If producers have created a deleted topic again, its last point is not the one that is wanted. */
+function earlierEvents(
+  history: readonly ChoosablePoint[],
+  chosen: ChoosablePoint,
+  { topic, timeMs }: Choice,
+): string[] {
+  if (timeMs >= 0) return [];
+  const earlier = history
+    .slice(history.indexOf(chosen) + 1)
+    .filter(({ isExpiring }) => !isExpiring);
+  return MISTAKES.flatMap((mistake) => {
+    const point = earlier.find(({ events }) =>
+      events.some(({ reason, topics }) => reason === mistake && topics.includes(topic)),
+    );
+    if (point === undefined) return [];
+    return `Recovery point ${point.name} has ${topic} as it was before an earlier change (${mistake}). ${takeItText(point)}`;
+  });
+}
+
+function incompleteText({ name }: ChoosablePoint): string {
+  return `Recovery point ${name} is incomplete: it may lack records, or have parts of transactions.`;
+}
+
+function takeItText({ name }: ChoosablePoint): string {
+  return `To restore that point, use --point ${name}.`;
+}
+
+function notFound(
+  { topic, point, timeMs }: Choice,
+  incomplete: ChoosablePoint | undefined,
+): MoldauError {
+  const limit =
+    timeMs < 0 ? "" : ` up to ${new Date(Math.min(timeMs, LAST_DATE_MS)).toISOString()}`;
+  const points = point === "" ? `complete recovery point${limit}` : `recovery point ${point}`;
+  return new MoldauError(`the backup has no ${points} with the topic ${topic}`, {
+    code: "BACKUP_NOT_FOUND",
+    remedy:
+      incomplete === undefined
+        ? 'Run "moldau backup list" to see the recovery points and the deleted topics.'
+        : `${incompleteText(incomplete)} ${takeItText(incomplete)}`,
+  });
+}

@@ -1,0 +1,76 @@
+import type { Uuid } from "../../core/uuid.ts";
+import { MetadataDelta } from "../../metadata/delta.ts";
+import { MetadataImage, type TopicImage } from "../../metadata/image.ts";
+import type { Clock } from "../../platform/clock.ts";
+import type { ObjectStore } from "../../platform/object-store.ts";
+import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { totalBytes } from "../../tiering/tasks/untiered-segments.ts";
+import { readMetadata, readPartitions } from "../format/points.ts";
+import type { PartitionBackup, PartitionId, RecoveryPoint } from "../format/schemas.ts";
+import { inSlices } from "../slices.ts";
+
+export interface BucketReader {
+  readonly store: ObjectStore;
+  readonly clock: Clock;
+}
+
+/** The metadata and the partitions of a recovery point, without their records. */
+export class SavedPoint {
+  readonly point: RecoveryPoint;
+  readonly image: MetadataImage;
+  readonly #partitions = new Map<string, PartitionBackup>();
+
+  private constructor(point: RecoveryPoint, image: MetadataImage) {
+    this.point = point;
+    this.image = image;
+  }
+
+  static async read(reader: BucketReader, point: RecoveryPoint): Promise<SavedPoint> {
+    const saved = new SavedPoint(point, await readImage(reader, point));
+    const call = { clock: reader.clock, signal: undefined };
+    for await (const partition of readPartitions(reader.store, point, call))
+      saved.#partitions.set(partitionKey(partition), partition);
+    return saved;
+  }
+
+  /** A partition that is in no part of the point is empty. */
+  partition({ topicId, partition }: PartitionId): PartitionBackup {
+    return (
+      this.#partitions.get(partitionKey({ topicId, partition })) ??
+      emptyPartition(topicId, partition)
+    );
+  }
+
+  partitions({ id: topicId, partitions }: TopicImage): PartitionBackup[] {
+    return partitions.map((_, partition) => this.partition({ topicId, partition }));
+  }
+}
+
+export async function readImage(
+  { store, clock }: BucketReader,
+  point: RecoveryPoint,
+): Promise<MetadataImage> {
+  const delta = new MetadataDelta(MetadataImage.empty);
+  for await (const record of inSlices(clock, await readMetadata(store, point)))
+    delta.applyRecord(record);
+  return delta.apply({ offset: 0, epoch: 0, timestampMs: point.timeMs });
+}
+
+export function emptyPartition(topicId: Uuid, partition: number): PartitionBackup {
+  return {
+    topicId,
+    partition,
+    logStartOffset: 0,
+    copyStartOffset: 0,
+    endOffset: 0,
+    leaderEpochs: [],
+    tiered: [],
+    openTransactions: Buffer.alloc(0),
+    copies: [],
+    cleanup: { retentionMs: -1, retentionBytes: -1, compactionLagMs: -1, expiryOffset: -1 },
+  };
+}
+
+export function savedBytes({ tiered, copies }: PartitionBackup): number {
+  return totalBytes(tiered) + totalBytes(copies);
+}

@@ -1,0 +1,112 @@
+/** Gives tiered segments of the backup to a partition of the running cluster. */
+import { createHash } from "node:crypto";
+import { readUuid } from "../../core/uuid.ts";
+import type { ObjectSource, ObjectStore } from "../../platform/object-store.ts";
+import { SegmentState, type RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
+import type { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
+import { CheckedSource } from "../../tiering/objects/checked-source.ts";
+import { encodeManifest } from "../../tiering/objects/manifest.ts";
+import { objectKey } from "../../tiering/objects/object-keys.ts";
+import { readManifest } from "../../tiering/objects/segment-objects.ts";
+import { writeState, type TaskContext } from "../../tiering/tasks/task-context.ts";
+import type { TaskPool } from "../../tiering/tasks/task-pool.ts";
+import { damagedBackup } from "../format/framing.ts";
+
+/** These segments share their writes to the catalogue, and are copied again after a failure. */
+const SEGMENTS_PER_ROUND = 16;
+const DOWNLOAD_BYTES = 8 * 1024 * 1024;
+
+export interface TransferContext extends TaskContext {
+  /** Limits the downloads of all restores on a broker. */
+  readonly transferPool: TaskPool;
+}
+
+interface Transfer {
+  readonly source: RemoteSegment;
+  readonly target: RemoteSegment;
+}
+
+/**
+ * Enters the segments into a catalogue, and skips those that it has. The keys of objects contain
+ * the name and the id of their topic, so the segments of another topic are copied first.
+ */
+export async function transferSegments(
+  context: TransferContext,
+  segments: readonly RemoteSegment[],
+  catalogue: SegmentCatalogue,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let at = 0; at < segments.length; at += SEGMENTS_PER_ROUND) {
+    const transfers = segments
+      .slice(at, at + SEGMENTS_PER_ROUND)
+      .map((source): Transfer => ({ source, target: segmentIn(catalogue, source) }))
+      .filter(({ target }) => catalogue.stateOf(target.id) !== SegmentState.COPY_FINISHED);
+    const targets = transfers.map(({ target }) => target);
+    const unknown = targets.filter(({ id }) => catalogue.stateOf(id) === undefined);
+    // The events come first, so that deleting the topic also deletes unfinished copies.
+    await context.journal.write(
+      unknown.map((segment) => ({ kind: "add", segment })),
+      signal,
+    );
+    const copies = transfers
+      .filter(({ source, target }) => source !== target)
+      .map((transfer) =>
+        context.transferPool.run(signal, () => copySegment(context, transfer, signal)),
+      );
+    await Promise.allSettled(copies);
+    await Promise.all(copies);
+    await writeState(context, targets, SegmentState.COPY_FINISHED, signal);
+  }
+}
+
+/** Every leader derives the same id, so an interrupted restore continues with the same objects. */
+function segmentIn({ topic, topicId }: SegmentCatalogue, source: RemoteSegment): RemoteSegment {
+  if (source.topicId === topicId) return source;
+  const id = readUuid(createHash("sha256").update(topicId).update(source.id).digest(), 0);
+  return { ...source, topic, topicId, id };
+}
+
+async function copySegment(
+  { store, quota, policy }: TaskContext,
+  { source, target }: Transfer,
+  signal: AbortSignal,
+): Promise<void> {
+  await quota.take(source.sizeBytes, signal);
+  await policy.checkWritable();
+  const manifest = await readManifest(store, source, { signal });
+  const indexes = await store.get(objectKey(source, "indexes"), { signal });
+  if (
+    Object.values(manifest.indexes).some(({ position, size }) => position + size > indexes.length)
+  )
+    throw damagedBackup(store, objectKey(source, "indexes"), "it is too short");
+  await store.put(objectKey(target, "log"), checkedRecords(store, source, signal), { signal });
+  await store.put(objectKey(target, "indexes"), indexes, { signal });
+  await store.put(objectKey(target, "rsm-manifest"), encodeManifest(target, manifest), { signal });
+}
+
+/** Downloads a segment in large ranges while a store uploads it, and verifies its batches. */
+function checkedRecords(
+  store: ObjectStore,
+  segment: RemoteSegment,
+  signal: AbortSignal,
+): ObjectSource {
+  const key = objectKey(segment, "log");
+  let unread: Buffer = Buffer.alloc(0);
+  return new CheckedSource({
+    path: key,
+    sizeBytes: segment.sizeBytes,
+    baseOffset: segment.startOffset,
+    nextOffset: segment.endOffset + 1,
+    async read(target, start) {
+      for (let filled = 0; filled < target.length;) {
+        const position = start + filled;
+        const range = { position, length: Math.min(DOWNLOAD_BYTES, segment.sizeBytes - position) };
+        if (unread.length === 0) unread = await store.get(key, { range, signal });
+        if (unread.length === 0) throw damagedBackup(store, key, "it is too short");
+        const copied = unread.copy(target, filled);
+        unread = unread.subarray(copied);
+        filled += copied;
+      }
+    },
+  });
+}

@@ -1,0 +1,170 @@
+import type { BrokerConfig } from "../../config/broker-config.ts";
+import { invalidTopicName } from "../../controller/rules/topic-names.ts";
+import { MoldauError } from "../../core/errors.ts";
+import { largest } from "../../core/lists.ts";
+import { countText } from "../../core/quantity-text.ts";
+import { ConfigResourceType, type MetadataImage, type TopicImage } from "../../metadata/image.ts";
+import {
+  formatRestoreOrder,
+  RESTORE_SETTING,
+  restoreOrderOf,
+  type RestoreOrder,
+} from "../../metadata/restore-order.ts";
+import { listObjects, type ObjectStore } from "../../platform/object-store.ts";
+import type { RestoreChoice, TopicRestorePlan } from "../../protocol/topic-restore.ts";
+import { OBJECT_KINDS, objectKey } from "../../tiering/objects/object-keys.ts";
+import { DATA_PREFIX } from "../format/keys.ts";
+import type { PartitionBackup } from "../format/schemas.ts";
+import { listHistory, type HistoryPoint } from "../history/history.ts";
+import { isClusterTopic } from "./deleted-topics.ts";
+import { choosePoint, type ChosenPoint } from "./point-choice.ts";
+import { restoredSettings } from "./restored-settings.ts";
+import { readSavedOffsets } from "./saved-offsets.ts";
+import { readImage, savedBytes, SavedPoint, type BucketReader } from "./saved-point.ts";
+
+/** Running clients may have seen later leader epochs than the point has, and ignore lower ones. */
+const SKIPPED_LEADER_EPOCHS = 10_000;
+
+export interface PlanContext extends BucketReader {
+  readonly config: BrokerConfig;
+}
+
+/** Decides how a topic returns into the cluster whose metadata are `current`. It only reads. */
+export async function planTopicRestore(
+  context: PlanContext,
+  current: MetadataImage,
+  choice: RestoreChoice,
+): Promise<{ readonly plan: TopicRestorePlan; readonly order: RestoreOrder }> {
+  const running = restoreOrderOf(current, choice.target);
+  checkNames(current, choice, running);
+  const { point, warnings } = await findPoint(context, choice, running);
+  const saved = await SavedPoint.read(context, point);
+  const topic = saved.image.topic(choice.topic)!;
+  const partitions = saved.partitions(topic);
+  const order = {
+    pointKey: point.key,
+    sourceId: topic.id,
+    leaderEpoch:
+      largest(
+        topic.partitions.map(({ leaderEpoch }) => leaderEpoch),
+        0,
+      ) + SKIPPED_LEADER_EPOCHS,
+    sizeBytes: partitions.reduce((sum, partition) => sum + savedBytes(partition), 0),
+    withGroups: choice.withGroups,
+  };
+  if (running !== undefined && formatRestoreOrder(running) !== formatRestoreOrder(order))
+    throw refused(
+      `topic ${choice.target} is being restored with other options`,
+      "Wait for that restore, or cancel it by deleting the topic.",
+    );
+  await checkObjects(context.store, topic, partitions);
+  const { settings, suspended } = restoredSettings(
+    context.config,
+    saved.image.configsOf(ConfigResourceType.TOPIC, topic.name),
+    wasCompacted(partitions),
+  );
+  const savedReplicas = largest(
+    topic.partitions.map(
+      ({ replicas, removingReplicas }) => replicas.length - removingReplicas.length,
+    ),
+    1,
+  );
+  const replicas = Math.min(savedReplicas, current.brokers.size);
+  const fewerReplicas = `The topic had ${savedReplicas} replicas, but the cluster has only ${countText(replicas, "broker")}.`;
+  const plan = {
+    point: point.name,
+    timeMs: point.timeMs,
+    partitions: partitions.length,
+    replicas,
+    settings: Array.from(
+      new Map(settings).set(RESTORE_SETTING, formatRestoreOrder(order)),
+      ([name, value]) => ({ name, value }),
+    ),
+    suspended,
+    offsets: partitions.reduce(
+      (sum, { logStartOffset, endOffset }) => sum + endOffset - logStartOffset,
+      0,
+    ),
+    sizeBytes: order.sizeBytes,
+    groups: choice.withGroups
+      ? [...(await readSavedOffsets(context, saved, topic)).keys()].sort()
+      : [],
+    warnings: replicas < savedReplicas ? [...warnings, fewerReplicas] : warnings,
+    isUnderWay: running !== undefined,
+  };
+  return { plan, order };
+}
+
+async function findPoint(
+  context: PlanContext,
+  choice: RestoreChoice,
+  running: RestoreOrder | undefined,
+): Promise<ChosenPoint<HistoryPoint>> {
+  const history = await listHistory(context.store);
+  // A repeated command means the restore that is under way, although there are newer points now.
+  const isRepeat = running !== undefined && choice.point === "" && choice.timeMs < 0;
+  const points = isRepeat ? history.filter(({ key }) => key === running.pointKey) : history;
+  return choosePoint(
+    points,
+    choice,
+    async (candidate) => (await readImage(context, candidate)).topic(choice.topic)?.id,
+  );
+}
+
+/** Points of older versions do not have the effective policy. */
+function wasCompacted(partitions: readonly PartitionBackup[]): boolean | undefined {
+  const known = partitions.find(({ cleanup }) => cleanup.expiryOffset >= 0);
+  return known && known.cleanup.compactionLagMs >= 0;
+}
+
+function checkNames(
+  current: MetadataImage,
+  { topic, target }: RestoreChoice,
+  running: RestoreOrder | undefined,
+): void {
+  const invalid = invalidTopicName(topic) ?? invalidTopicName(target);
+  if (invalid !== undefined) throw refused(invalid, "Correct the name.");
+  const internal = [topic, target].find(isClusterTopic);
+  if (internal !== undefined)
+    throw refused(
+      `${internal} holds the state of the brokers, and cannot be restored by itself`,
+      "For the offsets of groups, restore their topic with --groups.",
+    );
+  if (running === undefined && current.topic(target) !== undefined)
+    throw refused(
+      `topic ${target} exists, and a restore overwrites no topic`,
+      `Restore it under another name, such as --as ${target}-old.`,
+    );
+}
+
+/** A restore that can never finish must not begin. */
+async function checkObjects(
+  store: ObjectStore,
+  { name, id }: TopicImage,
+  partitions: readonly PartitionBackup[],
+): Promise<void> {
+  const missing = new Set<string>();
+  for (const { partition, tiered, copies } of partitions) {
+    for (const { pack } of copies) missing.add(pack);
+    for (const segment of tiered) {
+      for (const kind of OBJECT_KINDS)
+        missing.add(objectKey({ ...segment, topic: name, topicId: id, partition }, kind));
+    }
+  }
+  for (const prefix of [DATA_PREFIX, `${name}-${id}/`]) {
+    for await (const { key } of listObjects(store, prefix)) missing.delete(key);
+  }
+  const [first] = missing;
+  if (first === undefined) return;
+  throw new MoldauError(
+    `${store.url} lacks ${countText(missing.size, "object")} of ${name}, such as ${first}`,
+    {
+      code: "BACKUP_DAMAGED",
+      remedy: "Put the objects back, or choose another recovery point with --point.",
+    },
+  );
+}
+
+function refused(message: string, remedy: string): MoldauError {
+  return new MoldauError(message, { code: "TOPIC_RESTORE_REFUSED", remedy });
+}

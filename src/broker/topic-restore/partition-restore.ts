@@ -1,0 +1,41 @@
+import { transferSegments } from "../../backup/topic-restore/segment-transfer.ts";
+import type { SavedPoint } from "../../backup/topic-restore/saved-point.ts";
+import type { TopicImage } from "../../metadata/image.ts";
+import type { RestoreOrder } from "../../metadata/restore-order.ts";
+import type { Partition } from "../partition/partition.ts";
+import { LogFill } from "./log-fill.ts";
+import { loadCatalogue, restoreStalled, type RestoreContext } from "./restore-context.ts";
+
+/** Fills a partition of a topic that is being restored. It never leaves out a damaged object. */
+export async function restorePartition(
+  context: RestoreContext,
+  partition: Partition,
+  order: RestoreOrder,
+  signal: AbortSignal,
+): Promise<void> {
+  const source = await context.points.read(order.pointKey);
+  const { name: topic, id: topicId } = sourceTopic(source, order);
+  const origin = { topic, topicId, partition: partition.partition };
+  const saved = source.partition(origin);
+  if (saved.tiered.length > 0) {
+    const segments = saved.tiered.map((segment) => ({ ...segment, ...origin }));
+    await transferSegments(
+      context,
+      segments,
+      await loadCatalogue(context, partition, signal),
+      signal,
+    );
+  }
+  const fill = new LogFill(context, partition.log, saved, signal);
+  await fill.download();
+  await fill.finish(partition.leaderEpoch, source.point.timeMs);
+}
+
+export function sourceTopic({ image }: SavedPoint, { sourceId }: RestoreOrder): TopicImage {
+  const topic = image.topicById(sourceId);
+  if (topic !== undefined) return topic;
+  throw restoreStalled(
+    "the topic was erased from its recovery point",
+    "Delete the unfinished topic.",
+  );
+}

@@ -1,0 +1,114 @@
+/** A leader that was elected with an empty disk continues behind the records in the bucket. */
+import type { PartitionBackup } from "../../backup/format/schemas.ts";
+import { withLaterSegments, withoutExpired } from "../../backup/topic-restore/later-segments.ts";
+import { emptyPartition } from "../../backup/topic-restore/saved-point.ts";
+import { transferSegments } from "../../backup/topic-restore/segment-transfer.ts";
+import { MoldauError } from "../../core/errors.ts";
+import { checkRunning } from "../../tiering/tasks/sleep.ts";
+import type { Partition } from "../partition/partition.ts";
+import { LogFill } from "./log-fill.ts";
+import { removeRefillMark, writeRefillMark } from "./refill-mark.ts";
+import { loadCatalogue, type RestoreContext } from "./restore-context.ts";
+
+/** The partition may never have had records, so it does not wait for the bucket for ever. */
+const BUCKET_WAIT_MS_MAX = 60_000;
+/** No retry repairs these errors. */
+const DAMAGE_CODES: ReadonlySet<string> = new Set([
+  "BACKUP_DAMAGED",
+  "BUCKET_NOT_FOUND",
+  "REMOTE_SEGMENT_DAMAGED",
+  "REMOTE_SEGMENT_UNSUPPORTED",
+  "STORAGE_FILE_DAMAGED",
+]);
+
+export async function refillPartition(
+  context: RestoreContext,
+  partition: Partition,
+  signal: AbortSignal,
+): Promise<void> {
+  const { log, leaderEpoch } = partition;
+  await writeRefillMark(context.disk, log);
+  let saved = await readNewestState(context, partition);
+  if (saved !== undefined && log.config.tiered)
+    saved = await adoptSegments(context, partition, saved, signal);
+  // Controllers that were started from old disks give out leader epochs a second time.
+  if (
+    saved !== undefined &&
+    saved.endOffset > 0 &&
+    saved.leaderEpochs.every(({ epoch }) => epoch < leaderEpoch)
+  ) {
+    const fill = new LogFill(context, log, saved, signal);
+    await unlessDamaged(context, partition, fill.download());
+    // If the broker has served the log without backups, its open transactions may be running.
+    if (!fill.hasOtherRecords) await fill.finish(leaderEpoch, context.clock.nowMs());
+  }
+  checkRunning(signal);
+  await removeRefillMark(context.disk, log);
+}
+
+/** Resolves with `undefined` if the partition has to start without an answer of the bucket. */
+async function readNewestState(
+  { points, policy, clusterId, clock, logger }: RestoreContext,
+  partition: Partition,
+): Promise<PartitionBackup | undefined> {
+  try {
+    await policy.checkWritable();
+    const newest = await points.newest();
+    return newest?.point.clusterId === clusterId
+      ? newest.partition(partition)
+      : emptyPartition(partition.topicId, partition.partition);
+  } catch (error) {
+    const { log, electedAtMs } = partition;
+    const keepsWaiting =
+      log.logEndOffset > 0 || clock.monotonicMs() - electedAtMs < BUCKET_WAIT_MS_MAX;
+    if (keepsWaiting || !(error instanceof MoldauError)) throw error;
+    logger.warn(`${log.name} starts empty, because its backup cannot be read: ${error.message}`, {
+      code: error.code,
+    });
+    return undefined;
+  }
+}
+
+async function adoptSegments(
+  context: RestoreContext,
+  partition: Partition,
+  atPoint: PartitionBackup,
+  signal: AbortSignal,
+): Promise<PartitionBackup> {
+  const catalogue = await loadCatalogue(context, partition, signal);
+  const extended = await unlessDamaged(
+    context,
+    partition,
+    withLaterSegments(context.store, atPoint, catalogue, signal),
+  );
+  const saved = withoutExpired(extended ?? atPoint, catalogue);
+  const owner = {
+    topic: partition.topic,
+    topicId: partition.topicId,
+    partition: partition.partition,
+  };
+  await transferSegments(
+    context,
+    saved.tiered.map((segment) => ({ ...segment, ...owner })),
+    catalogue,
+    signal,
+  );
+  return saved;
+}
+
+/** The partition continues with the records that can be read, which is better than none. */
+async function unlessDamaged<T>(
+  { logger }: RestoreContext,
+  { log }: Partition,
+  work: Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await work;
+  } catch (error) {
+    if (!(error instanceof MoldauError) || !DAMAGE_CODES.has(error.code)) throw error;
+    logger.warn(`${log.name} gets only a part of its records back: ${error.message}`, {
+      code: error.code,
+    });
+    return undefined;
+  }
+}

@@ -1,0 +1,122 @@
+import { holdPoint, releaseHold } from "../../backup/history/holds.ts";
+import { readSavedOffsets } from "../../backup/topic-restore/saved-offsets.ts";
+import { incrementalAlterConfigs } from "../../controller/decisions/incremental-alter-configs.ts";
+import { ConfigOperation } from "../../controller/rules/config-change.ts";
+import { messageOf } from "../../core/errors.ts";
+import { ConfigResourceType, type TopicImage } from "../../metadata/image.ts";
+import { RESTORE_SETTING, type RestoreOrder } from "../../metadata/restore-order.ts";
+import { ErrorCode, errorName } from "../../protocol/error-code.ts";
+import { checkRunning } from "../../tiering/tasks/sleep.ts";
+import { commitSavedOffsets } from "./group-offsets.ts";
+import { sourceTopic } from "./partition-restore.ts";
+import { restoreStalled, type RestoreContext } from "./restore-context.ts";
+
+const CHECK_MS = 200;
+/** A hold that no broker renews or releases ends by itself. */
+const HOLD_MS = 24 * 3_600_000;
+const HOLD_RENEWAL_MS = 60_000;
+const HOLD_NAME_LENGTH_MAX = 100;
+
+/** Keeps the recovery point of a restore in the bucket. */
+export async function holdSource(
+  { store, policy }: RestoreContext,
+  topic: string,
+  { pointKey }: RestoreOrder,
+  signal: AbortSignal,
+): Promise<void> {
+  await policy.checkWritable();
+  await holdPoint(store, pointKey, { name: holdName(topic), durationMs: HOLD_MS, signal });
+}
+
+/**
+ * The leader of partition 0 does the work of a restore that concerns the whole topic. It holds the
+ * point, waits for all replicas, commits the offsets of groups, and opens the topic to clients.
+ */
+export class RestoreSupervisor {
+  readonly #context: RestoreContext;
+  readonly #name: string;
+  readonly #order: RestoreOrder;
+  #heldAtMs = -Infinity;
+  readonly #committedGroups = new Set<string>();
+
+  constructor(context: RestoreContext, name: string, order: RestoreOrder) {
+    this.#context = context;
+    this.#name = name;
+    this.#order = order;
+  }
+
+  /** Resolves with the milliseconds until the next run. */
+  async run(signal: AbortSignal): Promise<number> {
+    const { clock, metadata } = this.#context;
+    const topic = metadata.image.topic(this.#name);
+    if (topic !== undefined && this.#isReplicated(topic)) {
+      if (this.#order.withGroups) await this.#commitOffsets(topic, signal);
+      checkRunning(signal);
+      await this.#open();
+    } else if (clock.monotonicMs() - this.#heldAtMs >= HOLD_RENEWAL_MS) {
+      await holdSource(this.#context, this.#name, this.#order, signal);
+      this.#heldAtMs = clock.monotonicMs();
+    }
+    return CHECK_MS;
+  }
+
+  /** Lets the point go, because the restore has finished or its topic was deleted. */
+  async release(): Promise<void> {
+    const { store, policy, logger } = this.#context;
+    try {
+      await policy.checkWritable();
+      await releaseHold(store, { pointKey: this.#order.pointKey, name: holdName(this.#name) });
+    } catch (error) {
+      logger.info(`the hold ${holdName(this.#name)} stays for a day: ${messageOf(error)}`);
+    }
+  }
+
+  #isReplicated({ partitions }: TopicImage): boolean {
+    return partitions.every((partition) => {
+      const { leaderRecovering, replicas, isr } = partition;
+      const offline = this.#context.metadata.offlineReplicas(partition);
+      return (
+        !leaderRecovering &&
+        isr.includes(partition.leader) &&
+        replicas.every((id) => isr.includes(id) || offline.includes(id))
+      );
+    });
+  }
+
+  async #commitOffsets(topic: TopicImage, signal: AbortSignal): Promise<void> {
+    const context = this.#context;
+    const source = await context.points.read(this.#order.pointKey);
+    const groups = await readSavedOffsets(context, source, sourceTopic(source, this.#order));
+    // A former leader must not rewind groups that have begun to read the restored topic.
+    await context.confirmMetadata(signal);
+    for (const [groupId, offsets] of groups) {
+      checkRunning(signal);
+      if (!this.#committedGroups.has(groupId))
+        await commitSavedOffsets(context, topic, groupId, offsets);
+      this.#committedGroups.add(groupId);
+    }
+  }
+
+  async #open(): Promise<void> {
+    const { controller, logger } = this.#context;
+    const configs = [
+      { name: RESTORE_SETTING, configOperation: ConfigOperation.DELETE, value: null },
+    ];
+    const { responses } = await controller.send(incrementalAlterConfigs, {
+      resources: [{ resourceType: ConfigResourceType.TOPIC, resourceName: this.#name, configs }],
+      validateOnly: false,
+    });
+    for (const { errorCode, errorMessage } of responses) {
+      if (errorCode === ErrorCode.NONE) continue;
+      throw restoreStalled(
+        `the controller does not open the topic: ${errorMessage ?? errorName(errorCode)}`,
+        "Check that a controller is active, and that the brokers are super users.",
+      );
+    }
+    logger.info(`topic ${this.#name} is restored from ${this.#order.pointKey}`);
+  }
+}
+
+function holdName(topic: string): string {
+  return `topic-restore-${topic}`.slice(0, HOLD_NAME_LENGTH_MAX);
+}

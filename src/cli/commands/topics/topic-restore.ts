@@ -1,0 +1,128 @@
+import { waitForRestore } from "../../../client/admin/restore-wait.ts";
+import {
+  planRestore,
+  retentionCommand,
+  startRestore,
+} from "../../../client/admin/topic-restore.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { bytesText } from "../../../core/quantity-text.ts";
+import type { RunningRestore, TopicRestorePlan } from "../../../protocol/topic-restore.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { parseInstant } from "../../parsing/log-position.ts";
+import type { Difference } from "../../shapes/change.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import type { topicRestore } from "../../specs/topic.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { carryOut, difference } from "../change-plan.ts";
+import { timeText } from "./undo-note.ts";
+
+const BAR_WIDTH = 24;
+const CLEAR_LINE = "\r\u001b[K";
+
+/** `moldau topic restore`. */
+export function run(
+  terminal: Terminal,
+  [topic = ""]: readonly string[],
+  options: Options<typeof topicRestore>,
+): Promise<ExitCode> {
+  const { at, point = "", as: target = topic } = options;
+  if (at !== undefined && point !== "") throw usageProblem("--at cannot be used with --point");
+  const timeMs = at === undefined ? -1 : parseInstant(at, terminal.platform.clock.nowMs(), "at");
+  if (at !== undefined && (timeMs < 0 || !Number.isSafeInteger(timeMs)))
+    throw usageProblem(`--at: ${at} is out of range`);
+  const choice = { topic, target, point, timeMs, withGroups: options.groups };
+  return withCluster(terminal, options, async (cluster) => {
+    const plan = await planRestore(cluster, choice);
+    for (const warning of plan.warnings) warn(terminal, warning);
+    const exitCode = await carryOut(terminal, options, {
+      changes: [
+        {
+          kind: "topic",
+          name: target,
+          action: "restore",
+          differences: differencesOf(plan, options),
+        },
+      ],
+      ...(!plan.isUnderWay && { question: `Restore ${target} from recovery point ${plan.point}?` }),
+      apply: async () => {
+        await startRestore(cluster, choice, plan);
+        await showProgress(terminal, cluster, target, plan);
+        return [{}];
+      },
+    });
+    const command = retentionCommand(target, plan);
+    if (exitCode === ExitCode.ok && !options["dry-run"] && command !== undefined)
+      await write(
+        terminal.stderr,
+        `Retention is off for ${target}. To let its old records expire as before, run:\n  ${command}\n`,
+      );
+    return exitCode;
+  });
+}
+
+function differencesOf(
+  plan: TopicRestorePlan,
+  { groups }: { readonly groups: boolean },
+): Difference[] {
+  const settings = new Map(plan.settings.map(({ name, value }) => [name, value]));
+  return [
+    difference("point", null, plan.point),
+    difference("time", null, timeText(plan.timeMs)),
+    difference("partitions", null, plan.partitions),
+    difference("replicas", null, plan.replicas),
+    difference("offsets", null, plan.offsets),
+    difference("size", null, bytesText(plan.sizeBytes)),
+    ...(groups
+      ? [
+          difference(
+            "groups",
+            null,
+            plan.groups.length === 0 ? "none" : JSON.stringify(plan.groups),
+          ),
+        ]
+      : []),
+    ...plan.suspended.map(({ name, value }) => difference(name, value, settings.get(name))),
+  ];
+}
+
+async function showProgress(
+  terminal: Terminal,
+  cluster: Cluster,
+  topic: string,
+  plan: TopicRestorePlan,
+): Promise<void> {
+  const { stderr } = terminal;
+  const draw = (text: string): void => {
+    if (stderr.isTTY === true) stderr.write(`${CLEAR_LINE}${text}`);
+  };
+  const shownFailures = new Set([""]);
+  draw("The brokers finish the restore even if you stop this command.\n");
+  try {
+    await waitForRestore(cluster, topic, plan, (progress) => {
+      if (!shownFailures.has(progress.failure)) {
+        shownFailures.add(progress.failure);
+        draw("");
+        warn(terminal, `the restore is delayed: ${progress.failure}`);
+      }
+      draw(progressBar(progress));
+    });
+  } finally {
+    draw("");
+  }
+}
+
+function progressBar({ restoredBytes, sizeBytes }: RunningRestore): string {
+  const share = sizeBytes === 0 ? 1 : restoredBytes / sizeBytes;
+  const bar = "█".repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, "░");
+  const state =
+    share < 1
+      ? `${bytesText(restoredBytes)} of ${bytesText(sizeBytes)}`
+      : "waiting for the replicas";
+  return `${bar} ${Math.floor(share * 100)} %  ${state}`;
+}
+
+function warn(terminal: Terminal, text: string): void {
+  terminal.stderr.write(`${paintFor(terminal, terminal.stderr).yellow("warning:")} ${text}\n`);
+}

@@ -1,0 +1,45 @@
+import { topicPartitionName } from "../../../core/topic-partition.ts";
+import type { BucketReport } from "../../../protocol/bucket-report.ts";
+import { runningRestores } from "../topic-restore.ts";
+import { named, type HealthProblem } from "./health-check.ts";
+
+/** Lost disks, and restores of topics that make no progress. */
+export function restoreProblems(reports: readonly BucketReport[]): HealthProblem[] {
+  const stalled = runningRestores(reports)
+    .filter(({ failure }) => failure !== "")
+    .map(({ topic, failure, remedy }): HealthProblem => ({
+      severity: "warning",
+      title: `The restore of ${topic} makes no progress`,
+      why: `Clients cannot use the topic yet: ${failure}.`,
+      remedy: `${remedy} To cancel the restore, delete the topic.`.trim(),
+    }));
+  return [...losses(reports), ...stalled];
+}
+
+function losses(reports: readonly BucketReport[]): HealthProblem[] {
+  const refills = reports
+    .flatMap(({ restore }) => restore.refills)
+    .map(({ topic, partition, offset }) => {
+      const state =
+        offset < 0 ? "is unavailable until it is filled" : `continues at offset ${offset}`;
+      return `${topicPartitionName(topic, partition)} ${state}`;
+    });
+  const points = [...new Set(reports.flatMap(({ restore }) => restore.pointsBeforeLoss))];
+  const reasons = [
+    ...(refills.length > 0
+      ? [
+          `Leaders with empty disks have only the records that were in the bucket: ${named(refills)}.`,
+        ]
+      : []),
+    ...(points.length > 0 ? [`The loss was found after recovery point ${named(points)}.`] : []),
+  ];
+  if (reasons.length === 0) return [];
+  return [
+    {
+      severity: "warning",
+      title: "Partitions have lost their disks or committed records",
+      why: reasons.join(" "),
+      remedy: "Check which records are missing; see docs/topic-restore.md#lost-disks.",
+    },
+  ];
+}

@@ -1,0 +1,141 @@
+/** Restores one topic from the backup. The brokers do the work, and finish it without the client. */
+import { MoldauError } from "../../core/errors.ts";
+import { BackupAction } from "../../protocol/backup-request.ts";
+import type { BucketReport } from "../../protocol/bucket-report.ts";
+import type {
+  DeletedTopic,
+  RestoreChoice,
+  RunningRestore,
+  TopicRestorePlan,
+} from "../../protocol/topic-restore.ts";
+import type { CallOptions, Cluster } from "../cluster/cluster.ts";
+import { requestBackup } from "./backup.ts";
+import { listGroups } from "./groups.ts";
+import { describeLogDirsAt } from "./log-dirs.ts";
+import { everyBroker } from "./requests/routes.ts";
+import { createTopics } from "./topics.ts";
+
+/** @throws MoldauError BACKUP_UNAVAILABLE if the cluster makes no backups */
+export async function listDeletedTopics(
+  cluster: Cluster,
+  options: CallOptions = {},
+): Promise<readonly DeletedTopic[]> {
+  return (await requestBackup(cluster, { action: BackupAction.LIST_DELETED_TOPICS }, options))
+    .deletedTopics;
+}
+
+/** Makes all checks of a restore, and changes nothing. */
+export async function planRestore(
+  cluster: Cluster,
+  choice: RestoreChoice,
+): Promise<TopicRestorePlan> {
+  const plan = await prepare(cluster, choice, { isDryRun: true });
+  if (plan.isUnderWay) return plan;
+  await checkBrokers(cluster);
+  await checkGroups(cluster, plan);
+  await create(cluster, choice.target, plan, { validateOnly: true });
+  return plan;
+}
+
+/** Begins a restore from the point that {@link planRestore} has chosen. */
+export async function startRestore(
+  cluster: Cluster,
+  choice: RestoreChoice,
+  planned: TopicRestorePlan,
+): Promise<void> {
+  if (planned.isUnderWay) return;
+  const plan = await prepare(cluster, { ...choice, point: planned.point }, { isDryRun: false });
+  if (!plan.isUnderWay) await create(cluster, choice.target, plan, { validateOnly: false });
+}
+
+/** The command that gives a restored topic its former retention, if the restore suspends any. */
+export function retentionCommand(
+  topic: string,
+  { suspended }: TopicRestorePlan,
+): string | undefined {
+  const flags = suspended.map(({ name, value }) =>
+    value === null ? `--unset ${name}` : `-c ${name}=${value.trim()}`,
+  );
+  return flags.length === 0 ? undefined : `moldau topic alter ${topic} ${flags.join(" ")}`;
+}
+
+/** Adds up what the brokers report about each restore that is under way. */
+export function runningRestores(reports: readonly (BucketReport | undefined)[]): RunningRestore[] {
+  const totals = new Map<string, RunningRestore>();
+  for (const part of reports.flatMap((report) => report?.restore.running ?? [])) {
+    const before = totals.get(part.topic);
+    const restoredBytes = Math.min(
+      part.sizeBytes,
+      part.restoredBytes + (before?.restoredBytes ?? 0),
+    );
+    totals.set(part.topic, { ...(part.failure === "" ? (before ?? part) : part), restoredBytes });
+  }
+  return [...totals.values()];
+}
+
+/** Asks all running brokers. A broker without a bucket has no report. */
+export async function bucketReports(
+  cluster: Cluster,
+): Promise<{ readonly broker: string; readonly bucket: BucketReport | undefined }[]> {
+  const deadline = cluster.deadline();
+  const answers = await everyBroker(cluster, deadline, async (connection) => {
+    const { bucket } = await describeLogDirsAt(
+      connection,
+      { partitions: [], includeBucket: true },
+      cluster.bounds(deadline),
+    );
+    return { broker: connection.where, bucket };
+  });
+  return answers.map(([, answer]) => answer);
+}
+
+async function prepare(
+  cluster: Cluster,
+  restore: RestoreChoice,
+  { isDryRun }: { readonly isDryRun: boolean },
+): Promise<TopicRestorePlan> {
+  return (await requestBackup(cluster, { action: BackupAction.PREPARE_RESTORE, restore, isDryRun }))
+    .plan;
+}
+
+/** Apache Kafka or an older version would serve its partitions of the topic empty. */
+async function checkBrokers(cluster: Cluster): Promise<void> {
+  const unable = (await bucketReports(cluster)).find(
+    ({ bucket }) => bucket?.restore.isSupported !== true,
+  );
+  if (unable === undefined) return;
+  throw new MoldauError(`${unable.broker} cannot restore topics`, {
+    code: "TOPIC_RESTORE_REFUSED",
+    remedy: "Run this version of Moldau on all brokers, with backups on.",
+  });
+}
+
+async function checkGroups(cluster: Cluster, plan: TopicRestorePlan): Promise<void> {
+  const wanted = new Set(plan.groups);
+  const groups = wanted.size === 0 ? [] : await listGroups(cluster);
+  const active = groups.find(
+    ({ group, state }) => wanted.has(group) && state !== "Empty" && state !== "Dead",
+  );
+  if (active === undefined) return;
+  throw new MoldauError(
+    `group ${JSON.stringify(active.group)} has members, so its offsets cannot be restored`,
+    {
+      code: "TOPIC_RESTORE_REFUSED",
+      remedy: "Stop its members, or restore the topic without the offsets of groups.",
+    },
+  );
+}
+
+async function create(
+  cluster: Cluster,
+  name: string,
+  plan: TopicRestorePlan,
+  options: { readonly validateOnly: boolean },
+): Promise<void> {
+  const config = Object.fromEntries(
+    plan.settings.map((setting) => [setting.name, setting.value ?? ""]),
+  );
+  const topic = { name, partitions: plan.partitions, replicationFactor: plan.replicas, config };
+  const [outcome] = await createTopics(cluster, [topic], options);
+  if (outcome?.error !== undefined) throw outcome.error;
+}

@@ -1,0 +1,79 @@
+/** The parts of `BackupRequest`, `BackupResponse` and `BucketReport` about restores of topics. */
+import { array, bool, int32, int64, string, struct, uuid, type ValueOf } from "./schema.ts";
+
+export const restoreChoice = struct("RestoreChoice", {
+  topic: string("0+"),
+  /** The name that the restored topic gets. */
+  target: string("0+"),
+  /** The name of a recovery point, or an empty string for the last one that has the topic. */
+  point: string("0+"),
+  /** No later point is chosen; −1 for no limit. */
+  timeMs: int64("0+", { default: -1 }),
+  withGroups: bool("0+"),
+});
+export type RestoreChoice = ValueOf<typeof restoreChoice>;
+
+const setting = struct("RestoreSetting", {
+  name: string("0+"),
+  value: string("0+", { nullableVersions: "0+" }),
+});
+
+/** The restore begins when the client creates the topic that this plan describes. */
+export const topicRestorePlan = struct("TopicRestorePlan", {
+  point: string("0+"),
+  timeMs: int64("0+"),
+  partitions: int32("0+"),
+  replicas: int32("0+"),
+  settings: array("0+", setting),
+  /** The saved values of the settings that suspend retention; null if the topic had none. */
+  suspended: array("0+", setting),
+  offsets: int64("0+"),
+  sizeBytes: int64("0+"),
+  groups: array("0+", "string"),
+  warnings: array("0+", "string"),
+  /** The same restore has begun already, so the client only waits for it. */
+  isUnderWay: bool("0+"),
+});
+export type TopicRestorePlan = ValueOf<typeof topicRestorePlan>;
+
+/** A topic that the cluster no longer has, with the last recovery point that has it. */
+export const deletedTopic = struct("DeletedTopic", {
+  name: string("0+"),
+  topicId: uuid("0+"),
+  partitions: int32("0+"),
+  point: string("0+"),
+  timeMs: int64("0+"),
+  /** The time for which the backup still keeps that point. */
+  remainingMs: int64("0+"),
+  isNameTaken: bool("0+"),
+});
+export type DeletedTopic = ValueOf<typeof deletedTopic>;
+
+const runningRestore = struct("RunningRestore", {
+  topic: string("0+"),
+  sizeBytes: int64("0+"),
+  /** The bytes in the partitions that the broker leads. */
+  restoredBytes: int64("0+"),
+  /** Why the broker makes no progress; an empty string if it does. */
+  failure: string("0+"),
+  remedy: string("0+"),
+});
+export type RunningRestore = ValueOf<typeof runningRestore>;
+
+const refill = struct("Refill", {
+  topic: string("0+"),
+  partition: int32("0+"),
+  /** The offset at which the log continued; −1 while the partition waits for its records. */
+  offset: int64("0+"),
+});
+
+export const restoreReport = struct("RestoreReport", {
+  /** False if the broker makes no backups or is too old, and so cannot fill a partition. */
+  isSupported: bool("0+"),
+  running: array("0+", runningRestore),
+  /** The partitions that the broker began to lead with an empty disk. */
+  refills: array("0+", refill),
+  /** The names of the kept points after which the cluster has lost records or disks. */
+  pointsBeforeLoss: array("0+", "string"),
+});
+export type RestoreReport = ValueOf<typeof restoreReport>;

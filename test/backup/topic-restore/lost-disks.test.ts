@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { followRecipe } from "../../docs/recipes.fixture.ts";
+import { untilHealth } from "../../tiering/health.fixture.ts";
+import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
+import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
+import { withOperator } from "./operator.fixture.ts";
+
+async function loseFolder(tiered: TieredCluster): Promise<void> {
+  const { folder } = tiered.leader().log;
+  await tiered.stop();
+  const host = tiered.cluster.world.host("node-1");
+  host.start().platform.disk.removeTree(folder);
+  host.kill();
+}
+
+test("partitions whose replicas have all lost their disks continue behind the bucket, and say so", () =>
+  withOperator({ brokers: 2 }, async (operator, tiered, backup) => {
+    await tiered.createTopic("users", { "cleanup.policy": "compact" });
+    await tiered.createTopic("empty");
+    await backup.write("ada", { topic: "users" });
+    await operator.ok("consume users -g mail -e");
+    await backup.write("bob", { topic: "users" });
+    await tiered.writeSegments(2);
+    await tiered.offloaded();
+    await backup.next();
+    const heal = tiered.bucket.plan({ operation: "put", key: ".point", times: Infinity });
+    await tiered.writeSegments(2);
+    await tiered.offloaded();
+    const records = await operator.records();
+    await backup.write("lost", { topic: "users" });
+    for (const id of tiered.brokerIds) tiered.cluster.kill(tiered.node(id));
+    heal();
+    await Promise.all(tiered.brokerIds.map((id) => tiered.start(id, ["log.dirs=/new-disk"])));
+
+    assert.deepEqual(await operator.records(), records);
+    assert.equal(await operator.ok("consume users -g mail -e -o raw"), "bob\n");
+    await untilHealth(
+      tiered,
+      "backup",
+      /^warning: .*lost their disks(?!.*empty-0).*orders-0 continues at offset 40.*after recovery point 1\.\d+\. /,
+    );
+    await tiered.until("the follower is in sync", () => tiered.leader().state.isr.length === 2);
+    await tiered.writeSegments(1);
+    await tiered.offloaded();
+    assert.equal((await operator.records()).length, 50);
+  }));
+
+test("a refill continues after a crash, and its alert outlasts a restart", () =>
+  withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+    for (const value of ["a".repeat(9000), "b".repeat(900), "c"]) {
+      await backup.write(value);
+      await backup.next();
+    }
+    const records = await operator.records();
+    await loseFolder(tiered);
+    const { copies } = await backup.partition(await backup.newest());
+    const heal = tiered.bucket.plan({ operation: "get", key: copies[2]!.pack, times: Infinity });
+    await tiered.start();
+    await untilHealth(tiered, "backup", /orders-0 is unavailable until it is filled/);
+    assert.equal(tiered.leader().log.logEndOffset, 2);
+    assert.match((await backup.next()).stale[0]?.reason ?? "", /being filled/);
+    tiered.cluster.losePower(tiered.node());
+    heal();
+    await tiered.start();
+    assert.deepEqual(await operator.records(), records);
+    await backup.next(2);
+    await tiered.stop();
+    await tiered.start();
+    await untilHealth(tiered, "backup", /\| The loss was found after recovery point/);
+  }));
+
+test("a refill keeps the records before a lost pack, and uses no offset twice", () =>
+  withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+    await tiered.writeSegments(3);
+    await backup.next();
+    const records = await operator.records();
+    await tiered.writeSegments(1);
+    await loseFolder(tiered);
+    const { copies } = await backup.partition(await backup.newest());
+    operator.damage(copies.at(-1)!.pack, () => undefined);
+    await tiered.start();
+    assert.deepEqual(await operator.records(), records);
+    assert.equal(tiered.leader().highWatermark, 40);
+  }));
+
+test("without a bucket an empty leader waits a minute if its folder is lost, and not after a crash", () =>
+  withOperator({ configs: UNTIERED }, async (_, tiered, backup) => {
+    await backup.next();
+    tiered.bucket.plan({ times: Infinity });
+    tiered.cluster.kill(tiered.node());
+    await tiered.start();
+    await tiered.until("the broker leads", () => tiered.leader());
+    assert.equal(tiered.leader().isFilling, false);
+    await loseFolder(tiered);
+    await tiered.start();
+    await tiered.cluster.pause(50_000);
+    assert.equal(tiered.leader().isFilling, true);
+    await tiered.logged("warnings", /orders-0 starts empty, because its backup cannot be read/);
+    await tiered.until("the leader serves", () => !tiered.leader().isFilling);
+  }));
+
+test("records that a leader has lost from its log are copied back as the manual says", () =>
+  withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
+    for (const value of ["kept", "lost"]) await backup.write(value);
+    const { sequence } = await backup.next();
+    tiered.leader().log.truncateTo(1);
+    await untilHealth(tiered, "backup", new RegExp(`after recovery point 1.${sequence}\\.`));
+    await backup.write("new");
+    await followRecipe("copy-lost-records", 0, (command) =>
+      operator.ok(
+        command.replace("moldau ", "").replace("1.42", `1.${sequence}`).replace("5000", "1"),
+      ),
+    );
+    assert.deepEqual(await operator.values(), ["kept", "new", "lost"]);
+  }));
