@@ -12,6 +12,7 @@ import { groupSettingsByName } from "./settings/group-settings.ts";
 import { TLS_SETTINGS } from "./security/tls-settings.ts";
 import type { Setting } from "./setting.ts";
 import { topicSettingsByName } from "./settings/topic-settings.ts";
+import { BINDING_SETTING } from "./tiering/plugin-settings.ts";
 import { isPluginSetting } from "./tiering/tiering-checks.ts";
 
 const NEEDS_RESTART = "it needs a restart with another configuration";
@@ -82,6 +83,7 @@ function brokerChange(config: BrokerConfig, name: string, text: string): string 
   if (isProviderSetting(name) || refersTo(providerNames(config.text(PROVIDERS)), text)) {
     return refusal(name, "config providers work only in the settings with which a node starts");
   }
+  if (name === BINDING_SETTING) return undefined;
   if (isPluginSetting(config, name)) return refusal(name, NEEDS_RESTART);
   const declared = brokerSettingsByName.get(name) ?? listenerSetting(name);
   if (declared === undefined) {

@@ -65,6 +65,8 @@ const bucketReport = struct("BucketReport", {
   /** Of the newest point. */
   stalePartitions: int32("0+"),
   restore: nested("0+", restoreReport, { tag: 5, taggedVersions: "0+" }),
+  /** The generation of the last claim of the cluster, or 0. */
+  claimGeneration: int32("0+", { tag: 8, taggedVersions: "0+" }),
   verification: nested("0+", verification, { tag: 12, taggedVersions: "0+" }),
 });
 export type BucketReport = ValueOf<typeof bucketReport>;

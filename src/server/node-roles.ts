@@ -74,6 +74,8 @@ export class NodeRoles {
   readonly lifecycle: BrokerLifecycle | undefined;
   /** Unless sessions alone count. */
   readonly brokerWatches: BrokerWatches | undefined;
+  /** Tells this process from all others with its node id. */
+  readonly incarnationId: string;
   readonly #nodeId: number;
   readonly #registrationManager: ControllerRegistrationManager | undefined;
   readonly #controllerWatch: ControllerWatch | undefined;
@@ -89,7 +91,7 @@ export class NodeRoles {
     const { nodeId } = config;
     this.#nodeId = nodeId;
     const { clock } = platform;
-    const incarnationId = randomUuid(platform.random);
+    const incarnationId = (this.incarnationId = randomUuid(platform.random));
     const { others } = options;
     this.quorum = QuorumMember.open(
       others === undefined ? options : { ...options, peers: others.peers },

@@ -164,7 +164,19 @@ export interface RunningNode {
  * @throws MoldauError for a directory, port or file that can't be used; `START_ABORTED` after the signal
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
-  const node = new Node(options);
+  const { platform, config, clusterId } = options;
+  const mayBeRestored =
+    clusterId !== undefined && !isWholeCluster(config) && tieringConfigOf(config) !== undefined;
+  const node = new Node(
+    mayBeRestored
+      ? {
+          ...options,
+          clusterId: await (
+            await loadTiering(platform.clock)
+          ).clusterIdToFormat(options, clusterId),
+        }
+      : options,
+  );
   try {
     await node.start();
     return node;
@@ -343,7 +355,7 @@ class Node implements RunningNode {
     );
     broker.shareGroups.pruneRegularly();
     quorum.onMetadata((image, delta) => broker.onMetadata(image, delta));
-    if (broker.backup !== undefined) await broker.backup.refuseClaimedBucket();
+    if (broker.tiering !== undefined) await broker.tiering.ownership?.start();
     this.#phase = "unfencing";
     await roles.lifecycle?.unfence();
     await broker.replicas.settled();
@@ -445,7 +457,8 @@ class Node implements RunningNode {
     if (backup !== undefined) await backup.finish();
     for (const { acceptor } of acceptors) await acceptor.stopListening();
     await roles?.lifecycle?.beginControlledShutdown();
-    if (backup !== undefined) await Promise.all([backup.signOff(), backup.warnOfUnsaved()]);
+    const ownership = this.#broker?.tiering?.ownership;
+    if (ownership !== undefined) await Promise.all([ownership.signOff(), backup?.warnOfUnsaved()]);
     for (const { acceptor } of acceptors) acceptor.finishConnections();
     this.#broker?.close();
     await this.#drain(acceptors.map(({ acceptor }) => acceptor));
@@ -562,7 +575,7 @@ class Node implements RunningNode {
   }
 
   #makeBroker(
-    { quorum, channel, brokerWatches }: NodeRoles,
+    { incarnationId, quorum, channel, brokerWatches }: NodeRoles,
     security: NodeSecurity,
     tiering: NodeTiering | undefined,
   ): Broker {
@@ -586,7 +599,7 @@ class Node implements RunningNode {
         kindOf: (listenerName) => this.#kindOf(listenerName),
         refusedCertificates: (proposed) => refusedCertificates(platform, proposed),
       },
-      makeTiering: tiering?.tieringMakerOf(this.#options, { quorum, security }),
+      makeTiering: tiering?.tieringMakerOf(this.#options, { quorum, incarnationId, security }),
       makeBackup: tiering?.backupMakerOf(this.#options, security),
       makeGroupCoordinator: (broker) =>
         new GroupCoordinator({

@@ -56,7 +56,7 @@ test("--dry-run and --read-only name missing records, and leave the bucket as it
   const { objects } = machines.bucket;
   for (const url of objects.keys()) if (url.endsWith(".pack")) objects.delete(url);
   const before = new Map(objects);
-  await assertSays(machines, "--dry-run", 0, /needs --skip-damaged/);
+  await assertSays(machines, "--dry-run", 1, /needs --skip-damaged/);
   await assertSays(machines, "--data /copy", 1, /MLD1021/);
   await assertSays(
     machines,

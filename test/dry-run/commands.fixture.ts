@@ -161,4 +161,7 @@ export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   (machines) => machines.kill(1),
   `restore ${BUCKET} --data /copy --read-only`,
   `restore ${BUCKET} --data /restored --brokers 3`,
+  (machines) =>
+    machines.start(1, "controller.quorum.voters=1@one:9093", `rsm.config.tier=${BUCKET}`),
+  `backup claim ${BUCKET} -y`,
 ];

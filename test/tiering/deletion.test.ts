@@ -30,7 +30,10 @@ test("the sweep deletes uploads that land late, and no object that the cluster d
     const { store } = tiered.tiering();
     const remains = (keys: string[]): Promise<void> =>
       tiered.until("the orphans are gone", () =>
-        assert.deepEqual(tiered.bucket.keys(BUCKET), keys.toSorted()),
+        assert.deepEqual(
+          tiered.bucket.keys(BUCKET).filter((key) => !key.startsWith("moldau/")),
+          keys.toSorted(),
+        ),
       );
     await tiered.writeSegments(1);
     await tiered.offloaded();
@@ -43,8 +46,9 @@ test("the sweep deletes uploads that land late, and no object that the cluster d
       `staging/${late}`,
     ];
     for (const key of [unknown, ...foreign]) await store.put(key, Buffer.of(1));
+    const listings = tiered.bucket.counts.list;
     await tiered.alter({ "retention.ms": 1 });
-    await tiered.until("a sweep has run", () => tiered.bucket.counts.list > 0);
+    await tiered.until("a sweep has run", () => tiered.bucket.counts.list > listings);
     await tiered.cluster.pause(1000);
     await store.put(late, Buffer.of(1));
     await remains([unknown, ...foreign]);

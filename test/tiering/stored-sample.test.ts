@@ -19,8 +19,10 @@ for (const name of readdirSync(SAMPLES)) {
     t.after(() => rmSync(folder, { recursive: true }));
     await using broker = await openSample(name, folder);
     const { objects } = objectStoreOf(broker);
+    const countObjects = (): number =>
+      [...objects.keys()].filter((url) => !url.includes("/moldau/")).length;
     const { logStartOffset, localStartOffset } = logOf(broker);
-    assert.deepEqual([logStartOffset, localStartOffset, objects.size], [2, 9, 6]);
+    assert.deepEqual([logStartOffset, localStartOffset, countObjects()], [2, 9, 6]);
     await broker.topic(orders).produce({ key: "k", value: "new" });
     await tierActiveSegment(broker);
     const records = await broker.topic(orders).records();
@@ -28,9 +30,9 @@ for (const name of readdirSync(SAMPLES)) {
       records.map(({ value }) => value),
       [...VALUES, "new"],
     );
-    assert.equal(objects.size, 9);
+    assert.equal(countObjects(), 9);
     await (await broker.connect()).admin.deleteTopics([orders.name]);
     await broker.clock.advance(3000);
-    assert.equal(objects.size, 0);
+    assert.equal(countObjects(), 0);
   });
 }

@@ -1,44 +1,100 @@
-import { MoldauError } from "../../core/errors.ts";
+import type { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
+import { checkRunning, sleep } from "../../tiering/tasks/sleep.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
-import { newestClaims, readClaim, readHeartbeats, writeClaim } from "../format/claims.ts";
-import { encodeObject, unlessLost } from "../format/framing.ts";
-import { claimKey, FIRST_GENERATION, heartbeatKey, type ClaimName } from "../format/keys.ts";
-import { listPointKeys, readMetadata, readPoint } from "../format/points.ts";
+import { readHeartbeats } from "../format/claims.ts";
+import { encodeObject, readObject, unlessLost } from "../format/framing.ts";
+import { FIRST_GENERATION, heartbeatKey, type ClaimName } from "../format/keys.ts";
 import { heartbeatSchema } from "../format/schemas.ts";
+import { decideAdmission, QUIET_INTERVALS } from "./admission.ts";
+import { formatBinding, type Binding } from "./binding.ts";
+import { ClusterReplacedError, copiedDisk, notReady, otherBucket } from "./claim-errors.ts";
+import type { ClaimFile, ClaimNote } from "./claim-file.ts";
+import { HeartbeatWatch } from "./heartbeat-watch.ts";
+import { findOwnClaim } from "./own-claim.ts";
+
+/** The pauses between two reads of the heartbeats, before a process is admitted. They double. */
+const WATCH_MS_MIN = 20;
+const WATCH_READS_PER_INTERVAL = 4;
+/** A broker reads its own heartbeat back after so many of them, and after each gap. */
+const HEARTBEATS_PER_READ = 8;
+
+/** What a claim needs to know of the cluster. */
+export interface ClaimingCluster {
+  /** `undefined` until the cluster has the topic `__remote_log_metadata`. */
+  ownerId(): Uuid | undefined;
+  /** The incarnation ids of the registered brokers. */
+  members(): Uuid[];
+  binding(): Binding | undefined;
+  /** Stores a binding, unless another broker was first. False if the controller refuses it. */
+  bind(binding: Binding, signal: AbortSignal): Promise<boolean>;
+  /** Whether records have left this broker's disks, and the bucket has none of them. */
+  lacksTieredRecords(): Promise<boolean>;
+}
 
 export interface BucketClaimOptions extends Pick<
   TaskContext,
   "store" | "clock" | "logger" | "brokerId"
 > {
   readonly clusterId: string;
-  /** `undefined` until the cluster has the topic `__remote_log_metadata`. */
-  readonly ownerId: () => Uuid | undefined;
+  readonly incarnationId: Uuid;
+  readonly cluster: ClaimingCluster;
+  readonly file: ClaimFile;
   readonly heartbeatMs: number;
 }
 
-/** Lets a broker change the bucket only while its cluster has the newest claim, so that no cluster harms the backup of another. */
+/** The time in which this process is admitted under one binding. */
+interface Tenure {
+  readonly binding: Binding;
+  /** The heartbeats of this broker's earlier processes have at most this sequence. */
+  readonly baseSequence: number;
+  heartbeats: number;
+  /** Until then a change needs no further check. */
+  validUntilMs: number;
+  /** A clone has written this broker's heartbeat. */
+  isLost: boolean;
+}
+
+/** Lets a broker change the bucket only while its cluster owns it, so that no cluster harms the records of another. */
 export class BucketClaim {
   readonly #options: BucketClaimOptions;
-  #held: { readonly claim: ClaimName; readonly untilMs: number } | undefined;
+  readonly #startedAtMs: number;
+  readonly #abort = new AbortController();
+  #watch = new HeartbeatWatch();
+  #tenure: Tenure | undefined;
   #renewal: Promise<ClaimName> | undefined;
-  #isStopped = false;
+  #replacement: MoldauError | undefined;
 
   constructor(options: BucketClaimOptions) {
+    const { clock, file } = options;
     this.#options = options;
+    this.#startedAtMs = clock.nowMs();
+    if (file.note?.state === "replaced")
+      this.#replacement = new ClusterReplacedError(file.note.url);
+  }
+
+  /** The generation of the last claim that the cluster is known to have had. */
+  get generation(): number | undefined {
+    return this.#known?.generation;
+  }
+
+  /** Defined while another cluster has taken the place of this one. */
+  get replacement(): MoldauError | undefined {
+    return this.#replacement;
   }
 
   /**
-   * Resolves with the claim of this cluster, and makes one if the bucket has none.
-   * @throws ObjectStoreError, or MoldauError BUCKET_CLAIMED
+   * Resolves with the claim of this cluster. After a crash the first call may take two heartbeats.
+   * @throws ObjectStoreError, or an error of `claim-errors.ts`
    */
   async check(): Promise<ClaimName> {
-    const { clock, ownerId } = this.#options;
-    const held = this.#held;
+    const tenure = this.#tenure;
     const isValid =
-      held !== undefined && held.claim.ownerId === ownerId() && clock.monotonicMs() < held.untilMs;
-    const claim = isValid ? held.claim : await this.renew();
-    if (this.#isStopped) throw notReady("the broker is stopping");
+      tenure !== undefined &&
+      this.#options.clock.monotonicMs() < tenure.validUntilMs &&
+      this.#isCurrent(tenure);
+    const claim = isValid ? tenure.binding : await this.renew();
+    if (this.#abort.signal.aborted) throw notReady("the broker is stopping");
     return claim;
   }
 
@@ -48,122 +104,186 @@ export class BucketClaim {
     return this.#renewal;
   }
 
-  /** The error for a cluster that has no claim; `undefined` if the bucket is free. */
-  async refusalOfNewCluster(signal?: AbortSignal): Promise<MoldauError | undefined> {
-    const { store } = this.#options;
-    const [other] = await newestClaims(store, { signal });
-    if (other !== undefined) return this.#refusal(other, signal);
-    const points = await listPointKeys(store, { signal });
-    return points.length === 0
-      ? undefined
-      : claimed(store.url, "has the recovery points of a cluster whose claim was deleted");
+  /** Looks up the claim, and updates {@link replacement}. It does not wait for the admission. */
+  async find(): Promise<ClaimName> {
+    const { cluster } = this.#options;
+    const ownerId = cluster.ownerId();
+    if (ownerId === undefined) throw notReady("the topic __remote_log_metadata does not exist yet");
+    const known = this.#known;
+    const mayClaim = async (): Promise<boolean> =>
+      known === undefined
+        ? !(await cluster.lacksTieredRecords())
+        : this.#tenure?.binding.generation === known.generation;
+    try {
+      const claim = await findOwnClaim({ ...this.#options, ownerId, known, mayClaim });
+      this.#replacement = undefined;
+      return claim;
+    } catch (error) {
+      if (error instanceof ClusterReplacedError) {
+        this.#replacement = error;
+        this.#tenure = undefined;
+      }
+      throw error;
+    }
   }
 
-  /** Tells a restore that it need not wait for this broker. */
+  /** Offers the binding again if a controller has refused it, as one of an earlier version does. */
+  async retryBinding(): Promise<void> {
+    const { cluster, store, brokerId } = this.#options;
+    const tenure = this.#tenure;
+    if (tenure?.isLost !== false || tenure.binding.firstUse !== undefined) return;
+    await cluster.bind(
+      { ...tenure.binding, firstUse: { brokerId, url: store.url } },
+      this.#abort.signal,
+    );
+  }
+
+  /** Tells a restore and the next process that they need not wait for this one. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    await Promise.allSettled([this.#renewal]);
-    if (this.#held !== undefined) await this.#writeHeartbeat(this.#held.claim);
+    this.close();
+    if (this.#tenure !== undefined) await Promise.allSettled([this.#renewal]);
+    if (this.#tenure?.isLost === false) await this.#writeHeartbeat(this.#tenure);
+  }
+
+  close(): void {
+    this.#abort.abort();
+  }
+
+  get #note(): ClaimNote | undefined {
+    const { file, cluster } = this.#options;
+    return file.note?.binding.ownerId === cluster.ownerId() ? file.note : undefined;
+  }
+
+  /** The binding in the metadata. If that was deleted or is outdated, the disk knows the claim. */
+  get #known(): Binding | undefined {
+    const stored = this.#options.cluster.binding();
+    const noted = this.#note?.binding;
+    if (noted === undefined || noted.generation <= (stored?.generation ?? 0)) return stored;
+    return { generation: noted.generation, ownerId: noted.ownerId };
+  }
+
+  #isCurrent({ binding }: Tenure): boolean {
+    return (
+      binding.ownerId === this.#options.cluster.ownerId() &&
+      formatBinding(binding) === formatBinding(this.#known ?? binding)
+    );
   }
 
   async #renew(): Promise<ClaimName> {
-    const { store, clock, heartbeatMs } = this.#options;
-    const ownerId = this.#options.ownerId();
-    if (ownerId === undefined) throw notReady("the topic __remote_log_metadata does not exist yet");
-    const untilMs = clock.monotonicMs() + heartbeatMs;
-    let claims = await newestClaims(store);
-    if (claims.length === 0) claims = await this.#claimFirst(ownerId);
-    const claim = claims.find((one) => one.ownerId === ownerId);
-    const other = claims.find((one) => one.ownerId !== ownerId);
-    if (other !== undefined && (claim === undefined || !(await this.#winsRace(claim)))) {
-      this.#held = undefined;
-      throw await this.#refusal(other);
+    const { clock, heartbeatMs } = this.#options;
+    const { signal } = this.#abort;
+    for (let pauseMs = WATCH_MS_MIN; ;) {
+      checkRunning(signal);
+      const validUntilMs = clock.monotonicMs() + heartbeatMs;
+      const claim = await this.#findAndRemember();
+      if (this.#tenure === undefined || !this.#isCurrent(this.#tenure))
+        this.#tenure = await this.#admit(claim);
+      const tenure = this.#tenure;
+      if (tenure !== undefined) {
+        checkRunning(signal);
+        await this.#writeHeartbeat(tenure);
+        tenure.validUntilMs = validUntilMs;
+        return claim;
+      }
+      await sleep(clock, pauseMs, signal);
+      this.#watch.paused(pauseMs);
+      pauseMs = Math.min(2 * pauseMs, Math.ceil(heartbeatMs / WATCH_READS_PER_INTERVAL));
     }
-    if (claim === undefined)
-      throw notReady("the store does not list the claim that was just written");
-    await this.#writeHeartbeat(claim);
-    this.#held = { claim, untilMs };
-    return claim;
   }
 
-  async #claimFirst(ownerId: Uuid): Promise<ClaimName[]> {
-    const { store, clock, clusterId, logger } = this.#options;
-    const refusal = await this.refusalOfNewCluster();
-    const generation =
-      refusal === undefined ? FIRST_GENERATION : await this.#lostGeneration(ownerId);
-    if (generation !== undefined) {
-      logger.info(`claiming ${store.url} for this cluster, because it has no claim`);
-      await writeClaim(store, {
-        generation,
-        ownerId,
-        clusterId,
-        timeMs: clock.nowMs(),
-        restoredFrom: null,
-      });
+  /** A replaced cluster must also refuse records after a restart during an outage of the bucket. */
+  async #findAndRemember(): Promise<ClaimName> {
+    try {
+      return await this.find();
+    } catch (error) {
+      const ownerId = this.#options.cluster.ownerId();
+      if (error instanceof ClusterReplacedError && ownerId !== undefined)
+        await this.#remember("replaced", this.#known ?? { generation: FIRST_GENERATION, ownerId });
+      throw error;
     }
-    // Another broker of this cluster may have been first.
-    const claims = await newestClaims(store);
-    if (claims.length === 0 && refusal !== undefined) throw refusal;
-    return claims;
   }
 
-  /** The claim is the oldest object, so a lifecycle rule deletes it first. The newest point then shows whose it was. */
-  async #lostGeneration(ownerId: Uuid): Promise<number | undefined> {
-    const { store } = this.#options;
-    const [key] = await listPointKeys(store);
-    if (key === undefined) return undefined;
-    const point = await readPoint(store, key);
-    const records = await readMetadata(store, point);
-    const isOwn = records.some(
-      (one) => one.kind === "TopicRecord" && one.value.topicId === ownerId,
-    );
-    return isOwn ? point.generation : undefined;
+  /** `undefined` if the decision needs another look at the bucket. */
+  async #admit(claim: ClaimName): Promise<Tenure | undefined> {
+    const { store, cluster, logger, brokerId, heartbeatMs } = this.#options;
+    const { url } = store;
+    const heartbeats = this.#watch.update(await readHeartbeats(store, claim.ownerId));
+    const binding: Binding = this.#known ?? claim;
+    if (binding.generation !== claim.generation) return undefined;
+    const note = this.#note;
+    const isOnlyBroker = cluster.members().length === 1;
+    const facts = { url, binding, note, heartbeats, isOnlyBroker, startedAtMs: this.#startedAtMs };
+    const admission = decideAdmission({ ...this.#options, ...facts });
+    if (admission.kind === "copied-disk") {
+      await this.#remember("copy", binding);
+      throw copiedDisk(url);
+    }
+    // Until then the first heartbeat of another broker may be on its way.
+    if (admission.kind === "other-bucket" && this.#watch.watchedMs > heartbeatMs)
+      throw otherBucket(url, admission.expectedUrl);
+    if (admission.kind === "wait" && this.#watch.watchedMs === 0)
+      logger.info(`changes to ${url} wait until its heartbeats show that no clone uses it`);
+    if (admission.kind !== "admit") return undefined;
+    const proposed = { ...claim, firstUse: { brokerId, url } };
+    if (binding.firstUse === undefined && (await cluster.bind(proposed, this.#abort.signal)))
+      return undefined;
+    this.#watch = new HeartbeatWatch();
+    const own = heartbeats.find((heartbeat) => heartbeat.brokerId === brokerId);
+    const baseSequence = Math.max(own?.sequence ?? 0, note?.sequence ?? 0);
+    return { binding, baseSequence, heartbeats: 0, validUntilMs: -Infinity, isLost: false };
   }
 
-  /** A cluster writes its first heartbeat only after it has seen its claim alone, which at most one of them does. */
-  async #winsRace(claim: ClaimName): Promise<boolean> {
-    const { store } = this.#options;
-    // A restore ends only if it has seen its claim alone, so the other claim is the late write of one that failed.
-    if (claim.generation > FIRST_GENERATION) return true;
-    if ((await readHeartbeats(store, claim.ownerId)).length > 0) return true;
-    await store.delete(claimKey(claim));
-    return false;
-  }
-
-  #writeHeartbeat({ ownerId }: ClaimName): Promise<void> {
-    const { store, clock, brokerId, heartbeatMs } = this.#options;
+  async #writeHeartbeat(tenure: Tenure): Promise<void> {
+    const { store, clock, cluster, file, brokerId, incarnationId, heartbeatMs } = this.#options;
+    const { binding, baseSequence } = tenure;
+    tenure.isLost ||= await this.#isOverwritten(tenure);
+    if (tenure.isLost) {
+      tenure.validUntilMs = -Infinity;
+      await this.#remember("copy", binding);
+      throw copiedDisk(store.url);
+    }
+    // The disk comes first, so that a crash never leaves it behind the bucket.
+    const sequence = baseSequence + tenure.heartbeats + 1;
+    await file.save({ state: "owner", sequence, binding, url: store.url });
     const heartbeat = {
       brokerId,
       timeMs: clock.nowMs(),
       intervalMs: heartbeatMs,
-      isStopped: this.#isStopped,
+      isStopped: this.#abort.signal.aborted,
+      sequence: this.#note?.sequence ?? baseSequence,
+      binding: formatBinding(binding),
+      incarnationId,
+      members: cluster.members(),
     };
-    return store.put(heartbeatKey(ownerId, brokerId), encodeObject(heartbeatSchema, heartbeat));
+    await store.put(
+      heartbeatKey(binding.ownerId, brokerId),
+      encodeObject(heartbeatSchema, heartbeat),
+    );
+    tenure.heartbeats++;
   }
 
-  async #refusal(other: ClaimName, signal?: AbortSignal): Promise<MoldauError> {
-    const { store } = this.#options;
-    const claim = await unlessLost(readClaim(store, other, { signal }));
-    if (claim === undefined) return claimed(store.url, "belongs to another cluster");
-    const { clusterId, timeMs, generation } = claim;
-    const how = generation === FIRST_GENERATION ? "claimed it" : "was restored from it";
-    return claimed(
-      store.url,
-      `belongs to another cluster, which has the id ${clusterId} and ${how} at ${new Date(timeMs).toISOString()}`,
+  /** A clone is admitted if it starts at the same moment, or while this broker cannot reach the bucket. */
+  async #isOverwritten({
+    binding,
+    baseSequence,
+    heartbeats,
+    validUntilMs,
+  }: Tenure): Promise<boolean> {
+    const { store, clock, brokerId, incarnationId, heartbeatMs } = this.#options;
+    const hadGap = clock.monotonicMs() > validUntilMs + (QUIET_INTERVALS - 1) * heartbeatMs;
+    if (!hadGap && heartbeats % HEARTBEATS_PER_READ !== 1) return false;
+    const key = heartbeatKey(binding.ownerId, brokerId);
+    const found = await unlessLost(readObject(store, heartbeatSchema, key));
+    return (
+      found !== undefined &&
+      found.incarnationId !== incarnationId &&
+      found.sequence > baseSequence &&
+      found.timeMs >= this.#startedAtMs
     );
   }
-}
 
-function claimed(url: string, state: string): MoldauError {
-  return new MoldauError(`${url} ${state}`, {
-    code: "BUCKET_CLAIMED",
-    remedy: `To bring that cluster back, run "moldau restore ${url}" with an empty data directory. For a new cluster, use another prefix or folder.`,
-  });
-}
-
-function notReady(reason: string): MoldauError {
-  return new MoldauError(`the bucket cannot be changed now: ${reason}`, {
-    code: "BUCKET_NOT_CLAIMED",
-    retriable: true,
-  });
+  #remember(state: ClaimNote["state"], binding: Binding): Promise<void> {
+    const { file, store } = this.#options;
+    return file.save({ sequence: 0, url: store.url, ...this.#note, binding, state });
+  }
 }

@@ -1,4 +1,4 @@
-import type { Uuid } from "../../core/uuid.ts";
+import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
 import { listObjects, type CallOptions, type ObjectStore } from "../../platform/object-store.ts";
 import { encodeObject, readObject, unlessLost } from "./framing.ts";
 import {
@@ -17,18 +17,27 @@ const UNKNOWN_HEARTBEAT: Heartbeat = {
   timeMs: -1,
   intervalMs: HEARTBEAT_MS_MAX,
   isStopped: false,
+  sequence: 0,
+  binding: "",
+  incarnationId: ZERO_UUID,
+  members: [],
 };
+
+export async function listClaims(store: ObjectStore, call: CallOptions = {}): Promise<ClaimName[]> {
+  const claims: ClaimName[] = [];
+  for await (const { key } of listObjects(store, CLAIMS_PREFIX, call)) {
+    const claim = parseClaimKey(key);
+    if (claim !== undefined) claims.push(claim);
+  }
+  return claims;
+}
 
 /** The claims of the highest generation. There are several only if clusters have claimed the bucket at the same time. */
 export async function newestClaims(
   store: ObjectStore,
   call: CallOptions = {},
 ): Promise<ClaimName[]> {
-  const claims: ClaimName[] = [];
-  for await (const { key } of listObjects(store, CLAIMS_PREFIX, call)) {
-    const claim = parseClaimKey(key);
-    if (claim !== undefined) claims.push(claim);
-  }
+  const claims = await listClaims(store, call);
   const highest = Math.max(...claims.map(({ generation }) => generation));
   return claims.filter(({ generation }) => generation === highest);
 }
@@ -44,7 +53,7 @@ export function readClaim(
 /** Not all stores have conditional writes, so the claim holds only if {@link newestClaims} afterwards returns no other. */
 export function writeClaim(
   store: ObjectStore,
-  claim: Claim,
+  claim: Omit<Claim, "configuredClusterId">,
   call: CallOptions = {},
 ): Promise<void> {
   return store.put(claimKey(claim), encodeObject(claimSchema, claim), call);

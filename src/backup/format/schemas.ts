@@ -30,6 +30,8 @@ export const claimSchema = message("BucketClaim", traits(0), {
   timeMs: int64("0+"),
   /** The key of the point from which the cluster was restored. */
   restoredFrom: string("0+", { nullableVersions: "0+", default: null }),
+  /** The `CLUSTER_ID` during the restore. A node with an empty disk takes it for `clusterId`. */
+  configuredClusterId: string("0+", { tag: 8, taggedVersions: "0+" }),
 });
 export type Claim = ValueOf<typeof claimSchema>;
 
@@ -40,6 +42,13 @@ export const heartbeatSchema = message("BucketHeartbeat", traits(1), {
   /** The pause between two heartbeats. Before a change the broker checks its claim again, if the last check is older than this. */
   intervalMs: int32("0+"),
   isStopped: bool("0+"),
+  /** Counts the heartbeats of a broker. Its disk has the number first, so a lower one there shows a copied disk. */
+  sequence: int64("0+", { tag: 8, taggedVersions: "0+" }),
+  /** The value of `moldau.bucket.claim` under which the broker writes. */
+  binding: string("0+", { tag: 9, taggedVersions: "0+" }),
+  incarnationId: uuid("0+", { tag: 10, taggedVersions: "0+" }),
+  /** The incarnation ids of all brokers in the metadata of the writer. */
+  members: array("0+", "uuid", { tag: 11, taggedVersions: "0+" }),
 });
 export type Heartbeat = ValueOf<typeof heartbeatSchema>;
 
@@ -93,6 +102,11 @@ export const pointSchema = message("RecoveryPoint", traits(2), {
   forgottenTopicIds: array("0+", "uuid", { tag: 3, taggedVersions: "0+" }),
   /** Rises after topics were erased from earlier points, so that brokers read those again. */
   erasures: int32("0+", { tag: 4, taggedVersions: "0+" }),
+  /** The retention and cleanup policy of topics without their own, on the broker that wrote the point. */
+  logDefaults: array("0+", struct("LogDefault", { name: string("0+"), value: string("0+") }), {
+    tag: 8,
+    taggedVersions: "0+",
+  }),
 });
 export type RecoveryPoint = ValueOf<typeof pointSchema>;
 

@@ -6,6 +6,7 @@ import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { encodeObject } from "../format/framing.ts";
 import { pointKey, type PointNumber } from "../format/keys.ts";
+import type { LogDefaults } from "../format/log-defaults.ts";
 import { listPointKeys } from "../format/points.ts";
 import {
   contentsSchema,
@@ -37,6 +38,7 @@ export interface ClusterCut {
 
 export interface PointPlan extends PointNumber, Pick<HistoryPlan, "claim"> {
   readonly clusterId: string;
+  readonly logDefaults: LogDefaults;
   readonly listing: PointListing;
   /** The newest point, if it is of this generation. */
   readonly previous: StoredPoint | undefined;
@@ -73,6 +75,7 @@ export async function writePoint(
     areTransactionsWhole,
     stale,
     forgottenTopicIds: [],
+    logDefaults: plan.logDefaults,
     metadataOffset: cut.image.provenance.offset,
     metadataKey: await writer.write("metadata", metadataSchema, { records }, signal),
     contentsKey: await writer.write("contents", contentsSchema, { parts }, signal),

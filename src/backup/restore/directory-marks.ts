@@ -20,7 +20,7 @@ export function checkRestoreMarks(disk: Disk, path: string, changesBucket: boole
 }
 
 /** The start itself reports a directory that cannot be read. */
-function exists(disk: Disk, path: string): boolean {
+export function exists(disk: Disk, path: string): boolean {
   try {
     return disk.status(path) !== undefined;
   } catch (error) {

@@ -9,39 +9,30 @@ import {
   type SegmentName,
 } from "../../tiering/catalogue/remote-segment.ts";
 import { OBJECT_KINDS, objectKey, parseObjectKey } from "../../tiering/objects/object-keys.ts";
-import { newestClaims, readClaim } from "../format/claims.ts";
 import { damagedBackup, unlessLost } from "../format/framing.ts";
-import { DATA_PREFIX, parseNumberedKey } from "../format/keys.ts";
-import { listPointKeys, readMetadata, readPartitions, readPoint } from "../format/points.ts";
-import { isComplete, type PartitionBackup, type RecoveryPoint } from "../format/schemas.ts";
-import { restoreRefused } from "./refusal.ts";
+import { DATA_PREFIX } from "../format/keys.ts";
+import { readMetadata, readPartitions } from "../format/points.ts";
+import type { PartitionBackup } from "../format/schemas.ts";
+import {
+  choosePoint,
+  type NamedPoint,
+  type PointChoice,
+  type WantedPoint,
+} from "./point-choice.ts";
 
 const OUTDATED_MS = 3_600_000;
 
-export interface NamedPoint extends RecoveryPoint {
-  readonly key: string;
-  /** `GENERATION.SEQUENCE` */
-  readonly name: string;
-  /** It has records that the cluster has lost since. */
-  readonly hasLostRecords: boolean;
-}
-
 /** What a restore brings back. */
-export interface RestorePlan {
-  readonly point: NamedPoint;
-  /** All that can be chosen, newest first. */
-  readonly points: readonly NamedPoint[];
-  /** No point was named, and another one may have records that this one lacks. */
-  readonly needsChoice: boolean;
+export interface RestorePlan extends PointChoice {
   readonly image: MetadataImage;
   /** By `partitionKey`. */
   readonly partitions: ReadonlyMap<string, PartitionBackup>;
   readonly segments: readonly RemoteSegment[];
-  /** Segments of the point's topics that are not part of it. */
+  /** Segments that are not part of the point. */
   readonly surplus: readonly SegmentName[];
   /** How many of them begin after the tiered segments of the point. */
   readonly laterSegments: number;
-  /** The cluster went on tiering for long after the point. With its backups switched off it has no heartbeats, and may still run. */
+  /** The cluster went on tiering for long after the point. Its backups were switched off, or failed. */
   readonly isOutdated: boolean;
   /** Objects of tiered segments that the bucket lacks. */
   readonly missingKeys: readonly string[];
@@ -49,11 +40,9 @@ export interface RestorePlan {
   readonly missingPacks: readonly string[];
 }
 
-type Choice = Pick<RestorePlan, "point" | "points" | "needsChoice">;
-
-/** Only reads. Without a name it takes the newest complete point. */
-export async function planRestore(store: ObjectStore, name?: string): Promise<RestorePlan> {
-  const choice = await choosePoint(store, name);
+/** Only reads. By default it takes the newest complete point. */
+export async function planRestore(store: ObjectStore, wanted?: WantedPoint): Promise<RestorePlan> {
+  const choice = await choosePoint(store, wanted);
   const reading = readPlan(store, choice);
   const plan = await unlessLost(reading);
   if (plan !== undefined) return plan;
@@ -68,7 +57,7 @@ export async function planRestore(store: ObjectStore, name?: string): Promise<Re
   });
 }
 
-async function readPlan(store: ObjectStore, choice: Choice): Promise<RestorePlan> {
+async function readPlan(store: ObjectStore, choice: PointChoice): Promise<RestorePlan> {
   const { point } = choice;
   const delta = new MetadataDelta(MetadataImage.empty);
   for (const record of await readMetadata(store, point)) delta.applyRecord(record);
@@ -98,54 +87,31 @@ async function readPlan(store: ObjectStore, choice: Choice): Promise<RestorePlan
     image,
     partitions,
     segments,
-    ...(await compareObjects(store, { point, image, partitions, segments })),
+    ...(await compareObjects(store, { ...choice, partitions, segments })),
   };
 }
 
-async function choosePoint(store: ObjectStore, name: string | undefined): Promise<Choice> {
-  const keys = await listPointKeys(store);
-  const [claim] = await newestClaims(store);
-  // Until a restored cluster has a point of its own, its origin counts, and no late point of the cluster that it replaced.
-  const isYoung =
-    claim !== undefined && claim.generation !== parseNumberedKey(keys[0] ?? "")?.generation;
-  const origin = isYoung ? (await unlessLost(readClaim(store, claim)))?.restoredFrom : null;
-  const points: NamedPoint[] = [];
-  for (const key of keys) {
-    const kept = points[0]?.earlier.find((one) => one.key === key);
-    if (points.length > 0 && kept === undefined && key !== origin) continue;
-    const point = await unlessLost(readPoint(store, key));
-    if (point === undefined) continue;
-    points.push({
-      ...point,
-      key,
-      name: `${point.generation}.${point.sequence}`,
-      hasLostRecords: (kept?.lossFoundMs ?? -1) >= 0,
-    });
+/** The folders of the topics of all kept points. The new cluster must know their segments to ever delete them. */
+async function topicFolders(
+  store: ObjectStore,
+  points: readonly NamedPoint[],
+): Promise<Set<string>> {
+  const folders = new Set<string>();
+  for (const point of new Map(points.map((kept) => [kept.metadataKey, kept])).values()) {
+    for (const { kind, value } of (await unlessLost(readMetadata(store, point))) ?? [])
+      if (kind === "TopicRecord") folders.add(`${value.name}-${value.topicId}/`);
   }
-  if (points.length === 0)
-    throw restoreRefused(
-      `${store.url} has no recovery point that can be read`,
-      "Give the bucket and prefix that the cluster had as --tier.",
-    );
-  const usual = points.find(({ key }) => key === origin) ?? points.find(isComplete);
-  const point = name === undefined ? usual : points.find((one) => one.name === name);
-  if (point === undefined)
-    throw restoreRefused(
-      `${store.url} has no recovery point ${name ?? "that is complete"}`,
-      `Choose one with --point: ${points.map((one) => one.name).join(", ")}.`,
-    );
-  const hasRival = point.key !== keys[0] || points.some((one) => one.hasLostRecords);
-  return { point, points, needsChoice: name === undefined && point.key !== origin && hasRival };
+  return folders;
 }
 
 async function compareObjects(
   store: ObjectStore,
   {
     point,
-    image,
+    points,
     partitions,
     segments,
-  }: Pick<RestorePlan, "point" | "image" | "partitions" | "segments">,
+  }: Pick<RestorePlan, "point" | "points" | "partitions" | "segments">,
 ): Promise<Pick<RestorePlan, "surplus" | "laterSegments" | "isOutdated" | "missingKeys">> {
   const ids = new Set(segments.map(({ id }) => id));
   const missing = new Set(
@@ -154,14 +120,18 @@ async function compareObjects(
   const surplus = new Map<string, SegmentName>();
   const later = new Set<string>();
   let isOutdated = false;
-  for (const { name, id } of image.topicsById.values()) {
-    for await (const { key, modifiedMs } of listObjects(store, `${name}-${id}/`)) {
+  for (const folder of await topicFolders(store, [...points, point])) {
+    for await (const { key, modifiedMs } of listObjects(store, folder)) {
       missing.delete(key);
       const segment = parseObjectKey(key)?.segment;
       if (segment === undefined || ids.has(segment.id)) continue;
       surplus.set(segment.id, segment);
-      if (segment.startOffset < (partitions.get(partitionKey(segment))?.copyStartOffset ?? 0))
-        continue;
+      const saved = partitions.get(partitionKey(segment));
+      const isLater =
+        saved === undefined
+          ? modifiedMs > point.timeMs
+          : segment.startOffset >= saved.copyStartOffset;
+      if (!isLater) continue;
       later.add(segment.id);
       isOutdated ||= modifiedMs > point.timeMs + OUTDATED_MS;
     }

@@ -29,6 +29,8 @@ export interface SkippedRecords {
 
 /** Fills empty logs. Their committed bytes depend only on the point and the claim, so replicas on different machines are equal. */
 export class RestoredLogs {
+  /** Called for each copy that was downloaded. */
+  onCopy: ((sizeBytes: number) => void) | undefined;
   readonly #store: ObjectStore;
   readonly #plan: RestorePlan;
   readonly #cluster: NewCluster;
@@ -135,6 +137,7 @@ export class RestoredLogs {
   ): Promise<void> {
     for (const copy of saved.copies) {
       const bytes = await unlessLost(readCopy(this.#store, copy));
+      this.onCopy?.(copy.sizeBytes);
       if (bytes === undefined) {
         if (!this.#skipsDamaged) throw damagedPack(this.#store.url, copy.pack);
         const { topic, partition } = log;

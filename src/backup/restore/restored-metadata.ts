@@ -1,4 +1,5 @@
 /** A restored cluster begins like one whose brokers have all stopped cleanly. */
+import { BINDING_SETTING } from "../../config/tiering/plugin-settings.ts";
 import { metadataVersionOf } from "../../controller/rules/decision.ts";
 import { DIRECTORY_MIGRATING, type Uuid } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
@@ -10,6 +11,8 @@ import {
   type TopicImage,
 } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
+import { formatBinding } from "../claim/binding.ts";
+import type { LogDefaults } from "../format/log-defaults.ts";
 
 export const CATALOGUE_TOPIC = "__remote_log_metadata";
 /** A broker that was not restored cannot name this epoch, and so it is no eligible leader. */
@@ -17,13 +20,16 @@ export const RESTORED_BROKER_EPOCH = 1;
 /** For each generation. The lost cluster may have used later epochs and ids than its last point shows. */
 const SKIPPED_LEADER_EPOCHS = 100_000;
 const SKIPPED_PRODUCER_IDS = 1_000_000_000;
+const THROTTLE_SETTING = /^(leader|follower)\.replication\.throttled\.(replicas|rate)$/;
 
 export interface NewCluster {
   readonly ownerId: Uuid;
+  readonly generation: number;
   readonly brokerIds: readonly number[];
   /** From the point to the new claim. */
   readonly generations: number;
   readonly isReadOnly: boolean;
+  readonly keptDefaults: LogDefaults;
 }
 
 /** Replicas stay where they were if the brokers are the same. Otherwise they are spread evenly. */
@@ -109,14 +115,29 @@ export function* restoredRecords(
     yield* partitions.map((partition, index) => partitionRecord(id, index, partition, version));
   }
   yield* records.filter(
-    (record) => !REPLACED.has(record.kind) && !isOfOtherBroker(record, cluster),
+    (record) =>
+      !REPLACED.has(record.kind) && !isObsoleteSetting(record) && !isOfOtherBroker(record, cluster),
   );
+  for (const { name, value } of cluster.keptDefaults) yield clusterDefault(name, value);
+  yield clusterDefault(BINDING_SETTING, formatBinding(cluster));
   const nextProducerId = firstProducerId(image, cluster);
   yield {
     kind: "ProducerIdsRecord",
     version: 0,
     value: { brokerId: -1, brokerEpoch: -1, nextProducerId },
   };
+}
+
+/** A restore finishes all reassignments, so nothing would remove their throttles. */
+function isObsoleteSetting({ kind, value }: ClusterRecord): boolean {
+  return (
+    kind === "ConfigRecord" && (value.name === BINDING_SETTING || THROTTLE_SETTING.test(value.name))
+  );
+}
+
+function clusterDefault(name: string, value: string): ClusterRecord {
+  const resource = { resourceType: ConfigResourceType.BROKER, resourceName: "" };
+  return { kind: "ConfigRecord", version: 0, value: { ...resource, name, value } };
 }
 
 /** The settings of a single broker may name files of its machine. */

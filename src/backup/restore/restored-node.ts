@@ -30,7 +30,7 @@ const SNAPSHOT_ID = { offset: RESTORED_BROKER_EPOCH + 1, epoch: 1 };
 const DOWNLOADS_MAX = 8;
 /** The files and folders of a node or of a local cluster. Others, such as certificates, may stay. */
 const NODE_DATA =
-  /^(meta\.properties|cluster\.json|\.kafka_cleanshutdown|restore-read-only|.+-checkpoint|.+-\d+)$/;
+  /^(meta\.properties|cluster\.json|\.kafka_cleanshutdown|restore-read-only|bucket-claim|.+-checkpoint|.+-\d+)$/;
 
 export interface RestoreNode {
   readonly platform: Platform;
@@ -46,6 +46,26 @@ interface NodeSource {
   readonly plan: RestorePlan;
   readonly logs: RestoredLogs;
   readonly logger: Logger;
+}
+
+export function isBroker({ config }: RestoreNode): boolean {
+  return config.get("process.roles").includes("broker");
+}
+
+export function downloadBytes(
+  nodes: readonly RestoreNode[],
+  plan: RestorePlan,
+  cluster: NewCluster,
+): number {
+  let bytes = 0;
+  for (const { id: topicId, partitions } of restoredTopics(plan.image, cluster)) {
+    for (const [partition, { replicas }] of partitions.entries()) {
+      const { length } = nodes.filter(({ config }) => replicas.includes(config.nodeId));
+      const saved = plan.partitions.get(partitionKey({ topicId, partition }));
+      for (const { sizeBytes } of saved?.copies ?? []) bytes += length * sizeBytes;
+    }
+  }
+  return bytes;
 }
 
 /** The first is the one whose marks the start of a node checks. */
@@ -71,7 +91,7 @@ export function refuseUsedDirectories(node: RestoreNode): void {
 export function directoryInUse(path: string): Error {
   return restoreRefused(
     `${path} already has the data of a node`,
-    "Move it away, or give another --data. A start that was refused also leaves such a folder.",
+    `Rename it to ${path}.old, keep the settings and certificates where they are, and run the restore again. A start that was refused also leaves such a folder.`,
   );
 }
 

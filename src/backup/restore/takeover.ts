@@ -1,61 +1,108 @@
-/** Passes the bucket from the cluster that has it to the restored one. */
+/** Passes the bucket from the cluster that has it to another one. */
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { MoldauError } from "../../core/errors.ts";
+import { largest } from "../../core/lists.ts";
 import { uuidFromRandom, type Uuid } from "../../core/uuid.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
-import { newestClaims, readHeartbeats, writeClaim } from "../format/claims.ts";
+import { QUIET_INTERVALS } from "../claim/admission.ts";
+import { newestClaims, readClaim, readHeartbeats, writeClaim } from "../format/claims.ts";
+import { unlessLost } from "../format/framing.ts";
 import type { Claim, Heartbeat } from "../format/schemas.ts";
-import type { NamedPoint } from "./restore-plan.ts";
 
 const CHECK_MS = 1000;
 
+export type NewClaim = Pick<Claim, "generation" | "ownerId" | "clusterId" | "restoredFrom">;
+
+/** The cluster that has the bucket. */
+export interface Owner {
+  /** `undefined` if it is missing or damaged. */
+  readonly claim: Claim | undefined;
+  readonly heartbeats: readonly Heartbeat[];
+  readonly isRunning: boolean;
+}
+
 /** Watches the heartbeats for two of their intervals, so that the clocks of the machines do not matter. */
-export async function refuseWritingCluster(
+export async function watchOwner(
   store: ObjectStore,
   clock: Clock,
   onWait?: (waitMs: number) => void,
-): Promise<void> {
+): Promise<Owner> {
   const before = await heartbeatsOfOwners(store);
-  const running = before.filter(({ isStopped }) => !isStopped);
-  if (running.length === 0) return;
-  const waitMs = 2 * Math.max(...running.map(({ intervalMs }) => intervalMs)) + CHECK_MS;
-  onWait?.(waitMs);
-  for (let waitedMs = 0; waitedMs < waitMs; waitedMs += CHECK_MS) {
+  const intervals = before
+    .filter(({ isStopped }) => !isStopped)
+    .map(({ intervalMs }) => intervalMs);
+  const waitMs = intervals.length === 0 ? 0 : QUIET_INTERVALS * largest(intervals) + CHECK_MS;
+  if (waitMs > 0) onWait?.(waitMs);
+  let heartbeats = before;
+  for (let waitedMs = 0; waitedMs < waitMs && !hasNew(heartbeats, before); waitedMs += CHECK_MS) {
     await new Promise<void>((resolve) => clock.setTimer(CHECK_MS, resolve));
-    // The heartbeats no longer count once the restore of another machine has ended its own wait and claimed the bucket.
-    const now = await heartbeatsOfOwners(store);
-    if (now.some((one) => !before.some((known) => isDeepStrictEqual(one, known))))
-      throw inUse(`a cluster is still writing to ${store.url}`);
+    // The heartbeats no longer count once the restore of another machine has claimed the bucket.
+    heartbeats = await heartbeatsOfOwners(store);
   }
+  const [name] = await newestClaims(store);
+  const claim = name && (await unlessLost(readClaim(store, name)));
+  return { claim, heartbeats, isRunning: hasNew(heartbeats, before) };
 }
 
-/** Restores with the same point and `seed` get the same claim until their cluster starts. So the nodes of several machines agree. */
+/** Restores with the same point and `seed` derive the same ids. So the nodes of several machines agree. */
+export function deriveClaim(
+  generation: number,
+  point: { readonly key: string },
+  seed: string,
+): NewClaim {
+  return {
+    generation,
+    ownerId: deriveId(`owner ${generation} ${point.key} ${seed}`),
+    clusterId: deriveId(`cluster ${generation} ${point.key} ${seed}`),
+    restoredFrom: point.key,
+  };
+}
+
+/** The claim of an equal restore whose cluster has not started, or else one of the next generation. */
 export async function nextClaim(
   store: ObjectStore,
-  point: NamedPoint,
+  point: { readonly key: string; readonly generation: number },
   seed: string,
-): Promise<Omit<Claim, "timeMs">> {
-  const claimOf = (generation: number): Omit<Claim, "timeMs"> => ({
-    generation,
-    ownerId: idOf(`owner ${generation} ${point.key} ${seed}`),
-    clusterId: idOf(`cluster ${generation} ${point.key} ${seed}`),
-    restoredFrom: point.key,
-  });
+): Promise<NewClaim> {
   const claims = await newestClaims(store);
-  const same = claimOf(Math.max(point.generation, claims[0]?.generation ?? 0));
+  const same = deriveClaim(Math.max(point.generation, claims[0]?.generation ?? 0), point, seed);
   const isShared =
     claims.length === 1 &&
     claims[0]?.ownerId === same.ownerId &&
     (await heartbeatsOfOwners(store)).length === 0;
-  return isShared ? same : claimOf(same.generation + 1);
+  return isShared ? same : deriveClaim(same.generation + 1, point, seed);
 }
 
-export async function takeBucket(store: ObjectStore, claim: Claim): Promise<void> {
-  await writeClaim(store, claim);
+/** Writes the claim, unless the former owner has come back since it was watched. */
+export async function takeBucket(store: ObjectStore, claim: Claim, former: Owner): Promise<void> {
+  const [newest] = await newestClaims(store);
+  if ((newest?.generation ?? 0) < claim.generation) {
+    if (hasNew(await heartbeatsOfOwners(store), former.heartbeats))
+      throw stillWriting(store.url, former);
+    await writeClaim(store, claim);
+  }
   if ((await newestClaims(store)).some(({ ownerId }) => ownerId !== claim.ownerId))
-    throw inUse(`another restore has claimed ${store.url}`);
+    throw new MoldauError(`another restore has claimed ${store.url}`, {
+      code: "BUCKET_CLAIMED",
+      remedy: "Run the restore again, with the same --point and --broker-ids on each machine.",
+    });
+}
+
+export function stillWriting(url: string, { claim }: Owner): MoldauError {
+  return new MoldauError(`a cluster is still writing to ${url}`, {
+    code: "BUCKET_CLAIMED",
+    remedy:
+      `To add this machine to that cluster, start it with an empty data directory and CLUSTER_ID=${claim?.clusterId ?? "ID"}. ` +
+      "To replace the cluster, stop all its nodes. For a copy that leaves the bucket alone, add --read-only.",
+  });
+}
+
+function hasNew(heartbeats: readonly Heartbeat[], before: readonly Heartbeat[]): boolean {
+  return heartbeats.some(
+    (heartbeat) => !before.some((known) => isDeepStrictEqual(heartbeat, known)),
+  );
 }
 
 async function heartbeatsOfOwners(store: ObjectStore): Promise<Heartbeat[]> {
@@ -63,15 +110,9 @@ async function heartbeatsOfOwners(store: ObjectStore): Promise<Heartbeat[]> {
   return (await Promise.all(claims.map(({ ownerId }) => readHeartbeats(store, ownerId)))).flat();
 }
 
-function idOf(text: string): Uuid {
+function deriveId(text: string): Uuid {
   return (
-    uuidFromRandom(createHash("sha256").update(text).digest().subarray(0, 16)) ?? idOf(`${text}+`)
+    uuidFromRandom(createHash("sha256").update(text).digest().subarray(0, 16)) ??
+    deriveId(`${text}+`)
   );
-}
-
-function inUse(message: string): MoldauError {
-  return new MoldauError(message, {
-    code: "BUCKET_CLAIMED",
-    remedy: "Stop it first, or make a copy that leaves the bucket alone with --read-only.",
-  });
 }

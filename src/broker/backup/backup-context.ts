@@ -1,3 +1,4 @@
+import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { TransactionCoordinator } from "../../coordinator/transaction/transaction-coordinator.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { restoreOrderOf } from "../../metadata/restore-order.ts";
@@ -10,6 +11,7 @@ import type { ReplicaManager } from "../partition/replica-manager.ts";
 /** What the parts of one broker's backup share. */
 export interface BackupContext extends TaskContext {
   readonly clusterId: string;
+  readonly config: BrokerConfig;
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
   readonly transactions: TransactionCoordinator;

@@ -1,5 +1,4 @@
-import { BucketClaim } from "../../backup/claim/bucket-claim.ts";
-import { HEARTBEAT_MS_MAX } from "../../backup/format/claims.ts";
+import type { BucketClaim } from "../../backup/claim/bucket-claim.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
@@ -15,22 +14,20 @@ import type { BrokerTiering } from "../tiering/broker-tiering.ts";
 import { TopicRestores, type TopicRestoresOptions } from "../topic-restore/topic-restores.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { BackupRequests } from "./backup-requests.ts";
+import { briefly } from "./briefly.ts";
 import type { SendStep } from "./cut-coordinator.ts";
 import { LastPoint } from "./last-point.ts";
 import { PointMaker } from "./point-maker.ts";
 import { PointSchedule } from "./point-schedule.ts";
 import { markersOrStepRequest, markersOrStepResponse } from "./step-messages.ts";
 import { StepServer } from "./step-server.ts";
-import { within } from "./within.ts";
 
 const REQUEST_MS_MAX = 5000;
 /** How often a new cluster looks whether it has something to back up. */
 const EMPTY_CHECK_MS = 500;
-/** The most that a slow bucket adds to the start of a new cluster, and to a stop. */
-const START_MS_MAX = 3000;
+/** The most that a slow bucket adds to a stop. */
 const LAST_READ_MS_MAX = 1000;
 const LAST_POINT_MS_MAX = 4000;
-const LAST_HEARTBEAT_MS_MAX = 1000;
 /** Each new point also wakes the removal of old ones. */
 const REMOVAL_INTERVAL_MS = 24 * 3_600_000;
 
@@ -41,6 +38,7 @@ export interface BrokerBackupOptions
     Pick<BackupContext, "clusterId" | "replicas" | "transactions" | "logger"> {
   readonly config: BrokerConfig;
   readonly tiering: BrokerTiering;
+  readonly claim: BucketClaim;
   readonly topicCreator: TopicCreator;
 }
 
@@ -62,15 +60,13 @@ export interface BackupFigures {
   readonly failure: MoldauError | undefined;
 }
 
-/** The backup on one broker: its heartbeats, its share of each recovery point, and the points that it coordinates. */
+/** The backup on one broker: its share of each recovery point, and the points that it coordinates. */
 export class BrokerBackup {
   readonly steps: StepServer;
   readonly requests: BackupRequests;
   readonly restores: TopicRestores;
   readonly #options: BrokerBackupOptions;
   readonly #context: BackupContext;
-  readonly #heartbeatMs: number;
-  readonly #claim: BucketClaim;
   readonly #maker: PointMaker;
   readonly #peers: BrokerPeers;
   readonly #call = apiCall(ApiKey.WRITE_TXN_MARKERS, markersOrStepRequest, markersOrStepResponse);
@@ -86,6 +82,7 @@ export class BrokerBackup {
     const context = {
       ...tiering.context,
       clusterId,
+      config: options.config,
       metadata,
       replicas,
       transactions,
@@ -95,14 +92,8 @@ export class BrokerBackup {
     };
     this.#options = options;
     this.#context = context;
-    this.#heartbeatMs = Math.min(HEARTBEAT_MS_MAX, Math.ceil(periodMs / 2));
-    this.#claim = new BucketClaim({
-      ...context,
-      heartbeatMs: this.#heartbeatMs,
-      ownerId: () => this.#ownerId,
-    });
     this.#maker = new PointMaker(context, {
-      claim: this.#claim,
+      claim: options.claim,
       send: this.#send,
       isBusy: () => this.steps.isBusy,
       onPoint: () => this.#removal?.wake(),
@@ -117,26 +108,9 @@ export class BrokerBackup {
     this.restores = new TopicRestores({ ...options, ...context, peers: this.#peers });
     this.requests = new BackupRequests(context, this.#maker, this.restores);
     tiering.policy = {
-      checkWritable: async () => void (await this.#claim.check()),
+      ...tiering.policy,
       keeps: (segment) => this.#maker.neededSegments.keeps(segment),
     };
-  }
-
-  /**
-   * A cluster that has lost all its disks must not look healthy and take new records. If the bucket does not answer, the broker
-   * starts, and the claim still protects the backup.
-   * @throws MoldauError BUCKET_CLAIMED
-   */
-  async refuseClaimedBucket(): Promise<void> {
-    if (this.#ownerId !== undefined) return;
-    let refusal: MoldauError | undefined;
-    await this.#briefly("checking that the bucket is free", START_MS_MAX, async (signal) => {
-      const found = await this.#claim.refusalOfNewCluster(signal);
-      // Another broker of this cluster may have claimed it a moment ago.
-      if (found !== undefined) await this.#context.confirmMetadata(signal);
-      if (this.#ownerId === undefined) refusal = found;
-    });
-    if (refusal !== undefined) throw refusal;
   }
 
   start(): void {
@@ -153,7 +127,7 @@ export class BrokerBackup {
       this.#ownerId === undefined ? EMPTY_CHECK_MS : schedule.run(signal);
     this.#tasks.push(
       this.#removal,
-      this.#group.start("the claim on the bucket", () => this.#heartbeat(), this.#heartbeatMs),
+      this.#group.start(REMOTE_LOG_METADATA_TOPIC, () => this.#activate(), periodMs / 2),
       this.#group.start("the next recovery point", points, periodMs / 4),
     );
   }
@@ -179,27 +153,25 @@ export class BrokerBackup {
     if (!this.#isActive) return;
     const lastPoint = new LastPoint(this.#context, this.#maker, this.steps);
     this.#lastPoint = lastPoint;
-    await this.#briefly("making a last recovery point", LAST_POINT_MS_MAX, async (signal) => {
-      await this.#createOwnerId();
-      await lastPoint.make(signal);
-    });
+    await briefly(
+      this.#context,
+      "making a last recovery point",
+      LAST_POINT_MS_MAX,
+      async (signal) => {
+        await this.#createOwnerId();
+        await lastPoint.make(signal);
+      },
+    );
   }
 
   /** Comes when the broker has handed over all partitions that another broker can lead. */
   async warnOfUnsaved(): Promise<void> {
     const lastPoint = this.#lastPoint;
     if (lastPoint === undefined) return;
-    await this.#briefly("reading the last recovery point", LAST_READ_MS_MAX, (signal) =>
+    await briefly(this.#context, "reading the last recovery point", LAST_READ_MS_MAX, (signal) =>
       lastPoint.readSavedEnds(signal),
     );
     lastPoint.warnOfUnsaved();
-  }
-
-  /** Comes when the broker leads no more. From then on it changes nothing in the bucket. */
-  signOff(): Promise<void> {
-    return this.#briefly("writing the last heartbeat", LAST_HEARTBEAT_MS_MAX, () =>
-      this.#claim.stop(),
-    );
   }
 
   close(): void {
@@ -220,11 +192,10 @@ export class BrokerBackup {
     return topicsByName.size + acls.size > 0;
   }
 
-  async #heartbeat(): Promise<number> {
+  async #activate(): Promise<number> {
     if (!this.#isActive) return EMPTY_CHECK_MS;
     if (!(await this.#createOwnerId())) return EMPTY_CHECK_MS;
-    await this.#claim.renew();
-    return this.#heartbeatMs;
+    return this.#context.periodMs;
   }
 
   async #createOwnerId(): Promise<boolean> {
@@ -241,30 +212,4 @@ export class BrokerBackup {
     if (brokerId === this.#context.brokerId) return this.steps.serve(backup);
     return (await this.#peers.request(brokerId, this.#call, { backup })).backup;
   };
-
-  /** Logs a failure or a timeout, and goes on. */
-  async #briefly(
-    activity: string,
-    timeoutMs: number,
-    work: (signal: AbortSignal) => Promise<void>,
-  ): Promise<void> {
-    const { clock, logger } = this.#context;
-    const abort = new AbortController();
-    try {
-      const isDone = await within(
-        clock,
-        timeoutMs,
-        work(abort.signal).then(() => true),
-      );
-      if (isDone !== true) logger.warn(`gave up ${activity} after ${timeoutMs} ms`);
-    } catch (error) {
-      if (!(error instanceof MoldauError)) throw error;
-      logger.warn(`gave up ${activity}: ${error.message}`, {
-        code: error.code,
-        remedy: error.remedy,
-      });
-    } finally {
-      abort.abort();
-    }
-  }
 }

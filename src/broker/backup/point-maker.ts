@@ -1,6 +1,7 @@
 import type { BucketClaim } from "../../backup/claim/bucket-claim.ts";
 import { unlessLost } from "../../backup/format/framing.ts";
 import { parseNumberedKey, pointName } from "../../backup/format/keys.ts";
+import { logDefaultsOf } from "../../backup/format/log-defaults.ts";
 import { readPoint } from "../../backup/format/points.ts";
 import { isComplete } from "../../backup/format/schemas.ts";
 import { formatEvent, Reason } from "../../backup/history/events.ts";
@@ -87,6 +88,7 @@ export class PointMaker {
       generation,
       sequence: sequence + 1,
       clusterId,
+      logDefaults: logDefaultsOf(this.#context.config),
       listing,
       previous: newest?.point.generation === generation ? newest : undefined,
       missingKeys: this.#missingKeys,

@@ -45,6 +45,7 @@ type Parts = Uses<
   | "quotas"
   | "replicas"
   | "scanThreads"
+  | "tiering"
   | "transactionPeers"
   | "transactions"
 >;
@@ -360,6 +361,10 @@ class Appends {
     if (isInternalTopic(partition.topic) && clientId !== ADMIN_CLIENT_ID) {
       return refuse(index, ErrorCode.INVALID_TOPIC_EXCEPTION);
     }
+    // Nobody reads or backs up a cluster that a restore has replaced.
+    const replacement = this.#broker.tiering?.ownership?.claim.replacement;
+    if (replacement !== undefined)
+      return refuse(index, ErrorCode.POLICY_VIOLATION, replacement.message);
     const outside = this.#checkTransaction(partition, records);
     if (outside !== undefined) return outside;
     const nowMs = this.#broker.clock.nowMs();

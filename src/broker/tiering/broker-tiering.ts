@@ -9,7 +9,7 @@ import type { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue
 import { readOnlyStore } from "../../tiering/objects/read-only-store.ts";
 import { readIndex, readManifest } from "../../tiering/objects/segment-objects.ts";
 import { TieredReader } from "../../tiering/reading/tiered-reader.ts";
-import { UNRESTRICTED, type BucketPolicy } from "../../tiering/tasks/bucket-policy.ts";
+import type { BucketPolicy } from "../../tiering/tasks/bucket-policy.ts";
 import { CopyQuota } from "../../tiering/tasks/copy-quota.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
 import { sleep } from "../../tiering/tasks/sleep.ts";
@@ -20,6 +20,7 @@ import { TopicDeletion } from "../../tiering/tasks/topic-deletion.ts";
 import { isInternalTopic, REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { TieredSegment, TieredSegments } from "../replication/tiered-start.ts";
+import { BucketOwnership, type BucketOwnershipOptions } from "./bucket-ownership.ts";
 import { MetadataTopic, type MetadataTopicOptions } from "./metadata-topic/metadata-topic.ts";
 import { reportBucket, type BackupState } from "./report-bucket.ts";
 import { TieredReplica } from "./tiered-replica.ts";
@@ -29,10 +30,10 @@ import type { PartitionFigures, TieringFigures } from "./tiering-figures.ts";
 const CONFIRM_MS_MIN = 10;
 const CONFIRM_MS_MAX = 1000;
 
-export interface BrokerTieringOptions extends Omit<
-  MetadataTopicOptions,
-  "tasks" | "onChange" | "onReset"
-> {
+export interface BrokerTieringOptions
+  extends
+    Omit<MetadataTopicOptions, "tasks" | "onChange" | "onReset">,
+    Pick<BucketOwnershipOptions, "disk" | "clusterId" | "incarnationId" | "controller"> {
   readonly config: BrokerConfig;
   readonly settings: TieringConfig;
   readonly objectStores: ObjectStores;
@@ -47,8 +48,13 @@ export class BrokerTiering implements TieredSegments {
   readonly reader: TieredReader;
   /** The quota, the pools and the journal, for others that upload. */
   readonly context: TaskContext;
+  /** `undefined` if the bucket is read-only. */
+  readonly ownership: BucketOwnership | undefined;
   /** Set it before the first metadata arrive. */
-  policy: BucketPolicy = UNRESTRICTED;
+  policy: BucketPolicy = {
+    checkWritable: async () => void (await this.ownership?.claim.check()),
+    keeps: () => Promise.resolve(false),
+  };
   /** They are called when a catalogue was loaded, and whenever it changes. */
   readonly catalogueListeners = new Set<(catalogue: SegmentCatalogue) => void>();
   readonly #options: BrokerTieringOptions;
@@ -87,6 +93,8 @@ export class BrokerTiering implements TieredSegments {
       },
     });
     this.context = this.#makeContext();
+    if (!settings.isReadOnly)
+      this.ownership = new BucketOwnership({ ...options, context: this.context });
     this.reader = new TieredReader({
       ...options,
       store: this.store,
@@ -135,9 +143,17 @@ export class BrokerTiering implements TieredSegments {
   report(backup: BackupState | undefined): BucketReport {
     const { copy, deletion, metadata } = this.#tasks;
     return reportBucket({
-      tasks: { copy, deletion, metadata, read: this.reader.figures(), backup },
+      tasks: {
+        copy,
+        deletion,
+        metadata,
+        read: this.reader.figures(),
+        backup,
+        ...this.ownership?.refusals(),
+      },
       partitions: this.partitionFigures(),
       backup,
+      claimGeneration: this.ownership?.claim.generation,
       isReadOnly: this.settings.isReadOnly,
       nowMs: this.#options.clock.nowMs(),
     });
@@ -147,6 +163,7 @@ export class BrokerTiering implements TieredSegments {
   onMetadata(delta: MetadataDelta): void {
     if (this.#isClosed) return;
     this.#topic.onMetadata();
+    this.ownership?.onMetadata();
     const changed = new Set<string>();
     for (const { type, name } of delta.changedConfigs.values()) {
       if (type === ConfigResourceType.TOPIC) changed.add(name);
@@ -210,6 +227,7 @@ export class BrokerTiering implements TieredSegments {
     this.#isClosed = true;
     for (const replica of this.#replicas.values()) replica.stop();
     this.#topicDeletion?.stop();
+    this.ownership?.close();
     this.#topic.close();
     this.reader.close();
     this.store.close();

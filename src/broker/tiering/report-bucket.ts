@@ -29,6 +29,7 @@ interface BucketState {
   readonly partitions: Iterable<PartitionFigures>;
   readonly backup: BackupState | undefined;
   readonly isReadOnly: boolean;
+  readonly claimGeneration?: number | undefined;
   readonly nowMs: number;
 }
 
@@ -39,6 +40,7 @@ export function reportBucket(state: BucketState): BucketReport {
   return {
     hasBucket: true,
     isReadOnly,
+    claimGeneration: state.claimGeneration ?? 0,
     failures: Object.entries(tasks).flatMap(([task, figures]) => {
       if (figures?.failure === undefined) return [];
       const { message, remedy = "" } = figures.failure;

@@ -1,3 +1,4 @@
+import { backupClaim } from "../specs/backup-claim.ts";
 import * as specs from "../specs/backup.ts";
 import { withCode, type CommandSpec } from "../specs/command-spec.ts";
 
@@ -9,4 +10,5 @@ export const backupCommands: readonly CommandSpec[] = [
     specs.backupRelease,
     async () => (await import("../commands/backup/hold.ts")).runRelease,
   ),
+  withCode(backupClaim, async () => (await import("../commands/backup/claim.ts")).run),
 ];

@@ -91,10 +91,15 @@ export const restore = command({
     }),
     standalone: flag({ about: "make this controller the first voter of a dynamic quorum" }),
     point: text({ takes: "name", about: "a recovery point (default: the newest complete one)" }),
+    at: text({
+      takes: "time",
+      about: "the last complete point up to 2026-01-31T12:00, or 2h (ago)",
+    }),
     "read-only": flag({ about: "make a copy that never changes the bucket" }),
     "skip-damaged": flag({ about: "give up the records of damaged or missing objects" }),
     set: format.options.set,
     "dry-run": flag({ about: "show up to which time each topic would return" }),
+    yes: flag({ short: "y", about: "do not ask for confirmation on a terminal" }),
     output: format.options.output,
   },
   examples: [

@@ -5,6 +5,9 @@
 import type { BrokerConfig } from "../broker-config.ts";
 import { boolean, int16, int32, int64, password, string, type ValueType } from "../value-type.ts";
 
+/** The dynamic default in which brokers record their bucket. To Apache Kafka it is a setting of a plugin. */
+export const BINDING_SETTING = "moldau.bucket.claim";
+
 const MIB = 1024 * 1024;
 const text = string({ default: null, nonEmpty: true });
 const DAY_MS = 24 * 3_600_000;

@@ -10,9 +10,3 @@ export interface BucketPolicy {
    */
   keeps(segment: SegmentName): Promise<boolean>;
 }
-
-/** Kafka's behaviour: the bucket is not checked, and nothing outlives its retention. */
-export const UNRESTRICTED: BucketPolicy = {
-  checkWritable: () => Promise.resolve(),
-  keeps: () => Promise.resolve(false),
-};

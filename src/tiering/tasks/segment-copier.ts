@@ -146,6 +146,8 @@ export class SegmentCopier {
       );
       attempt.isUploaded = true;
     }
+    // Replicas delete their records after the next event, so the bucket must still be the right one.
+    await context.policy.checkWritable();
     if (isStarted()) await writeState(context, [segment], SegmentState.COPY_FINISHED, signal);
     this.#attempt = undefined;
     this.#dueSinceMs = undefined;

@@ -36,19 +36,20 @@ test("brokers make points with their logins, and a client without rights cannot 
 
 for (const [setting, reason] of [
   ["rsm.config.backup.enable=false", /broker 1 takes no part/],
-  ["rsm.config.tier=s3://bucket/other", /broker 1 failed: .*(the same bucket|no such object)/],
+  ["rsm.config.tier=s3://bucket/other", /broker 1 failed: .*is not the bucket of this cluster/],
 ] as const) {
   test(`a broker with ${setting} is named, and the others are backed up`, () =>
-    withBackup(
-      { brokers: 2, setOn: (id) => (id === 1 ? [setting] : []) },
-      async (tiered, backup) => {
-        await tiered.createTopic("other", {}, [2]);
-        await backup.write("one", { topic: "other" });
-        assert.match((await backup.next()).stale[0]!.reason, reason);
-        await backup.assertEqualsLog("other");
-        assert.match(tiered.cluster.warnings.join(), reason);
-      },
-    ));
+    withBackup({ brokers: 2 }, async (tiered, backup) => {
+      await backup.next();
+      await tiered.stop();
+      await tiered.start(1, [setting]);
+      await tiered.createTopic("own", {}, [1]);
+      await tiered.createTopic("other", {}, [2]);
+      await backup.write("one", { topic: "other" });
+      assert.match((await backup.next()).stale[0]!.reason, reason);
+      await backup.assertEqualsLog("other");
+      assert.match(tiered.cluster.warnings.join(), reason);
+    }));
 }
 
 test("the sample of a leader that was replaced without knowing it does not count", () =>

@@ -55,7 +55,8 @@ test("a cluster that starts from an old copy of its disk keeps the point with th
     const { disk } = tiered.cluster.world.host("node-1");
     const [directory] = tiered.leader().log.segments[0]!.file.path.split("/orders-0");
     await tiered.stop();
-    for (const path of disk.files()) {
+    // With this file, which earlier versions lack, the node would not write to the bucket at all.
+    for (const path of disk.files().filter((file) => !file.endsWith("/bucket-claim"))) {
       const bytes = disk.readFile(path);
       disk.makeDirectory(`/copy${path.slice(0, path.lastIndexOf("/"))}`);
       const copy = disk.open(`/copy${path}`, "create");

@@ -9,7 +9,9 @@ import { withBackup, type Backup } from "./backed-up-cluster.fixture.ts";
 const SAMPLE = new URL("../../fixtures/backup/format-0.txt", import.meta.url);
 
 function withSample(work: (backup: Backup) => Promise<void>): Promise<void> {
-  return withBackup({ set: ["rsm.config.backup.enable=false"] }, async (_tiered, backup) => {
+  return withBackup({ set: ["rsm.config.backup.enable=false"] }, async (tiered, backup) => {
+    await tiered.stop();
+    tiered.bucket.objects.clear();
     for (const [, key = "", content = ""] of readFileSync(SAMPLE, "utf8").matchAll(
       /(\S+) (\S+)/g,
     )) {

@@ -167,6 +167,7 @@ test("the stored backup of format 0 is restored", () =>
     { set: ["rsm.config.backup.enable=false", "log.retention.ms=-1"] },
     async (tiered, backup) => {
       destroy(tiered);
+      tiered.bucket.objects.clear();
       const sample = readFileSync(
         new URL("../../fixtures/backup/format-0.txt", import.meta.url),
         "utf8",

@@ -1,6 +1,7 @@
 import { isComplete } from "../../../backup/format/schemas.ts";
-import type { NamedPoint, RestorePlan } from "../../../backup/restore/restore-plan.ts";
-import type { Restored } from "../../../backup/restore/restore.ts";
+import type { NamedPoint } from "../../../backup/restore/point-choice.ts";
+import type { RestorePlan } from "../../../backup/restore/restore-plan.ts";
+import type { Restored, RestoreOptions } from "../../../backup/restore/restore.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
 import type { TopicImage } from "../../../metadata/image.ts";
 import { partitionKey } from "../../../tiering/catalogue/remote-segment.ts";
@@ -9,6 +10,8 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { restore } from "../../specs/node.ts";
 import { commandOf } from "../../start/banner.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
+
+const PROGRESS_INTERVAL_MS = 5000;
 
 interface TopicRow {
   readonly topic: string;
@@ -41,7 +44,11 @@ export async function printPlan(
     );
   if (plan.laterSegments > 0)
     lines.push(
-      `A cluster that takes over the bucket deletes ${countText(plan.laterSegments, "tiered segment")} from after this point.`,
+      `A cluster that takes over the bucket deletes ${countText(plan.laterSegments, "tiered segment")} from after this point, once no kept point needs them.`,
+    );
+  if (point.logDefaults.length === 0)
+    lines.push(
+      "This point does not have the default retention of the old nodes. If they had a longer one than the new nodes, set it before the start, or records expire.",
     );
   if (plan.needsChoice)
     lines.push(`Another point may have records that ${point.name} lacks. Choose one with --point.`);
@@ -71,6 +78,24 @@ export async function printPlan(
   });
 }
 
+export function printWait({ stderr }: Terminal, waitMs: number): void {
+  stderr.write(`Checking for ${Math.ceil(waitMs / 1000)} s that the old cluster has stopped.\n`);
+}
+
+/** Prints whole lines, because a restore often runs in a job whose output is a log. */
+export function progressPrinter({
+  stderr,
+  platform,
+}: Terminal): NonNullable<RestoreOptions["onProgress"]> {
+  let printedAtMs = -Infinity;
+  return ({ doneBytes, totalBytes }) => {
+    const nowMs = platform.clock.monotonicMs();
+    if (doneBytes < totalBytes && nowMs - printedAtMs < PROGRESS_INTERVAL_MS) return;
+    printedAtMs = nowMs;
+    stderr.write(`Downloaded ${bytesText(doneBytes)} of ${bytesText(totalBytes)}.\n`);
+  };
+}
+
 interface Invocation {
   readonly tier: string;
   readonly file: string | undefined;
@@ -81,9 +106,10 @@ interface Invocation {
 /** Says what was left out, and how to start the cluster. The values of `--set` are not repeated, because they may be keys. */
 export function printOutcome(
   terminal: Terminal,
-  { clusterId, brokerIds, skipped }: Restored,
+  restored: Restored,
   { tier, file, options, hasOtherMachines }: Invocation,
 ): Promise<void> {
+  const { clusterId, brokerIds, skipped, plan, isLate } = restored;
   const words = [
     ...(file === undefined ? [] : [file]),
     "--tier",
@@ -91,19 +117,41 @@ export function printOutcome(
     ...(options.data === undefined ? [] : ["--data", options.data]),
     ...(options["read-only"] ? ["--set", "rsm.config.read.only=true"] : []),
   ].map((word) => (/^[\w./:=-]+$/.test(word) ? word : `"${word}"`));
-  const start = hasOtherMachines
-    ? "When all brokers and controllers have printed this id, start each"
-    : "Start it";
+  const start =
+    hasOtherMachines && !isLate
+      ? `Restore the other machines with --point ${plan.point.name}. Start each node that has printed this id`
+      : "Start it";
   const lines = [
     ...skipped.map(
       (one) =>
         `Skipped the offsets ${one.firstOffset} to ${one.lastOffset} of ${one.topic}-${one.partition}.`,
     ),
+    ...listConsequences(restored, tier),
     `Restored as cluster ${clusterId}, with ${brokerIds.length === 1 ? "broker" : "brokers"} ${brokerIds.join(", ")}.`,
     `${start}${options.set.length > 0 ? ", with the same --set options" : ""}:`,
     `  ${commandOf(terminal)} start ${words.join(" ")}`,
   ];
   return write(terminal.stderr, `${lines.join("\n")}\n`);
+}
+
+function listConsequences(
+  { plan, keptDefaults, isLate, takesOver }: Restored,
+  tier: string,
+): string[] {
+  const lines = keptDefaults.map(
+    ({ name, value }) =>
+      `Kept ${name}=${value} as a dynamic default of all brokers, which overrides server.properties.`,
+  );
+  if (plan.image.acls.size + plan.image.scram.size > 0)
+    lines.push(
+      "This cluster has users or ACLs. Start it with its security settings, as in: moldau start FOLDER-secure/server.properties --data DIR. Without them the node refuses to start (MLD1026).",
+    );
+  if (isLate) lines.push("The other machines already run, and this node joins them.");
+  if (takesOver)
+    lines.push(
+      `The bucket now belongs to the new cluster. To undo that, start the old cluster and run: moldau backup claim "${tier}"`,
+    );
+  return lines;
 }
 
 function pointText(point: NamedPoint): string {

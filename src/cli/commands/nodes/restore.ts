@@ -1,5 +1,7 @@
 import { join } from "node:path";
 import { UNFINISHED_FILE } from "../../../backup/restore/directory-marks.ts";
+import type { WantedPoint } from "../../../backup/restore/point-choice.ts";
+import { damagedPack, restoreRefused } from "../../../backup/restore/refusal.ts";
 import { planRestore } from "../../../backup/restore/restore-plan.ts";
 import { restore, type RestoreOptions } from "../../../backup/restore/restore.ts";
 import { directoryInUse, type RestoreNode } from "../../../backup/restore/restored-node.ts";
@@ -14,14 +16,16 @@ import type { Platform } from "../../../platform/platform.ts";
 import { readMetaProperties } from "../../../storage/directories/meta-properties.ts";
 import { loggerFor } from "../../connection/with-cluster.ts";
 import { outputFormat } from "../../output/listing.ts";
+import { parseInstant } from "../../parsing/log-position.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { restore as restoreCommand } from "../../specs/node.ts";
 import { readNodeConfiguration } from "../../start/node-configuration.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
+import { canAsk, confirm } from "../../terminal/prompt.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { quorumOf } from "./format.ts";
-import { printOutcome, printPlan } from "./restore-report.ts";
+import { printOutcome, printPlan, printWait, progressPrinter } from "./restore-report.ts";
 
 type RestoreFlags = Options<typeof restoreCommand>;
 
@@ -33,19 +37,24 @@ export async function run(
   [tier = "", file]: readonly string[],
   options: RestoreFlags,
 ): Promise<ExitCode> {
-  const { platform, stderr } = terminal;
-  const { point, brokers = 1, "read-only": isReadOnly, "skip-damaged": skipsDamaged } = options;
-  const configOf: ConfigReader = (data = options.data, own = []) =>
-    readNodeConfiguration(terminal, file, { tier, set: [...options.set, ...own] }, data).loaded
-      .config;
-  const config = configOf();
+  const { platform } = terminal;
+  const { brokers = 1, "read-only": isReadOnly, "skip-damaged": skipsDamaged } = options;
+  const point = wantedPoint(options, platform.clock.nowMs());
+  const load = (data = options.data, own: readonly string[] = []) =>
+    readNodeConfiguration(terminal, file, { tier, set: [...options.set, ...own] }, data);
+  const configOf: ConfigReader = (data, own) => load(data, own).loaded.config;
+  const { loaded, environment } = load();
+  const { config } = loaded;
   const brokerIds = brokerIdsOf(config, options);
   const quorum = ownQuorum(config, options);
   const format = outputFormat(terminal, options);
   const store = openBucket(platform, config, isReadOnly);
   try {
     if (options["dry-run"]) {
-      await printPlan(terminal, format, await planRestore(store, point));
+      const plan = await planRestore(store, point);
+      await printPlan(terminal, format, plan);
+      const missing = plan.missingPacks[0] ?? plan.missingKeys[0];
+      if (missing !== undefined && !skipsDamaged) throw damagedPack(store.url, missing);
       return ExitCode.ok;
     }
     const restored = await restore({
@@ -59,12 +68,15 @@ export async function run(
       point,
       isReadOnly,
       skipsDamaged,
-      onWait: (waitMs) =>
-        void stderr.write(
-          `Checking for ${Math.ceil(waitMs / 1000)} s that the old cluster has stopped.\n`,
-        ),
+      configuredClusterId: environment.clusterId,
+      onWait: (waitMs) => printWait(terminal, waitMs),
+      onPlan: async ({ plan, takesOver }) => {
+        await printPlan(terminal, format, plan);
+        if (takesOver && !options.yes && canAsk(terminal))
+          await confirmTakeover(terminal, store.url);
+      },
+      onProgress: progressPrinter(terminal),
     });
-    await printPlan(terminal, format, restored.plan);
     await printOutcome(terminal, restored, {
       tier,
       file,
@@ -77,7 +89,22 @@ export async function run(
   }
 }
 
-function openBucket(
+function wantedPoint({ point, at }: RestoreFlags, nowMs: number): WantedPoint | undefined {
+  if (at === undefined) return point;
+  if (point !== undefined) throw usageProblem("give either --at or --point");
+  return { atMs: parseInstant(at, nowMs, "at") };
+}
+
+async function confirmTakeover(terminal: Terminal, url: string): Promise<void> {
+  const question = `Restore, and give ${url} to the new cluster? The old cluster then takes no more records.`;
+  if (await confirm(terminal, question)) return;
+  throw restoreRefused(
+    "the restore was cancelled, and nothing has changed",
+    "For a copy that leaves the bucket alone, add --read-only.",
+  );
+}
+
+export function openBucket(
   { objectStores }: Platform,
   config: BrokerConfig,
   isReadOnly: boolean,

@@ -19,6 +19,8 @@ const COPY_WAIT_MS_MAX = 300_000;
 const POINT_AGE_INTERVALS_MAX = 2;
 
 const FAILURE_TITLES = {
+  claim: "The bucket cannot be used",
+  produce: "Records are refused",
   copy: "Uploads to the bucket fail",
   deletion: "Deletions in the bucket fail",
   metadata: "Reading the list of tiered segments fails",
@@ -29,8 +31,8 @@ const FAILURE_TITLES = {
 type Report = BucketReport & { readonly id: number };
 
 /**
- * The checks `bucket` and `backup`, if a broker reports a bucket. They warn and never fail, because the remedy may be a rolling
- * restart with other keys, which waits for a healthy cluster.
+ * The checks `bucket` and `backup`, if a broker reports a bucket. They fail only in a replaced cluster, because other remedies may be a
+ * rolling restart with other keys, which waits for a healthy cluster.
  */
 export function bucketHealth(facts: ClusterFacts): HealthCheck[] {
   const reports = facts.nodes.flatMap(({ id, bucket }) => (bucket ? [{ ...bucket, id }] : []));
@@ -43,7 +45,9 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
   const lost = reports.flatMap((report) => report.lost);
   const missing = reports.flatMap((report) => report.missing);
   const problems = [
-    ...(["copy", "deletion", "metadata", "read"] as const).flatMap((one) => failing(reports, one)),
+    ...(["produce", "claim", "copy", "deletion", "metadata", "read"] as const).flatMap((one) =>
+      failing(reports, one),
+    ),
     ...stalledUploads(reports),
     ...warnIf(lost.length > 0, {
       title: "The bucket has records that the replicas have lost",
@@ -104,7 +108,7 @@ function failing(reports: readonly Report[], task: keyof typeof FAILURE_TITLES):
     failures.filter((one) => one.task === task).map((one) => ({ ...one, id })),
   );
   return found.slice(0, 1).map(({ id, message, remedy }) => ({
-    severity: "warning",
+    severity: task === "produce" ? "error" : "warning",
     title: `${FAILURE_TITLES[task]} on ${brokersText(found.map((one) => one.id))}`,
     why: `Broker ${id} reports: ${message.replace(/\.$/, "")}.`,
     remedy: remedy === "" ? "The broker tries again by itself." : remedy,

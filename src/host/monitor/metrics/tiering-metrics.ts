@@ -9,7 +9,7 @@ const TOPIC = ["topic"];
 export const tieringFamilies = {
   failing: gauge(
     "moldau_bucket_failing",
-    "1 while a task fails. The task is copy, deletion, metadata, read or backup.",
+    "1 while a task fails. The task is copy, deletion, metadata, read, backup, claim or produce.",
     ["task"],
   ),
   loading: gauge(
@@ -169,6 +169,8 @@ function addTasks(out: Exposition, tiering: BrokerTiering): void {
   const figures = tiering.figures();
   for (const task of ["copy", "deletion", "metadata"] as const)
     out.add(tieringFamilies.failing, figures[task].failing > 0, [task]);
+  for (const [task, { failure }] of Object.entries(tiering.ownership?.refusals() ?? {}))
+    out.add(tieringFamilies.failing, failure !== undefined, [task]);
   out.add(tieringFamilies.copiedBytes, figures.copiedBytes);
   out.add(tieringFamilies.copied, figures.copiedSegments);
   out.add(tieringFamilies.copyRequests, figures.copyRequests);

@@ -1,0 +1,87 @@
+/**
+ * Decides whether a broker process may begin to change a bucket that has the claim of its cluster.
+ * The claim alone is not enough, because a copy of the disks or of the bucket has it too.
+ */
+import type { Uuid } from "../../core/uuid.ts";
+import { formatBinding, parseBinding, type Binding } from "./binding.ts";
+import type { ClaimNote } from "./claim-file.ts";
+import type { WatchedHeartbeat } from "./heartbeat-watch.ts";
+
+/** A process whose heartbeat has not changed for so many of its intervals has stopped. */
+export const QUIET_INTERVALS = 2;
+/** One change may be the late write of a process that has crashed. */
+const CHANGES_OF_LIVE_PROCESS = 2;
+
+export interface AdmissionFacts {
+  readonly brokerId: number;
+  readonly incarnationId: Uuid;
+  readonly startedAtMs: number;
+  readonly isOnlyBroker: boolean;
+  readonly url: string;
+  readonly binding: Binding;
+  readonly note: ClaimNote | undefined;
+  readonly heartbeats: readonly WatchedHeartbeat[];
+}
+
+export type Admission =
+  | { readonly kind: "admit" | "wait" | "copied-disk" }
+  | { readonly kind: "other-bucket"; readonly expectedUrl: string };
+
+export function decideAdmission(facts: AdmissionFacts): Admission {
+  const { brokerId, incarnationId, startedAtMs, binding, heartbeats } = facts;
+  const knowsThisProcess = ({ members }: WatchedHeartbeat): boolean =>
+    members.includes(incarnationId);
+  // The incarnation id is new, so only a running broker of this very cluster can have written it.
+  if (heartbeats.some((beat) => knowsThisProcess(beat) && beat.binding === formatBinding(binding)))
+    return { kind: "admit" };
+  // Earlier versions name no members, so their heartbeats count only for the own broker id.
+  const unknownProcesses = heartbeats.filter(
+    (beat) =>
+      !knowsThisProcess(beat) &&
+      (beat.binding !== "" || beat.brokerId === brokerId) &&
+      !beat.isStopped &&
+      beat.quietMs <= QUIET_INTERVALS * beat.intervalMs,
+  );
+  const isAlive = ({ changes, timeMs }: WatchedHeartbeat): boolean =>
+    changes >= CHANGES_OF_LIVE_PROCESS && timeMs > startedAtMs;
+  if (unknownProcesses.some(isAlive)) return { kind: "copied-disk" };
+  // One of them may be a broker of this cluster that is about to name this process.
+  if (unknownProcesses.some((beat) => beat.brokerId !== brokerId)) return { kind: "wait" };
+  if (isCopiedDisk(facts)) return { kind: "copied-disk" };
+  const expectedUrl = findOtherBucket(facts);
+  if (expectedUrl !== undefined) return { kind: "other-bucket", expectedUrl };
+  return { kind: unknownProcesses.length > 0 ? "wait" : "admit" };
+}
+
+/** The original has gone on since the copy was made. That shows even while the original is stopped. */
+function isCopiedDisk({ brokerId, binding, note, heartbeats }: AdmissionFacts): boolean {
+  if (note === undefined) return false;
+  if (note.state === "copy" && note.binding.generation === binding.generation) return true;
+  return heartbeats.some(
+    (beat) =>
+      beat.brokerId === brokerId &&
+      beat.sequence > note.sequence &&
+      parseBinding(beat.binding)?.generation === binding.generation,
+  );
+}
+
+/** Uploads to a copy of the bucket would be out of reach for the other brokers. */
+function findOtherBucket(facts: AdmissionFacts): string | undefined {
+  const { brokerId, isOnlyBroker, url, binding, note, heartbeats } = facts;
+  const { firstUse, generation } = binding;
+  const isNoteCurrent =
+    note?.binding.generation === generation &&
+    (firstUse === undefined || formatBinding(note.binding) === formatBinding(binding));
+  if (isNoteCurrent) {
+    const hasLastHeartbeat = heartbeats.some(
+      (beat) => beat.brokerId === brokerId && beat.sequence === note.sequence,
+    );
+    return url === note.url || (isOnlyBroker && hasLastHeartbeat) ? undefined : note.url;
+  }
+  if (firstUse === undefined) return undefined;
+  // Two machines may have different folders at the same path.
+  const isShared =
+    firstUse.brokerId === brokerId ||
+    heartbeats.some((beat) => beat.binding === formatBinding(binding));
+  return url === firstUse.url && isShared ? undefined : firstUse.url;
+}

@@ -1,0 +1,56 @@
+import { DiskError, writeFileAtomicallyAsync, type Disk } from "../../platform/disk.ts";
+import { formatBinding, parseBinding, type Binding } from "./binding.ts";
+
+const STATES = ["owner", "copy", "replaced"] as const;
+
+/** What a broker remembers about its bucket between two starts. */
+export interface ClaimNote {
+  readonly state: (typeof STATES)[number];
+  /** No heartbeat that was written from this disk has a higher sequence. */
+  readonly sequence: number;
+  readonly binding: Binding;
+  /** This broker's address of the bucket. A folder may have another path on each machine. */
+  readonly url: string;
+}
+
+/** The file `bucket-claim` beside the metadata log. A damaged file counts as that of a new disk. */
+export class ClaimFile {
+  readonly #disk: Disk;
+  readonly #path: string;
+  #note: ClaimNote | undefined;
+
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk;
+    this.#path = `${directory}/bucket-claim`;
+    if (disk.status(this.#path) !== undefined)
+      this.#note = parseNote(disk.readFile(this.#path).toString());
+  }
+
+  /** The last note that is known to be on the disk. */
+  get note(): ClaimNote | undefined {
+    return this.#note;
+  }
+
+  /** Ignores errors of the disk, because a full disk must not stop the uploads that would free it. */
+  async save(note: ClaimNote): Promise<void> {
+    const text = formatNote(note);
+    if (this.#note !== undefined && text === formatNote(this.#note)) return;
+    try {
+      await writeFileAtomicallyAsync(this.#disk, this.#path, Buffer.from(text));
+      this.#note = note;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+    }
+  }
+}
+
+function formatNote({ state, sequence, binding, url }: ClaimNote): string {
+  return `${state} ${sequence}\n${formatBinding(binding)}\n${url}\n`;
+}
+
+function parseNote(text: string): ClaimNote | undefined {
+  const [, name, sequence, bindingText, url = ""] = /^(\w+) (\d+)\n(.+)\n(.+)\n$/.exec(text) ?? [];
+  const state = STATES.find((known) => known === name);
+  const binding = parseBinding(bindingText);
+  return state && binding && { state, sequence: Number(sequence), binding, url };
+}

@@ -1,0 +1,37 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Heartbeat } from "../format/schemas.ts";
+
+export interface WatchedHeartbeat extends Heartbeat {
+  /** How often it has changed during the watch. */
+  readonly changes: number;
+  /** How long it has been watched since its last change. */
+  readonly quietMs: number;
+}
+
+/** Follows heartbeats over time. It counts only the pauses between reads, and so no outage of the bucket. */
+export class HeartbeatWatch {
+  #last = new Map<number, { heartbeat: Heartbeat; changes: number; sinceMs: number }>();
+  #watchedMs = 0;
+
+  get watchedMs(): number {
+    return this.#watchedMs;
+  }
+
+  paused(pauseMs: number): void {
+    this.#watchedMs += pauseMs;
+  }
+
+  update(heartbeats: readonly Heartbeat[]): WatchedHeartbeat[] {
+    const entries = heartbeats.map((heartbeat) => {
+      const last = this.#last.get(heartbeat.brokerId);
+      if (last !== undefined && isDeepStrictEqual(last.heartbeat, heartbeat)) return last;
+      return { heartbeat, changes: (last?.changes ?? -1) + 1, sinceMs: this.#watchedMs };
+    });
+    this.#last = new Map(entries.map((entry) => [entry.heartbeat.brokerId, entry]));
+    return entries.map(({ heartbeat, changes, sinceMs }) => ({
+      ...heartbeat,
+      changes,
+      quietMs: this.#watchedMs - sinceMs,
+    }));
+  }
+}

@@ -1,0 +1,141 @@
+/** Finds the claim of a cluster in a bucket, and writes it if the cluster may. */
+import type { MoldauError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/uuid.ts";
+import type { CallOptions, ObjectStore } from "../../platform/object-store.ts";
+import type { TaskContext } from "../../tiering/tasks/task-context.ts";
+import {
+  listClaims,
+  newestClaims,
+  readClaim,
+  readHeartbeats,
+  writeClaim,
+} from "../format/claims.ts";
+import { unlessLost } from "../format/framing.ts";
+import { claimKey, FIRST_GENERATION, type ClaimName } from "../format/keys.ts";
+import { listPointKeys, readMetadata, readPoint } from "../format/points.ts";
+import { parseBinding, type Binding } from "./binding.ts";
+import {
+  bucketClaimed,
+  ClusterReplacedError,
+  copiedDisk,
+  notReady,
+  otherBucket,
+} from "./claim-errors.ts";
+
+export interface Claimant extends Pick<TaskContext, "store" | "clock" | "logger"> {
+  readonly clusterId: string;
+  readonly ownerId: Uuid;
+  /** The newest claim that the cluster is known to have had. */
+  readonly known: Binding | undefined;
+  /** Whether a bucket without any trace of a claim is this cluster's all the same. */
+  readonly mayClaim: () => Promise<boolean>;
+}
+
+/** @throws ObjectStoreError, or an error of `claim-errors.ts` */
+export async function findOwnClaim(claimant: Claimant): Promise<ClaimName> {
+  const { store, ownerId, known } = claimant;
+  let claims = await newestClaims(store);
+  if (claims.length === 0) claims = await writeMissingClaim(claimant);
+  const claim = claims.find((name) => name.ownerId === ownerId);
+  const other = claims.find((name) => name.ownerId !== ownerId);
+  if (other !== undefined && (claim === undefined || !(await winsRace(claimant, claim))))
+    throw await refusalOfOtherOwner(claimant, other);
+  if (claim === undefined)
+    throw notReady("the store does not list the claim that was just written");
+  if (known === undefined || known.generation === claim.generation) return claim;
+  throw claim.generation > known.generation
+    ? copiedDisk(store.url)
+    : otherBucket(store.url, known.firstUse?.url);
+}
+
+/** The error for a cluster that has no claim; `undefined` if the bucket is free. */
+export async function refusalOfNewCluster(
+  store: ObjectStore,
+  call: CallOptions = {},
+): Promise<MoldauError | undefined> {
+  const [other] = await newestClaims(store, call);
+  if (other !== undefined) return bucketClaimed(store.url, await describeOwner(store, other, call));
+  if ((await listPointKeys(store, call)).length === 0) return undefined;
+  return bucketClaimed(store.url, "has the recovery points of a cluster whose claim was deleted");
+}
+
+/** Whether a cluster has ever owned this bucket, or the bucket from which this one was copied. */
+export async function hasOwned(store: ObjectStore, ownerId: Uuid): Promise<boolean> {
+  return (
+    (await listClaims(store)).some((claim) => claim.ownerId === ownerId) ||
+    (await readHeartbeats(store, ownerId)).length > 0 ||
+    (await lostGeneration(store, ownerId)) !== undefined
+  );
+}
+
+async function writeMissingClaim(claimant: Claimant): Promise<ClaimName[]> {
+  const { store, clock, logger, clusterId, ownerId, known } = claimant;
+  const refusal = await refusalOfNewCluster(store);
+  let generation = await lostGeneration(store, ownerId);
+  if (generation === undefined && refusal === undefined && (await claimant.mayClaim()))
+    generation = known?.generation ?? FIRST_GENERATION;
+  if (generation !== undefined) {
+    logger.info(`claiming ${store.url} for this cluster, because it has no claim`);
+    const timeMs = clock.nowMs();
+    await writeClaim(store, { generation, ownerId, clusterId, timeMs, restoredFrom: null });
+  }
+  // Another broker of this cluster may have been first.
+  const claims = await newestClaims(store);
+  if (claims.length === 0 && generation === undefined)
+    throw refusal ?? otherBucket(store.url, known?.firstUse?.url);
+  return claims;
+}
+
+/**
+ * The claim is the oldest object, so a lifecycle rule deletes it first. The newest point then shows
+ * whose it was. Without backups the heartbeats do.
+ */
+async function lostGeneration(store: ObjectStore, ownerId: Uuid): Promise<number | undefined> {
+  const generations = (await readHeartbeats(store, ownerId)).flatMap(
+    ({ binding }) => parseBinding(binding)?.generation ?? [],
+  );
+  const [key] = await listPointKeys(store);
+  if (key !== undefined) {
+    const point = await readPoint(store, key);
+    const records = await readMetadata(store, point);
+    if (!records.some(({ kind, value }) => kind === "TopicRecord" && value.topicId === ownerId))
+      return undefined;
+    generations.push(point.generation);
+  }
+  return generations.length === 0 ? undefined : Math.max(...generations);
+}
+
+/** A cluster uses its claim only after it has seen the claim alone, which at most one cluster does. */
+async function winsRace({ store, known }: Claimant, claim: ClaimName): Promise<boolean> {
+  // That also holds for a restore, so the other claim is the late write of a restore that failed.
+  if (known !== undefined || claim.generation > FIRST_GENERATION) return true;
+  if ((await readHeartbeats(store, claim.ownerId)).length > 0) return true;
+  await store.delete(claimKey(claim));
+  return false;
+}
+
+/** The mistyped address of another cluster's bucket must not stop the producers of this one. */
+async function refusalOfOtherOwner(
+  { store, ownerId, known }: Claimant,
+  other: ClaimName,
+): Promise<MoldauError> {
+  const state = await describeOwner(store, other);
+  const isLater = other.generation > (known?.generation ?? FIRST_GENERATION);
+  if (isLater && (await hasOwned(store, ownerId)))
+    return new ClusterReplacedError(store.url, state);
+  return known === undefined
+    ? bucketClaimed(store.url, state)
+    : otherBucket(store.url, known.firstUse?.url);
+}
+
+async function describeOwner(
+  store: ObjectStore,
+  name: ClaimName,
+  call: CallOptions = {},
+): Promise<string> {
+  const claim = await unlessLost(readClaim(store, name, call));
+  if (claim === undefined) return "belongs to another cluster";
+  const how = claim.restoredFrom === null ? "claimed it" : "was restored from it";
+  const time = new Date(claim.timeMs).toISOString();
+  return `belongs to another cluster, which has the id ${claim.clusterId} and ${how} at ${time}`;
+}

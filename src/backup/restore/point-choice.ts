@@ -1,0 +1,93 @@
+import type { ObjectStore } from "../../platform/object-store.ts";
+import { newestClaims, readClaim } from "../format/claims.ts";
+import { unlessLost } from "../format/framing.ts";
+import { parseNumberedKey, pointName } from "../format/keys.ts";
+import { listPointKeys, readPoint } from "../format/points.ts";
+import { isComplete, type Claim, type RecoveryPoint } from "../format/schemas.ts";
+import { listHistory, pointAt, type HistoryPoint } from "../history/history.ts";
+import { restoreRefused } from "./refusal.ts";
+
+export type NamedPoint = RecoveryPoint &
+  Pick<HistoryPoint, "key" | "name" | "hasLostRecords" | "isExpiring">;
+
+/** The name of a recovery point, or the latest time that it may have. */
+export type WantedPoint = string | { readonly atMs: number };
+
+export interface PointChoice {
+  readonly point: NamedPoint;
+  /** All that can be chosen, newest first. */
+  readonly points: readonly NamedPoint[];
+  /** No point was named, and another one may have records that this one lacks. */
+  readonly needsChoice: boolean;
+}
+
+/** Takes the newest complete point, unless another one is wanted. */
+export async function choosePoint(
+  store: ObjectStore,
+  wanted: WantedPoint | undefined,
+): Promise<PointChoice> {
+  const [newestKey = ""] = await listPointKeys(store);
+  const points: NamedPoint[] = await listHistory(store);
+  const claim = await claimWithoutPoints(store, newestKey);
+  // Until a restored cluster has a point of its own, its origin counts, and no late point of the cluster that it replaced.
+  const origin = claim?.restoredFrom ?? undefined;
+  if (origin !== undefined && !points.some(({ key }) => key === origin)) {
+    const point = await unlessLost(readPoint(store, origin));
+    if (point !== undefined)
+      points.push({
+        ...point,
+        key: origin,
+        name: pointName(point),
+        hasLostRecords: false,
+        isExpiring: false,
+      });
+  }
+  if (points.length === 0)
+    throw restoreRefused(
+      `${store.url} has no recovery point that can be read`,
+      "Give the bucket and prefix that the cluster had as --tier.",
+    );
+  const point =
+    wanted === undefined
+      ? (points.find(({ key }) => key === origin) ?? points.find(isComplete))
+      : findPoint(points, wanted);
+  if (point === undefined) throw noSuchPoint(store.url, points, wanted);
+  const isOfUndoneRestore = claim !== undefined && claim.clusterId !== point.clusterId;
+  const hasRival =
+    point.key !== newestKey ||
+    isOfUndoneRestore ||
+    points.some(({ hasLostRecords }) => hasLostRecords);
+  return { point, points, needsChoice: wanted === undefined && point.key !== origin && hasRival };
+}
+
+function findPoint(points: readonly NamedPoint[], wanted: WantedPoint): NamedPoint | undefined {
+  return typeof wanted === "string"
+    ? points.find(({ name }) => name === wanted)
+    : pointAt(points, wanted.atMs);
+}
+
+async function claimWithoutPoints(
+  store: ObjectStore,
+  newestKey: string,
+): Promise<Claim | undefined> {
+  const [name] = await newestClaims(store);
+  if (name === undefined || name.generation === parseNumberedKey(newestKey)?.generation)
+    return undefined;
+  return unlessLost(readClaim(store, name));
+}
+
+function noSuchPoint(
+  url: string,
+  points: readonly NamedPoint[],
+  wanted: WantedPoint = "that is complete",
+): Error {
+  if (typeof wanted !== "string")
+    return restoreRefused(
+      `${url} has no complete recovery point at or before that time`,
+      "Choose a later time. Without --at, --dry-run lists the points with their times.",
+    );
+  return restoreRefused(
+    `${url} has no recovery point ${wanted}`,
+    `Choose one with --point: ${points.map(({ name }) => name).join(", ")}.`,
+  );
+}

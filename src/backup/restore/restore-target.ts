@@ -1,0 +1,122 @@
+/** Decides which cluster the restored nodes belong to: a new one, or one that other machines have restored and started. */
+import type { ObjectStore } from "../../platform/object-store.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { randomUuid } from "../../platform/random.ts";
+import { unlessLost } from "../format/framing.ts";
+import { listHistory } from "../history/history.ts";
+import type { WantedPoint } from "./point-choice.ts";
+import { restoreRefused } from "./refusal.ts";
+import { planRestore, type RestorePlan } from "./restore-plan.ts";
+import { isBroker, type RestoreNode } from "./restored-node.ts";
+import { deriveClaim, nextClaim, stillWriting, type NewClaim, type Owner } from "./takeover.ts";
+
+export interface TargetOptions {
+  readonly platform: Pick<Platform, "random">;
+  readonly store: ObjectStore;
+  /** The nodes that this call writes. */
+  readonly nodes: readonly RestoreNode[];
+  /** If other calls write further nodes: all brokers of the new cluster, or "same" for those of the backup. */
+  readonly brokerIds?: readonly number[] | "same" | undefined;
+  readonly point?: WantedPoint | undefined;
+  readonly isReadOnly?: boolean;
+}
+
+export interface RestoreTarget {
+  readonly plan: RestorePlan;
+  readonly claim: NewClaim;
+  readonly brokerIds: readonly number[];
+  /** The other machines of the cluster already run. */
+  readonly isLate: boolean;
+  /** The bucket passes from one cluster to another. */
+  readonly takesOver: boolean;
+}
+
+/** Only reads. `owner` is `undefined` for a read-only copy. */
+export async function chooseTarget(
+  options: TargetOptions,
+  owner: Owner | undefined,
+): Promise<RestoreTarget> {
+  const { store, platform, nodes, point } = options;
+  const late = owner && (await findStartedRestore(options, owner));
+  if (owner?.isRunning === true) {
+    if (late === undefined) throw stillWriting(store.url, owner);
+    return late;
+  }
+  if (late !== undefined && point === undefined && nodes.some(isBroker))
+    throw restoreRefused(
+      `the cluster ${late.claim.clusterId} was restored with this broker, has run without it, and is stopped now`,
+      "To join it, start its other nodes, and run this restore again. To replace it, restore all machines with --point.",
+    );
+  const plan = await planRestore(store, point);
+  if (owner !== undefined && point === undefined) refuseDoubtfulPoint(plan);
+  const brokerIds = listBrokers(options, plan);
+  const odd = findMisfit(nodes, brokerIds);
+  if (odd !== undefined)
+    throw restoreRefused(
+      `the brokers are ${brokerIds.join(", ")}, but node ${odd.config.nodeId} is ${isBroker(odd) ? "a" : "not a"} broker`,
+      "Name all brokers of the new cluster with --broker-ids, on each node.",
+    );
+  const seed =
+    options.brokerIds === undefined ? randomUuid(platform.random) : sharedSeed(brokerIds, options);
+  const claim = await nextClaim(store, plan.point, seed);
+  const takesOver = owner !== undefined && owner.claim?.ownerId !== claim.ownerId;
+  return { plan, claim, brokerIds, isLate: false, takesOver };
+}
+
+/** The owner, if it comes from a restore like this one, and has so far run without these nodes. */
+async function findStartedRestore(
+  options: TargetOptions,
+  { claim, heartbeats }: Owner,
+): Promise<RestoreTarget | undefined> {
+  const { store, nodes } = options;
+  if (options.brokerIds === undefined || heartbeats.length === 0) return undefined;
+  if (claim === undefined || claim.restoredFrom === null) return undefined;
+  // A broker that has run may have acknowledged records, so it must not return with older ones.
+  if (nodes.some(({ config }) => heartbeats.some(({ brokerId }) => brokerId === config.nodeId)))
+    return undefined;
+  const origin = (await listHistory(store)).find(({ key }) => key === claim.restoredFrom);
+  const plan = origin && (await unlessLost(planRestore(store, options.point ?? origin.name)));
+  if (plan === undefined) return undefined;
+  const brokerIds = listBrokers(options, plan);
+  const { ownerId } = deriveClaim(claim.generation, plan.point, sharedSeed(brokerIds, options));
+  if (ownerId !== claim.ownerId || findMisfit(nodes, brokerIds) !== undefined) return undefined;
+  // The segments beyond the point now include those of the running cluster.
+  return {
+    plan: { ...plan, surplus: [], laterSegments: 0 },
+    claim,
+    brokerIds,
+    isLate: true,
+    takesOver: false,
+  };
+}
+
+function refuseDoubtfulPoint({ needsChoice, isOutdated, point }: RestorePlan): void {
+  if (needsChoice)
+    throw restoreRefused(
+      `another recovery point may have records that ${point.name} lacks`,
+      "Compare them with --dry-run, and choose one with --point.",
+    );
+  if (isOutdated)
+    throw restoreRefused(
+      `segments were tiered more than an hour after recovery point ${point.name}, and the new cluster would delete them`,
+      `Make sure that the old cluster has stopped, and confirm with --point ${point.name}.`,
+    );
+}
+
+function listBrokers({ nodes, brokerIds }: TargetOptions, { image }: RestorePlan): number[] {
+  const own = nodes.filter(isBroker).map(({ config }) => config.nodeId);
+  return [...new Set(brokerIds === "same" ? image.brokers.keys() : (brokerIds ?? own))].sort(
+    (a, b) => a - b,
+  );
+}
+
+function findMisfit(
+  nodes: readonly RestoreNode[],
+  brokerIds: readonly number[],
+): RestoreNode | undefined {
+  return nodes.find((node) => isBroker(node) !== brokerIds.includes(node.config.nodeId));
+}
+
+function sharedSeed(brokerIds: readonly number[], { isReadOnly = false }: TargetOptions): string {
+  return `${brokerIds.join()} ${isReadOnly}`;
+}

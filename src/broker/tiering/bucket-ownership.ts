@@ -1,0 +1,123 @@
+import { BucketClaim } from "../../backup/claim/bucket-claim.ts";
+import { ClaimFile } from "../../backup/claim/claim-file.ts";
+import { refusalOfNewCluster } from "../../backup/claim/own-claim.ts";
+import { HEARTBEAT_MS_MAX } from "../../backup/format/claims.ts";
+import type { TieringConfig } from "../../config/tiering/tiering-config.ts";
+import type { MoldauError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/uuid.ts";
+import type { Disk } from "../../platform/disk.ts";
+import { ObjectStoreError } from "../../platform/object-store.ts";
+import { storageSettingsOf } from "../../storage/storage-settings.ts";
+import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
+import type { TaskContext } from "../../tiering/tasks/task-context.ts";
+import { TaskGroup, type TaskGroupOptions } from "../../tiering/tasks/task-group.ts";
+import { briefly } from "../backup/briefly.ts";
+import { BrokerCluster, type BrokerClusterOptions } from "./broker-cluster.ts";
+
+const HEARTBEATS_PER_BACKUP_INTERVAL = 4;
+/** The most that a slow bucket adds to a start, and to a stop. */
+const START_MS_MAX = 3000;
+const LAST_HEARTBEAT_MS_MAX = 1000;
+
+export interface BucketOwnershipOptions extends TaskGroupOptions, BrokerClusterOptions {
+  readonly context: TaskContext;
+  readonly settings: TieringConfig;
+  readonly disk: Disk;
+  readonly clusterId: string;
+  readonly incarnationId: Uuid;
+}
+
+/** Keeps up the claim of a broker that may change its bucket, with or without backups. */
+export class BucketOwnership {
+  readonly claim: BucketClaim;
+  readonly #tasks: TaskGroup;
+  readonly #context: TaskContext;
+  readonly #cluster: BrokerCluster;
+  readonly #heartbeatMs: number;
+  #heartbeats: RepeatedTask | undefined;
+  #binding: RepeatedTask | undefined;
+  /** The metadata that heartbeats depend on. */
+  #announced = "";
+
+  constructor(options: BucketOwnershipOptions) {
+    const { context, settings, disk, config, clusterId, incarnationId } = options;
+    this.#context = context;
+    this.#cluster = new BrokerCluster(options);
+    this.#heartbeatMs = Math.min(
+      HEARTBEAT_MS_MAX,
+      Math.ceil(settings.backup.intervalMs / HEARTBEATS_PER_BACKUP_INTERVAL),
+    );
+    this.#tasks = new TaskGroup(options, "the claim on the bucket");
+    this.claim = new BucketClaim({
+      ...context,
+      clusterId,
+      incarnationId,
+      cluster: this.#cluster,
+      file: new ClaimFile(disk, storageSettingsOf(config).metadataLogDir),
+      heartbeatMs: this.#heartbeatMs,
+    });
+  }
+
+  /**
+   * Comes before the broker serves. A cluster that has lost all its disks or was replaced must not
+   * take records. If the bucket does not answer, the broker starts, and the claim still protects it.
+   * @throws MoldauError BUCKET_CLAIMED
+   */
+  async start(): Promise<void> {
+    const context = this.#context;
+    const isNew = (): boolean => this.#cluster.ownerId() === undefined;
+    let refusal: MoldauError | undefined;
+    await briefly(context, "checking who owns the bucket", START_MS_MAX, async (signal) => {
+      // The first heartbeat reports a failure.
+      if (!isNew()) return void (await Promise.allSettled([this.claim.find()]));
+      const found = await refusalOfNewCluster(context.store, { signal });
+      // Another broker of this cluster may have claimed it a moment ago.
+      if (found !== undefined) await context.confirmMetadata(signal);
+      if (isNew()) refusal = found;
+    });
+    if (refusal !== undefined) throw refusal;
+    const heartbeat = async (): Promise<number> => {
+      if (!isNew()) await this.claim.renew();
+      return this.#heartbeatMs;
+    };
+    this.#heartbeats = this.#tasks.start("this broker", heartbeat, this.#heartbeatMs);
+    // A task of its own, because heartbeats must not wait for a controller.
+    this.#binding = this.#tasks.start("the cluster's metadata", async () => {
+      await this.claim.retryBinding();
+      return HEARTBEAT_MS_MAX;
+    });
+  }
+
+  /** Why the broker may not change the bucket, and why it takes no records. The other tasks report an outage. */
+  refusals(): Record<"claim" | "produce", { readonly failure: MoldauError | undefined }> {
+    const { failure } = this.#tasks;
+    const { replacement } = this.claim;
+    const isRefusal = replacement === undefined && !(failure instanceof ObjectStoreError);
+    return {
+      claim: { failure: isRefusal ? failure : undefined },
+      produce: { failure: replacement },
+    };
+  }
+
+  /** A broker that has just registered waits for a heartbeat that names it. */
+  onMetadata(): void {
+    const cluster = this.#cluster;
+    const announced = JSON.stringify([cluster.ownerId(), cluster.binding(), cluster.members()]);
+    if (announced !== this.#announced) this.#heartbeats?.wake();
+    this.#announced = announced;
+  }
+
+  /** Comes when the broker leads no more. From then on it changes nothing in the bucket. */
+  signOff(): Promise<void> {
+    this.close();
+    return briefly(this.#context, "writing the last heartbeat", LAST_HEARTBEAT_MS_MAX, () =>
+      this.claim.stop(),
+    );
+  }
+
+  close(): void {
+    this.#heartbeats?.stop();
+    this.#binding?.stop();
+    this.claim.close();
+  }
+}

@@ -1,0 +1,76 @@
+import { formatBinding } from "../../../backup/claim/binding.ts";
+import { planReclaim } from "../../../backup/restore/reclaim.ts";
+import { takeBucket } from "../../../backup/restore/takeover.ts";
+import { REMOTE_LOG_METADATA_TOPIC } from "../../../broker/metadata/internal-topics.ts";
+import { Admin } from "../../../client/admin/admin.ts";
+import { clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
+import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { BINDING_SETTING } from "../../../config/tiering/plugin-settings.ts";
+import { assert } from "../../../core/assert.ts";
+import { largest } from "../../../core/lists.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import type { backupClaim } from "../../specs/backup-claim.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import { readNodeConfiguration } from "../../start/node-configuration.ts";
+import type { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import { carryOut, difference } from "../change-plan.ts";
+import { printWait } from "../nodes/restore-report.ts";
+import { openBucket } from "../nodes/restore.ts";
+
+const ALL_BROKERS = { type: "broker", name: "" } as const;
+
+/** `moldau backup claim`. */
+export function run(
+  terminal: Terminal,
+  [tier = "", file]: readonly string[],
+  options: Options<typeof backupClaim>,
+): Promise<ExitCode> {
+  const { platform } = terminal;
+  const { config } = readNodeConfiguration(terminal, file, { tier, set: [] }, undefined).loaded;
+  const store = openBucket(platform, config, true);
+  return withCluster(terminal, options, async (cluster) => {
+    const admin = new Admin(cluster);
+    const knownGeneration = await readKnownGeneration(cluster);
+    const { clusterId } = await admin.describeCluster();
+    const { topicId } = await admin.describeTopic(REMOTE_LOG_METADATA_TOPIC);
+    assert(clusterId !== null && topicId !== null, "a broker with a bucket must report ids");
+    const { claim, former } = await planReclaim({
+      store,
+      clock: platform.clock,
+      knownGeneration,
+      clusterId,
+      ownerId: topicId,
+      isNewBucket: options.new,
+      onWait: (waitMs) => printWait(terminal, waitMs),
+    });
+    const binding = { [BINDING_SETTING]: formatBinding(claim) };
+    // A claim without its binding would leave the bucket to no cluster.
+    await admin.alterConfigs(ALL_BROKERS, binding, { validateOnly: true });
+    const differences = [
+      difference("cluster", former.claim?.clusterId ?? null, claim.clusterId),
+      difference("generation", former.claim?.generation ?? null, claim.generation),
+    ];
+    return carryOut(terminal, options, {
+      changes: [{ kind: "claim", name: store.url, action: "set", differences }],
+      question: `Give ${store.url} to this cluster? No other cluster can then tier or back up there.`,
+      apply: async () => {
+        await takeBucket(store, claim, former);
+        await admin.alterConfigs(ALL_BROKERS, binding);
+        return [{}];
+      },
+    });
+  }).finally(() => store.close());
+}
+
+async function readKnownGeneration(cluster: Cluster): Promise<number> {
+  const { nodes } = await clusterFacts(cluster);
+  const writers = nodes.flatMap(({ bucket }) => (bucket?.isReadOnly === false ? [bucket] : []));
+  if (writers.length === 0)
+    throw usageProblem(
+      "no broker reports a bucket that it may change",
+      "start the brokers with --tier and without rsm.config.read.only, and log in as an administrator",
+    );
+  return largest(writers.map(({ claimGeneration }) => claimGeneration));
+}
