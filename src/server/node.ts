@@ -336,6 +336,7 @@ class Node implements RunningNode {
     this.#phase = "loading";
     await this.#loadLogs(quorum);
     this.#checkAborted();
+    if (roles.lifecycle?.withdrawCleanStop(platform.random)) await this.#joinCluster(roles);
     broker.groups.start(
       partitionCount(quorum.head, GROUP_METADATA_TOPIC, config.get("offsets.topic.num.partitions")),
     );

@@ -265,7 +265,8 @@ export class LogManager {
 
   /**
    * The broker epoch of the last process, −1 unless it stopped cleanly in all directories. This is
-   * `PreviousBrokerEpoch` in the registration of a broker.
+   * `PreviousBrokerEpoch` in the registration of a broker. It becomes −1 if {@link loadLogs} finds
+   * that a log has lost records since the stop.
    */
   get previousBrokerEpoch(): number {
     const epochs = new Set<number>();
@@ -325,6 +326,7 @@ export class LogManager {
           isMetadataDirectory: directory === this.#directories.metadata,
           folderDeleteDelayMs: this.#options.settings.folderDeleteDelayMs,
           add: (log) => this.#add(log, directoryOf),
+          onLostRecords: () => this.#cleanShutdowns.delete(directory),
           onUnfinishedMove: (name) => this.unfinishedMoves.set(name, directory),
         });
         directory.createCheckpoints();

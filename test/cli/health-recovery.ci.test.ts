@@ -42,6 +42,22 @@ test("health names the awaited broker, and its command elects the most complete 
   assert.equal(await recoveryCheck(machines), "");
 });
 
+test("a partition that has waited for a while gets a leader as soon as its topic allows unclean elections", async () => {
+  using machines = new Machines();
+  await machines.start(4, ...CONTROLLER);
+  await machines.startAll([1, 2], ...BROKER);
+  await machines.ok("topic create orders --assign 2,1");
+  machines.kill(1, 2);
+  await machines.start(1, ...BROKER);
+  await machines.pause(30_000);
+  assert.match(await recoveryCheck(machines), /wait for broker 2/);
+  await machines.ok(
+    "kafka-configs --alter --topic orders --add-config unclean.leader.election.enable=true",
+  );
+  await machines.pause(1000);
+  assert.equal(await recoveryCheck(machines), "");
+});
+
 for (const operation of ["Read", "All"]) {
   test(`health warns while the controller is denied ${operation} on one topic, which still recovers from a crash`, async () => {
     using machines = new Machines();

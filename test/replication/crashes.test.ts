@@ -36,7 +36,7 @@ const diskOf = (cluster: SimulatedCluster, id: number) =>
 /** Leaves only the first records of a log, as a power loss may. */
 function keepOnly(cluster: SimulatedCluster, id: number, records: number, partition = 0): void {
   const file = diskOf(cluster, id).open(`/data/orders-${partition}/${SEGMENT}`, "write");
-  file.truncate(records * BATCH_BYTES);
+  file.truncate(Math.floor(records * BATCH_BYTES));
   file.close();
 }
 
@@ -179,6 +179,23 @@ test("without eligible leader replicas the last one in sync does not cut the rec
     await Promise.all([2, 3].map((id) => orders.start(id)));
     assert.equal((await orders.areEqual()).log.logEndOffset, RECORDS);
   }));
+
+for (const [damage, records] of [
+  ["whole batches", 2],
+  ["a part of a batch", RECORDS - 0.5],
+] as const) {
+  test(`a replica that loses ${damage} after its clean stop is not elected without a comparison`, () =>
+    Orders.run({}, async (orders) => {
+      await write(orders, RECORDS);
+      for (const node of [2, 3, 1].map((id) => orders.node(id))) {
+        await node.close();
+        orders.cluster.kill(node);
+      }
+      keepOnly(orders.cluster, 1, records);
+      for (const id of BROKERS) await orders.start(id);
+      assert.equal((await orders.areEqual()).log.logEndOffset, RECORDS);
+    }));
+}
 
 async function write(orders: Orders, records: number): Promise<void> {
   for (let i = 0; i < records; i++) await orders.append(batchOf(1), ACKS_ALL)!.acknowledged;

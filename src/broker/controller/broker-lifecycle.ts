@@ -10,6 +10,7 @@ import { brokerRegistration } from "../../controller/decisions/broker-registrati
 import { supportedFeatures, supports, type Ability } from "../../metadata/features.ts";
 import type { EndpointImage, MetadataImage } from "../../metadata/image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
+import { randomUuid, type Random } from "../../platform/random.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import type {
@@ -70,6 +71,8 @@ const passing: ReadonlySet<number> = new Set([
 export class BrokerLifecycle {
   readonly #options: BrokerLifecycleOptions;
   #registration: Promise<BrokerRegistrationResponse> | undefined;
+  #incarnationId: Uuid;
+  #hasReportedCleanStop = false;
   #brokerEpoch = -1;
   /** The cluster did not know this broker before. */
   #isNew = false;
@@ -85,6 +88,7 @@ export class BrokerLifecycle {
 
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options;
+    this.#incarnationId = options.incarnationId;
   }
 
   /** Epoch of the registration; -1 before {@link unfence}. */
@@ -102,17 +106,19 @@ export class BrokerLifecycle {
     if (before?.fenced === false && this.#options.heartbeats === undefined) {
       this.#notify({ brokerEpoch: before.epoch, wantFence: true });
     }
-    this.#registration = controller.send(brokerRegistration, this.#registrationRequest());
+    const request = this.#registrationRequest();
+    this.#hasReportedCleanStop = request.previousBrokerEpoch >= 0;
+    this.#registration = controller.send(brokerRegistration, request);
     // `unfence` reports a failure. A start that is aborted before has no use for it.
     this.#registration.catch(() => undefined);
   }
 
   #registrationRequest(): BrokerRegistrationRequest {
-    const { nodeId, incarnationId, rack, listeners, logManager } = this.#options;
+    const { nodeId, rack, listeners, logManager } = this.#options;
     return {
       brokerId: nodeId,
       clusterId: logManager.clusterId,
-      incarnationId,
+      incarnationId: this.#incarnationId,
       listeners,
       features: supportedFeatures.map(({ name, min, max }) => {
         return { name, minSupportedVersion: min, maxSupportedVersion: max };
@@ -191,6 +197,24 @@ export class BrokerLifecycle {
     });
   }
 
+  /**
+   * Withdraws the report of a clean stop if loading has shown that a log has lost records. The broker
+   * would otherwise stay eligible, and its election would truncate the complete replicas. Returns
+   * whether it has to {@link join} again, which a controller notices only under a new incarnation id.
+   */
+  withdrawCleanStop(random: Random): boolean {
+    const { logManager, logger, heartbeats } = this.#options;
+    if (!this.#hasReportedCleanStop || logManager.previousBrokerEpoch >= 0) return false;
+    logger.warn(
+      "a log has lost records since the clean stop, so this broker registers as after a crash",
+    );
+    this.#incarnationId = randomUuid(random);
+    // Otherwise a stop before the new registration would confirm the former one as clean.
+    this.#brokerEpoch = -1;
+    if (heartbeats === undefined) this.register();
+    return heartbeats !== undefined;
+  }
+
   /** Ends heartbeats and {@link join}. */
   stop(): void {
     this.#isStopped = true;
@@ -205,10 +229,10 @@ export class BrokerLifecycle {
     const registration = this.#registration;
     assert(registration !== undefined, "a broker is unfenced before it registers");
     if (this.#options.heartbeats !== undefined) return this.#unfenceElsewhere();
-    const { nodeId, incarnationId, metadata } = this.#options;
+    const { nodeId, metadata } = this.#options;
     const known = metadata().brokers.get(nodeId);
     // With the controller in this process it is known already, and one fsync commits both changes.
-    const isKnown = known?.incarnationId === incarnationId;
+    const isKnown = known?.incarnationId === this.#incarnationId;
     this.#brokerEpoch = isKnown ? known.epoch : (await registered(registration)).brokerEpoch;
     // Apache Kafka's brokers report their cordoned directories once before they are unfenced.
     if (this.#isNew) this.#notify({ wantFence: true, cordonedLogDirs: this.#cordonedLogDirs() });

@@ -5,6 +5,7 @@ import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import type { BrokerRegistrationRequest } from "../../protocol/messages/broker-registration.ts";
 import { answerIn, NEXT_OFFSET, stateWith, type Cluster } from "../cluster-state.fixture.ts";
 import { CLUSTER_ID, directoryOf, Machine } from "../machine.fixture.ts";
+import { Takeover } from "../rules/takeover.ts";
 import { apiError } from "../rules/decision.ts";
 import { brokerRegistration, decideBrokerRegistration } from "./broker-registration.ts";
 
@@ -121,7 +122,24 @@ for (const [behaviour, cluster, change, changes] of restarts) {
   });
 }
 
-test("a process with a directory of one that the controller has never heard from fences it, and registers", async () => {
+for (const [evidence, isGone, change, expected] of [
+  ["no sign of its end", false, unclean, "DUPLICATE_BROKER_REGISTRATION"],
+  ["closed connections", true, unclean, "NONE"],
+  ["a clean stop", false, { previousBrokerEpoch: 100 }, "NONE"],
+] as const) {
+  test(`a process with the directory id of a silent broker gets ${expected} after ${evidence}`, async () => {
+    const state = stateWith();
+    const takeover = new Takeover(state.image, () => isGone);
+    const quorum = { kraftVersion: 0, voterIds: () => [1, 2, 3] };
+    const { reply } = await answerIn({ ...state, takeover, quorum }, brokerRegistration, {
+      ...registration,
+      ...change,
+    });
+    assert.equal(reply.errorCode, ErrorCode[expected]);
+  });
+}
+
+test("a new process of the only voter fences its silent predecessor, and registers", async () => {
   const brokers = { 1: { logDirs: [1, 7].map(directoryOf) } };
   const { records, reply } = await register({ ...inSync, brokers, silent: [1] }, unclean);
   const fenced = ["orders-0 isr=[2] leader=2 elr=[1]", "broker 1@100 v0 fenced=1"];

@@ -117,15 +117,21 @@ function refusal(
 }
 
 /**
- * An unfenced broker is alive as far as the controller knows, unless it was never heard from or seems gone, and a new
- * process has one of its directories, which a process locks. Kafka waits for the end of the session even then.
+ * Whether the process of an unfenced broker is known to have ended. Kafka waits for the end of the
+ * session even then. Silence and an equal directory id are not enough: a copy of the disk has that
+ * id too, and would replace the running broker with old logs at the next change of the controller.
  */
 function hasEnded(
-  { takeover }: ControllerState,
+  { takeover, quorum }: ControllerState,
   before: BrokerImage,
   request: BrokerRegistrationRequest,
 ): boolean {
-  return !takeover.seemsAlive(before) && before.logDirs.some((id) => request.logDirs.includes(id));
+  if (takeover.seemsAlive(before)) return false;
+  if (!before.logDirs.some((id) => request.logDirs.includes(id))) return false;
+  const hasStoppedCleanly = request.previousBrokerEpoch === before.epoch;
+  // A copy of the only voter would be a cluster of its own, and would replace nobody.
+  const isOnlyVoter = quorum.voterIds().every((id) => id === before.id);
+  return takeover.seemsGone(before) || hasStoppedCleanly || isOnlyVoter;
 }
 
 function hasGoodDirectories(image: MetadataImage, request: BrokerRegistrationRequest): boolean {

@@ -10,12 +10,12 @@ export class Takeover {
   readonly #applied = new Map<number, number>();
   /** By broker id, the offset of the last record with which its controlled shutdown began. */
   readonly #shutdowns = new Map<number, number>();
-  readonly #seemsGone: (broker: BrokerImage) => boolean;
+  /** Whether the process of a broker has ended, by all signs. */
+  readonly seemsGone: (broker: BrokerImage) => boolean;
 
-  /** `seemsGone` tells whether the process of a broker has ended since, by all signs. */
   constructor(image: MetadataImage, seemsGone: (broker: BrokerImage) => boolean = () => false) {
     this.#startOffset = image.provenance.offset;
-    this.#seemsGone = seemsGone;
+    this.seemsGone = seemsGone;
     for (const { id, epoch } of image.brokers.values()) this.#silent.set(id, epoch);
   }
 
@@ -32,7 +32,7 @@ export class Takeover {
 
   /** Whether this process was heard from, and has shown no signs of its end since. */
   seemsAlive(broker: BrokerImage): boolean {
-    return this.hasHeardFrom(broker) && !this.#seemsGone(broker);
+    return this.hasHeardFrom(broker) && !this.seemsGone(broker);
   }
 
   /** The records up to this offset have moved the leaderships of a broker that stops. */

@@ -44,6 +44,8 @@ export interface LoadOptions {
   readonly isMetadataDirectory: boolean;
   readonly folderDeleteDelayMs: number;
   readonly add: (log: Log) => void;
+  /** A log ends before the offset up to which it had been flushed. */
+  readonly onLostRecords: () => void;
   /** The log with this name was being moved into the directory. The copy is deleted, because it may lack records. */
   readonly onUnfinishedMove: (name: string) => void;
 }
@@ -87,6 +89,7 @@ export async function loadDirectory(
       logStartOffset: logStartOffsets?.get(key) ?? 0,
       highWatermark: highWatermarks?.get(key) ?? 0,
     });
+    if (log.logEndOffset < (recoveryPoints?.get(key) ?? 0)) options.onLostRecords();
     options.add(log);
     if (!options.wasClean || ++opened % LOGS_PER_TURN === 0) {
       await new Promise<void>((go) => clock.defer(go));
