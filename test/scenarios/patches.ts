@@ -35,6 +35,8 @@ export interface Scenario {
   readonly what: string;
   /** The parts that the plan of a seed needs to show the bug, as `--with` of the simulator takes them. */
   readonly needs: readonly string[];
+  /** The checkers that are meant to notice the bug. If there is none, any checker counts. */
+  readonly checkers: readonly string[];
   /** The files that the patch changes. */
   readonly files: readonly string[];
   /** Nodes of the cluster that the simulator runs. */
@@ -61,17 +63,25 @@ function readScenario(path: string): Scenario {
   const streams = name.startsWith(STREAMS_PREFIX);
   const tiering = name.startsWith(TIERING_PREFIX);
   const nodes = streams || tiering || name.startsWith(CLUSTER_PREFIX) ? CLUSTER_NODES : 1;
-  const [what = "", needs] = head.split(/^Needs: /m).map((part) => part.trim());
-  return { name, path, what, needs: needs?.split(", ") ?? [], files, nodes, streams, tiering };
+  const [what = ""] = head.split(/^(?:Needs|Found by): /m).map((part) => part.trim());
+  const listAfter = (label: string): string[] =>
+    RegExp(`^${label}: (.*)`, "m").exec(head)?.[1]?.split(", ") ?? [];
+  const [needs, checkers] = [listAfter("Needs"), listAfter("Found by")];
+  return { name, path, what, needs, checkers, files, nodes, streams, tiering };
+}
+
+/** Whether the plan of a seed has what the bug needs. */
+export function canFind({ nodes, streams, tiering, needs }: Scenario, seed: number): boolean {
+  const planPrograms = tiering ? planTieredClusterOf : planClusterOf;
+  const planCluster = streams ? planStreamsClusterOf : planPrograms;
+  return hasParts(nodes > 1 ? planCluster(seed, nodes) : planOf(seed), needs);
 }
 
 /** The first seeds whose plans have what the bug needs. Fewer than `count` if hardly any has. */
-export function seedsFor({ nodes, streams, tiering, needs }: Scenario, count: number): number[] {
-  const planPrograms = tiering ? planTieredClusterOf : planClusterOf;
-  const planCluster = streams ? planStreamsClusterOf : planPrograms;
+export function seedsFor(scenario: Scenario, count: number): number[] {
   const seeds: number[] = [];
   for (let seed = 1; seeds.length < count && seed <= count * RARITY_MAX; seed++) {
-    if (hasParts(nodes > 1 ? planCluster(seed, nodes) : planOf(seed), needs)) seeds.push(seed);
+    if (canFind(scenario, seed)) seeds.push(seed);
   }
   return seeds;
 }
@@ -95,7 +105,7 @@ export function copySource(from: string = root): Copy {
 /** Applies the bug to a copy; with `check` it only tries to. Throws when the patch does not fit. */
 export function applyScenario(
   { path }: Scenario,
-  copy: Copy,
+  copy: Pick<Copy, "path">,
   options: { readonly check?: boolean } = {},
 ): void {
   const check = options.check === true ? ["--check"] : [];

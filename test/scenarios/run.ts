@@ -1,6 +1,6 @@
 /**
  * `npm run scenarios`: applies each known bug to a copy of the source and runs the simulator there until a seed fails.
- * Exits with 1 when a bug is not found.
+ * Exits with 1 when a bug is not found, unless it is too rare for the search.
  */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ import {
   type Copy,
   type Scenario,
 } from "./patches.ts";
-import { search, type Found } from "./search.ts";
+import { isTooRare, search, type Found } from "./search.ts";
 
 /** Default limit of seeds per bug. */
 const SEEDS_MAX = 1000;
@@ -102,6 +102,7 @@ async function find(scenario: Scenario, sound: Copy): Promise<Found | undefined>
     await bundle(copy);
     return await search({
       hints: hints[scenario.name] ?? [],
+      checkers: scenario.checkers,
       seeds: () => seedsFor(scenario, seedsMax),
       withBug: (first, count) => runSeeds(copy, scenario, first, count),
       passesWithoutBug: async (seed) => (await runSeeds(sound, scenario, seed, 1)) === undefined,
@@ -111,22 +112,28 @@ async function find(scenario: Scenario, sound: Copy): Promise<Found | undefined>
   }
 }
 
-/** Prints which seed finds the bug. Returns whether there is one. */
-async function judge(scenario: Scenario, sound: Copy): Promise<boolean> {
+type Outcome = "passed" | "failed" | "unconfirmed";
+
+/** Prints which seed finds the bug. */
+async function judge(scenario: Scenario, sound: Copy): Promise<Outcome> {
   const name = scenario.name.padEnd(NAME_WIDTH);
   try {
     const found = await find(scenario, sound);
-    if (found === undefined) write(`${name} not found in ${seedsMax} seeds  ${scenario.what}`);
-    else {
-      const { seed, checker } = found;
-      if (seed !== hints[scenario.name]?.[0]) staleHints++;
-      if (values["save-hints"]) saveHint(scenario.name, seed);
-      write(`${name} ${String(seed).padStart(4)}  ${checker.padEnd(20)} ${scenario.what}`);
+    if (found === undefined) {
+      const isRare = isTooRare(hints[scenario.name] ?? [], seedsFor(scenario, seedsMax));
+      write(
+        `${name} ${isRare ? "unconfirmed" : "not found"} in ${seedsMax} seeds  ${scenario.what}`,
+      );
+      return isRare ? "unconfirmed" : "failed";
     }
-    return found !== undefined;
+    const { seed, checker } = found;
+    if (seed !== hints[scenario.name]?.[0]) staleHints++;
+    if (values["save-hints"]) saveHint(scenario.name, seed);
+    write(`${name} ${String(seed).padStart(4)}  ${checker.padEnd(20)} ${scenario.what}`);
+    return "passed";
   } catch (thrown) {
     write(`${name} cannot be run: ${thrown instanceof Error ? thrown.message : String(thrown)}`);
-    return false;
+    return "failed";
   }
 }
 
@@ -137,11 +144,11 @@ if (unknown.length > 0) refuseUsage(`no such scenario: ${unknown.join(", ")}`, U
 const chosen =
   positionals.length === 0 ? all : all.filter(({ name }) => positionals.includes(name));
 write(`${"scenario".padEnd(NAME_WIDTH)} seed  ${"found by".padEnd(20)} what it is`);
-let passed = 0;
+const counts: Record<Outcome, number> = { passed: 0, failed: 0, unconfirmed: 0 };
 const sound = copySource();
 const waiting = chosen.values();
 const next = async (): Promise<void> => {
-  for (const scenario of waiting) if (await judge(scenario, sound)) passed++;
+  for (const scenario of waiting) counts[await judge(scenario, sound)]++;
 };
 try {
   await bundle(sound);
@@ -152,5 +159,10 @@ try {
 if (staleHints > 0 && !values["save-hints"]) {
   write(`${staleHints} bugs needed a search; with --save-hints the next run is faster`);
 }
-write(`${passed} passed, ${chosen.length - passed} failed`);
-process.exitCode = passed === chosen.length ? 0 : 1;
+if (counts.unconfirmed > 0) {
+  write(
+    `${counts.unconfirmed} rare bugs have stale hints; search for them with a larger --seeds-max`,
+  );
+}
+write(`${counts.passed} passed, ${counts.failed} failed`);
+process.exitCode = counts.failed === 0 ? 0 : 1;

@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
+import { test } from "node:test";
+import { root } from "../../scripts/lib.ts";
 import { readHints } from "./hints.ts";
-import { applyScenario, copySource, scenarios, seedsFor } from "./patches.ts";
+import { applyScenario, canFind, scenarios, seedsFor } from "./patches.ts";
 
 const SCENARIOS_MIN = 10;
-
-const copy = copySource();
-after(() => copy.remove());
 
 test("there are at least ten known bugs", () => {
   assert.ok(scenarios().length >= SCENARIOS_MIN);
@@ -20,12 +18,22 @@ test("every hint is for a known bug", () => {
   );
 });
 
+test("every hint is a seed that has what its bug needs", () => {
+  const hints = readHints();
+  const useless = scenarios().flatMap((scenario) =>
+    (hints[scenario.name] ?? [])
+      .filter((seed) => !canFind(scenario, seed))
+      .map((seed) => `${scenario.name} ${seed}`),
+  );
+  assert.deepEqual(useless, []);
+});
+
 for (const scenario of scenarios()) {
   test(`${scenario.name} has a description, changes one file of the source, and fits it`, () => {
     assert.notEqual(scenario.what, "");
     assert.equal(seedsFor(scenario, 1).length, 1, "no seed has what it needs");
     assert.equal(scenario.files.length, 1);
     assert.match(scenario.files[0] ?? "", /^src\//);
-    applyScenario(scenario, copy, { check: true });
+    applyScenario(scenario, { path: root }, { check: true });
   });
 }

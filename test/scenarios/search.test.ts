@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { search } from "./search.ts";
+import { isTooRare, search } from "./search.ts";
 
 const rows = [
   {
@@ -76,4 +76,24 @@ test("seeds that lack what the bug needs are passed over", async () => {
     passesWithoutBug: (seed) => Promise.resolve(seed !== 13),
   });
   assert.deepEqual([result?.seed, ran.join(" ")], [40, "13+3 40+2"]);
+});
+
+test("a failure of another checker than the expected one does not count", async () => {
+  const result = await search({
+    hints: [2],
+    checkers: ["log"],
+    seeds: () => [1, 2, 3],
+    withBug: (seed) => Promise.resolve({ seed, checker: seed === 3 ? "log" : "liveness" }),
+    passesWithoutBug: () => Promise.resolve(true),
+  });
+  assert.equal(result?.seed, 3);
+});
+
+test("a search may miss only a bug that once needed more than a tenth of its seeds", () => {
+  const seeds = Array.from({ length: 100 }, (_, index) => 2 * (index + 1));
+  const hints = [[], [20], [2, 22], [5000]];
+  assert.deepEqual(
+    hints.map((some) => isTooRare(some, seeds)),
+    [false, false, true, true],
+  );
 });
