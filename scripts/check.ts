@@ -13,6 +13,9 @@ const layers: Step = {
 
 const { values } = parseArgs({ options: { "no-tests": { type: "boolean", default: false } } });
 
+// The type checker and the linter are Go programs, which are faster with fewer garbage collections.
+process.env.GOGC ??= "400";
+
 const steps: readonly Step[] = [
   layers,
   programStep("format", binary("oxfmt"), ["--check", ...sourceFolders]),

@@ -13,7 +13,7 @@ import {
   wholeNumberOf,
 } from "./lib.ts";
 import type { FileResult } from "./test-runner/file-result.ts";
-import { isAtOrBelow, suiteOf, SUITES, testFiles } from "./test-runner/suites.ts";
+import { CPU_BUDGETS_MS, isAtOrBelow, suiteOf, SUITES, testFiles } from "./test-runner/suites.ts";
 import { FIXED_SEED, inParallel, TestProcess } from "./test-runner/test-process.ts";
 
 /** A test file that runs longer is ended as hanging. */
@@ -77,6 +77,18 @@ function printSlowest(results: ReadonlyMap<string, FileResult>): void {
   console.log(`  ${seconds(performance.now())} ${seconds(cpuMs)}  all ${results.size} files\n`);
 }
 
+/** This is only a warning, because the time depends on the machine. */
+function warnAboveBudgets(results: ReadonlyMap<string, FileResult>): void {
+  for (const [suite, files] of Map.groupBy(results, ([file]) => suiteOf(file))) {
+    const cpuMs = files.reduce((sum, [, result]) => sum + result.cpuMs, 0);
+    const budgetMs = CPU_BUDGETS_MS[suite] ?? Infinity;
+    if (cpuMs <= budgetMs) continue;
+    console.log(
+      `warning: the suite ${suite} took ${seconds(cpuMs)} of CPU time, and its budget is ${seconds(budgetMs)}\n`,
+    );
+  }
+}
+
 function printProblems(file: string, { failures, skipped }: FileResult): void {
   for (const { name, line, reason } of failures) {
     const place = line === undefined ? file : `${file}:${line}`;
@@ -99,6 +111,7 @@ await inParallel(jobs, chosenFiles(), async (files) => {
 });
 
 if (results.size > SLOWEST_SHOWN) printSlowest(results);
+warnAboveBudgets(results);
 for (const [file, result] of results) printProblems(file, result);
 const sumOf = (count: (result: FileResult) => number): number =>
   [...results.values()].reduce((sum, result) => sum + count(result), 0);

@@ -4,6 +4,12 @@ import { filesBelow } from "../lib.ts";
 export const SUITES = ["quick", "ci", "release", "interop"] as const;
 export type Suite = (typeof SUITES)[number];
 
+/** The CPU time above which the runner warns that a suite has outgrown its share of `.ci/run`. */
+export const CPU_BUDGETS_MS: Readonly<Partial<Record<Suite, number>>> = {
+  quick: 340_000,
+  ci: 400_000,
+};
+
 /**
  * Tests that go through large buffers begin first: they cause many full garbage collections, which cost more with each
  * file that a process has loaded. The long files follow, so that no process ends long after the others.

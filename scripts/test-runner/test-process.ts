@@ -6,8 +6,15 @@ import { failedFile, type FileOrder, type FileResult } from "./file-result.ts";
 /** The seed of property tests, unless a command names another. */
 export const FIXED_SEED = 1;
 
-/** Fewer collections save a tenth of the time of simulations. */
-const NODE_OPTIONS = ["--min-semi-space-size=32"];
+/** Fewer garbage collections, on one thread, and less optimization of code that runs only briefly. */
+const NODE_OPTIONS = [
+  "--min-semi-space-size=32",
+  "--initial-old-space-size=512",
+  "--single-threaded-gc",
+  "--invocation-count-for-turbofan=20000",
+  // Otherwise each 64 MB of new buffers causes a full collection. Other versions may lack the flag.
+  ...(process.version.startsWith("v24.") ? ["--external-memory-accounted-in-global-limit"] : []),
+];
 const WORKER = fileURLToPath(new URL("worker.ts", import.meta.url));
 
 export interface TestProcessOptions {

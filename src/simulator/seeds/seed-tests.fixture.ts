@@ -7,7 +7,7 @@ import { runSeed } from "../simulation.ts";
 const CLUSTER_STEPS = 150;
 const STREAMS_STEPS = 80;
 
-export async function assertInvariants(
+async function assertInvariants(
   seed: number,
   nodes: number,
   { streams = false, tiering = false } = {},

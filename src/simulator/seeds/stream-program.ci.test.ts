@@ -1,3 +1,3 @@
 import { testSeeds } from "./seed-tests.fixture.ts";
 
-testSeeds({ nodes: 3, streams: true, first: 3, last: 4 });
+testSeeds({ nodes: 3, streams: true, first: 1, last: 5 });

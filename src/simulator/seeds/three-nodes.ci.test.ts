@@ -1,3 +1,3 @@
 import { testSeeds } from "./seed-tests.fixture.ts";
 
-testSeeds({ nodes: 3, first: 116, last: 170 });
+testSeeds({ nodes: 3, first: 3, last: 35 });

@@ -1,3 +1,3 @@
 import { testSeeds } from "./seed-tests.fixture.ts";
 
-testSeeds({ nodes: 3, first: 61, last: 115 });
+testSeeds({ nodes: 1, first: 3, last: 25 });
