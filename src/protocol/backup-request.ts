@@ -48,6 +48,8 @@ export const backupRequest = struct("BackupRequest", {
   holdName: string("0+"),
   /** 0 for a hold that lasts until its release. */
   holdMs: int64("0+"),
+  /** Forgets all points before this time. */
+  beforeMs: int64("0+"),
   /** The topics to erase from all earlier points. */
   topics: array("0+", "string"),
   restore: nested("0+", restoreChoice),

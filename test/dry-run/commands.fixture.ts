@@ -157,6 +157,7 @@ export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   "backup now",
   "backup hold POINT --name audit -y",
   "backup release POINT --name audit -y",
+  "backup forget --topic orders -y",
   (machines) => machines.nodes.get(1)?.close(),
   (machines) => machines.kill(1),
   `restore ${BUCKET} --data /copy --read-only`,

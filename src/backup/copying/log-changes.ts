@@ -10,12 +10,13 @@ import { DAY_MS } from "../history/thinning.ts";
 import type { LogCut, SavedLog } from "./log-cut.ts";
 
 type Cleanup = PartitionBackup["cleanup"];
+type Segments = Pick<LogCut, "log" | "tiered">;
 
 const UNLIMITED = -1;
 const LIMITS = ["retentionMs", "retentionBytes", "compactionLagMs"] as const;
 
 /** The cleanup settings of a log, and how far its retention may delete until `untilMs`. */
-export function describeCleanup(cut: LogCut, untilMs: number): Cleanup {
+export function describeCleanup(cut: Segments, untilMs: number): Cleanup {
   const { config } = cut.log;
   const limit = (applies: boolean, value: number): number =>
     applies && value >= 0 && Number.isSafeInteger(value) ? value : UNLIMITED;
@@ -56,7 +57,7 @@ export function changesBetween(
 }
 
 /** The base offset of the first segment with a record of this time or later. */
-function firstSegmentSince({ tiered, log }: LogCut, sinceMs: number): number {
+function firstSegmentSince({ tiered, log }: Segments, sinceMs: number): number {
   const first = tiered.find(
     ({ maxTimestampMs }) => maxTimestampMs < 0 || maxTimestampMs >= sinceMs,
   );

@@ -6,6 +6,7 @@ import { MoldauError } from "../../core/errors.ts";
 import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
 import type { TopicRestores } from "../topic-restore/topic-restores.ts";
 import type { BackupContext } from "./backup-context.ts";
+import { Erasure } from "./erasure.ts";
 import type { PointMaker } from "./point-maker.ts";
 import { RunningOperations, type BackupAnswer } from "./running-operations.ts";
 
@@ -14,10 +15,12 @@ export class BackupRequests {
   readonly #context: BackupContext;
   readonly #maker: PointMaker;
   readonly #restores: TopicRestores;
+  readonly #erasure: Erasure;
   readonly #operations: RunningOperations;
 
   constructor(context: BackupContext, maker: PointMaker, restores: TopicRestores) {
     this.#maker = maker;
+    this.#erasure = new Erasure(context, maker);
     this.#context = context;
     this.#restores = restores;
     this.#operations = new RunningOperations(context.clock);
@@ -46,6 +49,8 @@ export class BackupRequests {
         return { deletedTopics: await this.#restores.deletedTopics(signal) };
       case BackupAction.PREPARE_RESTORE:
         return { plan: await this.#restores.plan(request.restore, request.isDryRun, signal) };
+      case BackupAction.FORGET:
+        return this.#erasure.run(request, signal);
       default:
         throw new MoldauError(`this broker does not know the backup action ${request.action}`, {
           code: "BACKUP_REFUSED",

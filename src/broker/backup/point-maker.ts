@@ -83,6 +83,9 @@ export class PointMaker {
     if (newest?.key === lastKey)
       this.neededSegments.update({ newest, round: sequence, listedAtMs });
     await this.#follow(newest, signal);
+    // The parts of a point still name the copies of its forgotten topics, which are erased.
+    const isBase =
+      newest?.point.generation === generation && newest.point.forgottenTopicIds.length === 0;
     return {
       claim,
       generation,
@@ -90,7 +93,7 @@ export class PointMaker {
       clusterId,
       logDefaults: logDefaultsOf(this.#context.config),
       listing,
-      previous: newest?.point.generation === generation ? newest : undefined,
+      previous: isBase ? newest : undefined,
       missingKeys: this.#missingKeys,
     };
   }

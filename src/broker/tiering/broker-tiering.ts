@@ -1,3 +1,4 @@
+import { PassiveGuard } from "../../backup/points/passive-guard.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { TieringConfig } from "../../config/tiering/tiering-config.ts";
 import type { MetadataDelta } from "../../metadata/delta.ts";
@@ -53,7 +54,7 @@ export class BrokerTiering implements TieredSegments {
   /** Set it before the first metadata arrive. */
   policy: BucketPolicy = {
     checkWritable: async () => void (await this.ownership?.claim.check()),
-    keeps: () => Promise.resolve(false),
+    keeps: (segment) => this.#pointGuard.keeps(segment),
   };
   /** They are called when a catalogue was loaded, and whenever it changes. */
   readonly catalogueListeners = new Set<(catalogue: SegmentCatalogue) => void>();
@@ -63,6 +64,7 @@ export class BrokerTiering implements TieredSegments {
   readonly #replicas = new Map<string, TieredReplica>();
   /** Partitions that this broker led when their topic was deleted. Apache Kafka leaves them to their last leader. */
   readonly #lastLed = new Set<TopicIdPartition>();
+  readonly #pointGuard: PassiveGuard;
   readonly #deletedTopics: TopicDeletion;
   #topicDeletion: RepeatedTask | undefined;
   #isClosed = false;
@@ -93,6 +95,7 @@ export class BrokerTiering implements TieredSegments {
       },
     });
     this.context = this.#makeContext();
+    this.#pointGuard = new PassiveGuard(this.context, settings.backup.intervalMs);
     if (!settings.isReadOnly)
       this.ownership = new BucketOwnership({ ...options, context: this.context });
     this.reader = new TieredReader({

@@ -48,7 +48,12 @@ const rows: readonly Row[] = [
     from: node,
   },
   { section: "broker", words: "format", about: "format data folders", from: node },
-  { section: "broker", words: "backup backups", about: "list, now, hold, release", from: backup },
+  {
+    section: "broker",
+    words: "backup backups",
+    about: "list, now, hold, release, forget",
+    from: backup,
+  },
   { section: "broker", words: "restore", about: "restore from a bucket", from: node },
   { section: "broker", words: "log", about: "show files of a data folder", from: node },
   { section: "records", words: "produce", about: "send records", from: record },

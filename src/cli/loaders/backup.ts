@@ -5,6 +5,7 @@ import { withCode, type CommandSpec } from "../specs/command-spec.ts";
 export const backupCommands: readonly CommandSpec[] = [
   withCode(specs.backupList, async () => (await import("../commands/backup/list.ts")).run),
   withCode(specs.backupNow, async () => (await import("../commands/backup/now.ts")).run),
+  withCode(specs.backupForget, async () => (await import("../commands/backup/forget.ts")).run),
   withCode(specs.backupHold, async () => (await import("../commands/backup/hold.ts")).runHold),
   withCode(
     specs.backupRelease,

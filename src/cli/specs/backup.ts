@@ -1,6 +1,6 @@
 import { command } from "./command-spec.ts";
 import { changeOptions, connectionOptions, outputOptions } from "./common.ts";
-import { duration, text } from "./option.ts";
+import { duration, flag, text } from "./option.ts";
 
 const changeShape = async () => (await import("../shapes/change.ts")).changeShape;
 const changing = { ...changeOptions, ...outputOptions, ...connectionOptions };
@@ -45,6 +45,24 @@ export const backupRelease = command({
   args: [{ name: "<point>", about: "such as 1.42" }],
   options: { name: holdName, ...changing },
   examples: [["moldau backup release 1.42 --name audit", "let the point expire"]],
+  changes: true,
+  shape: changeShape,
+});
+
+export const backupForget = command({
+  name: "backup forget",
+  about: "Erase the past of topics, or whole recovery points, from the bucket",
+  args: [{ name: "[point...]", about: "such as 1.42" }],
+  options: {
+    topic: text({ takes: "name,…", about: "erase these topics from all earlier points" }),
+    before: text({ takes: "time", about: "all points before 2026-01-31T12:00, or 2d (ago)" }),
+    unused: flag({ about: "erase only leftover bytes that no point uses" }),
+    ...changing,
+  },
+  examples: [
+    ["moldau backup forget --topic customers", "erase the records that were deleted from it"],
+    ["moldau backup forget --before 2d", "keep only the last two days"],
+  ],
   changes: true,
   shape: changeShape,
 });

@@ -1,0 +1,61 @@
+import { MoldauError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/uuid.ts";
+import { unlessLost } from "../format/framing.ts";
+import { readMetadata, readPoint, topicNames } from "../format/points.ts";
+import type { RecoveryPoint } from "../format/schemas.ts";
+import type { ListedPoint } from "../history/described-points.ts";
+import type { ReadContext } from "../points/kept-points.ts";
+import { refuseHeld } from "./erasure-rules.ts";
+
+/** A point that an erasure drops, or from which it takes topics. */
+export interface AffectedPoint {
+  readonly listed: ListedPoint;
+  readonly point: RecoveryPoint;
+  readonly isDropped: boolean;
+  /** The names of the topics that the point loses, by their ids. */
+  readonly topics: ReadonlyMap<Uuid, string>;
+}
+
+interface Selection {
+  readonly points: readonly ListedPoint[];
+  readonly isDropped: (point: ListedPoint) => boolean;
+  readonly topics: readonly string[];
+}
+
+/**
+ * Only reads. It also finds topics that are already marked as forgotten, so that an erasure that
+ * was interrupted can be repeated.
+ * @throws MoldauError BACKUP_REFUSED if one of the points is held, or BACKUP_DAMAGED
+ */
+export async function findAffected(
+  { store, clock }: ReadContext,
+  selection: Selection,
+  signal: AbortSignal,
+): Promise<AffectedPoint[]> {
+  const call = { signal, clock };
+  const wanted = new Set(selection.topics);
+  const affected: AffectedPoint[] = [];
+  for (const listed of selection.points) {
+    const isDropped = selection.isDropped(listed);
+    if (!isDropped && wanted.size === 0) continue;
+    const point = await unlessLost(readPoint(store, listed.key, call));
+    if (point === undefined) continue;
+    const records = await unlessLost(
+      readMetadata(store, { ...point, forgottenTopicIds: [] }, call),
+    );
+    if (records === undefined && !isDropped && !listed.isExpiring) throw unknownTopics(listed);
+    const topics = new Map(
+      [...topicNames(records ?? [])].filter(([, name]) => isDropped || wanted.has(name)),
+    );
+    if (isDropped || topics.size > 0) affected.push({ listed, point, isDropped, topics });
+  }
+  refuseHeld(affected.map(({ listed }) => listed));
+  return affected;
+}
+
+function unknownTopics({ name }: ListedPoint): MoldauError {
+  return new MoldauError(`the list of topics in recovery point ${name} is missing or damaged`, {
+    code: "BACKUP_DAMAGED",
+    remedy: `Run "moldau backup forget ${name}". Then repeat this command.`,
+  });
+}

@@ -1,0 +1,96 @@
+import { topicPartitionName } from "../../core/topic-partition.ts";
+import type { Uuid } from "../../core/uuid.ts";
+import { listObjects } from "../../platform/object-store.ts";
+import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
+import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
+import { unlessLost } from "../format/framing.ts";
+import { readPartitions } from "../format/points.ts";
+import type { PartitionBackup, RecoveryPoint } from "../format/schemas.ts";
+import type { AffectedPoint } from "./erasure-plan.ts";
+import { mayDeleteSegment } from "./erasure-rules.ts";
+import type { ErasureContext } from "./pack-erasure.ts";
+import type { PointUsage } from "./point-usage.ts";
+
+interface LogStart extends Pick<PartitionBackup, "topicId" | "partition" | "logStartOffset"> {
+  readonly first: PartitionBackup["tiered"][number] | undefined;
+}
+
+interface Remaining {
+  readonly usage: PointUsage;
+  readonly hasTopic: (topicId: Uuid) => boolean;
+}
+
+/**
+ * Deletes the tiered segments that only forgotten points had. Their leaders would do that too, but
+ * later, and not for the topics of a cluster that a restore has replaced.
+ */
+export class SegmentErasure {
+  readonly #context: ErasureContext;
+  readonly #signal: AbortSignal;
+  readonly #topics = new Map<Uuid, string>();
+  readonly #endOffsets = new Map<Uuid, number>();
+  readonly #logStarts = new Map<string, LogStart>();
+
+  constructor(context: ErasureContext, signal: AbortSignal) {
+    this.#context = context;
+    this.#signal = signal;
+  }
+
+  /** Notes where the logs start in a new, complete point. */
+  async noteLogStarts(point: RecoveryPoint): Promise<void> {
+    for await (const { topicId, partition, logStartOffset, tiered } of this.#partitions(point)) {
+      const start = { topicId, partition, logStartOffset, first: tiered[0] };
+      this.#logStarts.set(partitionKey(start), start);
+    }
+  }
+
+  /** Notes the segments of a point before it is forgotten. It may be damaged. */
+  async note({ point, topics }: AffectedPoint): Promise<void> {
+    for (const [id, name] of topics) this.#topics.set(id, name);
+    const read = async (): Promise<void> => {
+      for await (const { topicId, tiered } of this.#partitions({ ...point, forgottenTopicIds: [] }))
+        for (const { id, endOffset } of topics.has(topicId) ? tiered : [])
+          this.#endOffsets.set(id, endOffset);
+    };
+    await unlessLost(read());
+  }
+
+  /** Resolves with a warning for each partition whose log still uses a segment with deleted records. */
+  async run({ usage, hasTopic }: Remaining): Promise<string[]> {
+    const { store, policy } = this.#context;
+    const call = { signal: this.#signal };
+    const warnings: string[] = [];
+    const logStarts = this.#logStarts;
+    for (const { topicId, partition, logStartOffset, first } of logStarts.values()) {
+      const topic = this.#topics.get(topicId);
+      if (topic === undefined || first === undefined || first.startOffset >= logStartOffset)
+        continue;
+      warnings.push(
+        `${topicPartitionName(topic, partition)} keeps the deleted offsets ${first.startOffset} to ${logStartOffset - 1} in a tiered segment; to erase them, delete the records before offset ${first.endOffset + 1}, and repeat this command`,
+      );
+    }
+    for (const [topicId, topic] of this.#topics) {
+      for await (const { key } of listObjects(store, `${topic}-${topicId}/`, call)) {
+        const segment = parseObjectKey(key)?.segment;
+        const isUnneeded =
+          segment !== undefined &&
+          mayDeleteSegment({
+            endOffset: this.#endOffsets.get(segment.id) ?? Infinity,
+            isNamed: usage.segmentIds.has(segment.id),
+            hasTopic: hasTopic(topicId) || logStarts.has(partitionKey(segment)),
+            logStartOffset: logStarts.get(partitionKey(segment))?.logStartOffset,
+          });
+        if (!isUnneeded) continue;
+        await policy.checkWritable();
+        await store.delete(key, call);
+      }
+    }
+    return warnings;
+  }
+
+  #partitions(point: RecoveryPoint): ReturnType<typeof readPartitions> {
+    const { store, clock } = this.#context;
+    const call = { signal: this.#signal, clock };
+    return readPartitions(store, point, call);
+  }
+}

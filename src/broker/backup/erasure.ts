@@ -1,0 +1,151 @@
+import { findAffected, type AffectedPoint } from "../../backup/erasure/erasure-plan.ts";
+import { eraseUnusedBytes, packsWithDeleted } from "../../backup/erasure/pack-erasure.ts";
+import { PointUsage } from "../../backup/erasure/point-usage.ts";
+import { SegmentErasure } from "../../backup/erasure/segment-erasure.ts";
+import { encodeObject } from "../../backup/format/framing.ts";
+import { pointSchema } from "../../backup/format/schemas.ts";
+import {
+  describePoints,
+  findPoints,
+  type ListedPoint,
+} from "../../backup/history/described-points.ts";
+import { BackupInterruptedError } from "../../backup/interruption.ts";
+import type { StoredPoint } from "../../backup/points/kept-points.ts";
+import { MoldauError } from "../../core/errors.ts";
+import type { BackupRequest } from "../../protocol/backup-request.ts";
+import { isInternalTopic, REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
+import type { BackupContext } from "./backup-context.ts";
+import type { PointMaker } from "./point-maker.ts";
+import type { BackupAnswer } from "./running-operations.ts";
+
+/** Erases whole points, or the past of topics, from the bucket. Each step can be repeated. */
+export class Erasure {
+  readonly #context: BackupContext;
+  readonly #maker: PointMaker;
+  #isRunning = false;
+
+  constructor(context: BackupContext, maker: PointMaker) {
+    this.#context = context;
+    this.#maker = maker;
+  }
+
+  async run(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
+    // Two erasures would overwrite each other's changes to the same objects.
+    if (this.#isRunning) throw new BackupInterruptedError("another erasure is under way");
+    this.#isRunning = true;
+    try {
+      return await this.#run(request, signal);
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
+  async #run(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
+    const context = this.#context;
+    const { topics } = request;
+    refuseInternal(topics);
+    const points = await describePoints(context.store, { signal });
+    const isDropped = selectPoints(points, request);
+    const planned = await findAffected(context, { points, isDropped, topics }, signal);
+    const found = new Set(planned.flatMap((point) => [...point.topics.values()]));
+    const unknown = topics.find((topic) => !found.has(topic));
+    if (unknown !== undefined) throw unknownTopic(unknown);
+    const warnings = topics
+      .filter((topic) => context.metadata.image.topic(topic) !== undefined)
+      .map(
+        (topic) => `the topic ${topic} exists, so the records that it has now stay in the backup`,
+      );
+    if (request.isDryRun) return { points: planned.map(({ listed }) => listed), warnings };
+
+    // The backup first gets a point without any deleted records, which replaces the forgotten ones.
+    const current = await this.#maker.makeComplete({ signal });
+    const avoidedPacks = await packsWithDeleted(context, current, signal);
+    const clean = await this.#maker.makeComplete({ signal, avoidedPacks });
+    const segments = new SegmentErasure(context, signal);
+    await segments.noteLogStarts(clean.point);
+    const earlier = (await describePoints(context.store, { signal })).filter(
+      ({ key }) => key < clean.key,
+    );
+    const affected = await findAffected(context, { points: earlier, isDropped, topics }, signal);
+    // A planned point may have expired meanwhile, and left its segments behind.
+    for (const point of new Map(
+      [...planned, ...affected].map((each) => [each.listed.key, each]),
+    ).values())
+      await segments.note(point);
+    const remaining = await this.#erase({ clean, affected, segments }, signal);
+    const dropped = affected.filter((point) => point.isDropped).map(({ listed }) => listed.name);
+    context.logger.info("erased records from the backup, as a client asked", {
+      topics: topics.join(),
+      points: dropped.join(),
+    });
+    return { points: affected.map(({ listed }) => listed), warnings: remaining };
+  }
+
+  async #erase({ clean, affected, segments }: Prepared, signal: AbortSignal): Promise<string[]> {
+    const context = this.#context;
+    for (const point of affected) if (!point.isDropped) await this.#markForgotten(point, signal);
+    const forgottenKeys = affected
+      .filter(({ isDropped }) => isDropped)
+      .map(({ listed }) => listed.key);
+    const newest = await this.#maker.makeComplete({ signal, forgottenKeys });
+    if (newest.point.earlier.some(({ key }) => forgottenKeys.includes(key)))
+      throw new BackupInterruptedError("one of the recovery points was held in the meantime");
+    await this.#maker.removal.run(newest, signal);
+    const usage = await PointUsage.read(context, newest, signal);
+    const hasTopic = (topicId: string): boolean =>
+      context.metadata.image.topicById(topicId) !== undefined;
+    const warnings = await segments.run({ usage, hasTopic });
+    await eraseUnusedBytes(context, { clean, usage }, signal);
+    return warnings;
+  }
+
+  async #markForgotten(
+    { listed, point, topics }: AffectedPoint,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { store, policy } = this.#context;
+    const forgottenTopicIds = [...new Set([...point.forgottenTopicIds, ...topics.keys()])];
+    await policy.checkWritable();
+    await store.put(listed.key, encodeObject(pointSchema, { ...point, forgottenTopicIds }), {
+      signal,
+    });
+  }
+}
+
+interface Prepared {
+  /** The first point without deleted records. */
+  readonly clean: StoredPoint;
+  readonly affected: readonly AffectedPoint[];
+  readonly segments: SegmentErasure;
+}
+
+/** If the newest point is forgotten, so are those that are made until the erasure has replaced it. */
+function selectPoints(
+  points: readonly ListedPoint[],
+  request: BackupRequest,
+): (point: ListedPoint) => boolean {
+  const named = new Set(findPoints(points, request.points).map(({ key }) => key));
+  const isChosen = ({ key, timeMs }: ListedPoint): boolean =>
+    named.has(key) || timeMs < request.beforeMs;
+  const [newest] = points;
+  return (point) => isChosen(newest !== undefined && point.key > newest.key ? newest : point);
+}
+
+function refuseInternal(topics: readonly string[]): void {
+  const internal = topics.find(
+    (topic) => isInternalTopic(topic) || topic === REMOTE_LOG_METADATA_TOPIC,
+  );
+  if (internal === undefined) return;
+  throw new MoldauError(`a recovery point cannot do without the internal topic ${internal}`, {
+    code: "BACKUP_REFUSED",
+    remedy: "Forget whole points instead, with --before.",
+  });
+}
+
+function unknownTopic(topic: string): MoldauError {
+  return new MoldauError(`no recovery point has the topic ${topic}`, {
+    code: "BACKUP_NOT_FOUND",
+    remedy:
+      'Check the name. If its points have expired, "moldau backup forget --unused" erases what is left of it.',
+  });
+}

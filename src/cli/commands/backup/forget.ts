@@ -1,0 +1,79 @@
+import { requestBackup } from "../../../client/admin/backup.ts";
+import { countText } from "../../../core/quantity-text.ts";
+import { BackupAction, type DescribedPoint } from "../../../protocol/backup-request.ts";
+import { withCluster } from "../../connection/with-cluster.ts";
+import { parseInstant } from "../../parsing/log-position.ts";
+import type { Difference } from "../../shapes/change.ts";
+import type { backupForget } from "../../specs/backup.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
+import { carryOut, difference } from "../change-plan.ts";
+
+type ForgetOptions = Options<typeof backupForget>;
+
+/** `moldau backup forget`. It exits with `partial` if deleted records have to stay in the bucket. */
+export function run(
+  terminal: Terminal,
+  points: readonly string[],
+  options: ForgetOptions,
+): Promise<ExitCode> {
+  const request = readRequest(points, options, terminal.platform.clock.nowMs());
+  const warn = async (warnings: readonly string[]): Promise<void> => {
+    for (const warning of warnings) await write(terminal.stderr, `warning: ${warning}\n`);
+  };
+  return withCluster(terminal, options, async (cluster) => {
+    const planned = await requestBackup(cluster, { ...request, isDryRun: true });
+    await warn(planned.warnings);
+    const name = options.topic ?? (options.unused ? "unused bytes" : "all topics");
+    const place = options.unused
+      ? "the bucket"
+      : countText(planned.points.length, "recovery point");
+    let remaining: readonly string[] = [];
+    const exitCode = await carryOut(terminal, options, {
+      changes: [
+        { kind: "history", name, action: "delete", differences: summarize(planned.points) },
+      ],
+      question: `Erase ${name} from ${place}? This cannot be undone.`,
+      apply: async () => {
+        const erased = await requestBackup(cluster, request);
+        remaining = erased.warnings;
+        return [{ differences: summarize(erased.points) }];
+      },
+    });
+    await warn(remaining);
+    return remaining.length > 0 ? ExitCode.partial : exitCode;
+  });
+}
+
+function readRequest(
+  points: readonly string[],
+  { topic, before, unused }: ForgetOptions,
+  nowMs: number,
+) {
+  if (
+    [points[0], topic, before, unused || undefined].filter((given) => given !== undefined)
+      .length !== 1
+  )
+    throw usageProblem("give one of --topic, --before, --unused, or the names of recovery points");
+  const beforeMs = before === undefined ? 0 : parseInstant(before, nowMs, "before");
+  if (beforeMs > nowMs)
+    throw usageProblem(
+      `--before ${before} is in the future`,
+      "to forget all points, use --before 0s",
+    );
+  return { action: BackupAction.FORGET, points, topics: topic?.split(",") ?? [], beforeMs };
+}
+
+function summarize(points: readonly DescribedPoint[]): Difference[] {
+  const ends = Object.entries({ oldest: points.at(-1), newest: points[0] });
+  return [
+    difference("points", points.length, null),
+    ...ends.flatMap(([field, point]) =>
+      point === undefined
+        ? []
+        : difference(field, `${point.name} of ${new Date(point.timeMs).toISOString()}`, null),
+    ),
+  ];
+}

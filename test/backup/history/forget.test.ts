@@ -1,0 +1,151 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { listHistory } from "../../../src/backup/history/history.ts";
+import { holdPoint } from "../../../src/backup/history/holds.ts";
+import { planRestore } from "../../../src/backup/restore/restore-plan.ts";
+import { Step } from "../../../src/broker/backup/step-messages.ts";
+import {
+  BackupAction,
+  BackupStatus,
+  type BackupRequest,
+} from "../../../src/protocol/backup-request.ts";
+import { logDirsAndBucketRequest } from "../../../src/protocol/bucket-report.ts";
+import { decodeMessage, encodeMessage } from "../../../src/protocol/codec.ts";
+import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
+import { UNTIERED, type Backup } from "../points/backed-up-cluster.fixture.ts";
+import { withHistory } from "./history.fixture.ts";
+
+const SECRET = "a secret";
+const orders = { topics: ["orders"] };
+
+async function forget(tiered: TieredCluster, fields: Partial<BackupRequest>) {
+  const body = { backup: { action: BackupAction.FORGET, ...fields } };
+  const { backup } = decodeMessage(
+    logDirsAndBucketRequest,
+    4,
+    encodeMessage(logDirsAndBucketRequest, 4, body),
+  );
+  for (;;) {
+    const answer = await tiered.node().broker.backup!.requests.serve(backup);
+    if (answer.status !== BackupStatus.RUNNING) return answer;
+  }
+}
+
+/** The secret is in a tiered segment, and in a pack that is mostly used by another topic. */
+function withSecret(work: (tiered: TieredCluster, backup: Backup) => Promise<void>): Promise<void> {
+  return withHistory({}, async (tiered, backup) => {
+    await tiered.createTopic("other", UNTIERED);
+    await backup.write("kept".repeat(200), { topic: "other" });
+    await backup.write(SECRET);
+    tiered.roll();
+    await backup.write(SECRET);
+    await backup.write("public");
+    await tiered.copied();
+    await backup.next(2);
+    assert.deepEqual(kindsWithSecret(tiered), ["log", "pack"]);
+    await work(tiered, backup);
+  });
+}
+
+function kindsWithSecret({ bucket }: TieredCluster): string[] {
+  const found = [...bucket.objects].filter(([, { bytes }]) => bytes.includes(SECRET));
+  return [...new Set(found.map(([url]) => url.split(".").at(-1)!))].sort();
+}
+
+async function assertPointsAreWhole(backup: Backup): Promise<void> {
+  for (const point of await listHistory(backup.store))
+    assert.equal((await backup.partition(point, "other")).batches.length, 1);
+}
+
+async function assertErases(
+  tiered: TieredCluster,
+  backup: Backup,
+  request: Partial<BackupRequest>,
+): Promise<void> {
+  assert.partialDeepStrictEqual(await forget(tiered, request), { status: BackupStatus.DONE });
+  assert.deepEqual(kindsWithSecret(tiered), []);
+  await assertPointsAreWhole(backup);
+}
+
+test("a forgotten topic leaves segments and shared packs, and the other topics keep their history", () =>
+  withSecret(async (tiered, backup) => {
+    const catalogue = tiered.catalogue();
+    await tiered.deleteTopic();
+    await backup.next(4);
+    await assertErases(tiered, backup, orders);
+    const { image } = await planRestore(backup.store, "1.2");
+    assert.deepEqual([image.topic("orders"), image.topic("other")?.name], [undefined, "other"]);
+    await tiered.until("the catalogue is empty", () => catalogue.isEmpty);
+  }));
+
+for (const how of ["topic", "points"]) {
+  test(`forgetting the ${how} erases deleted records, and keeps those that the topic still has`, () =>
+    withSecret(async (tiered, backup) => {
+      tiered.leader().log.advanceLogStartOffset(2);
+      await assertErases(tiered, backup, how === "topic" ? orders : { beforeMs: backup.nowMs });
+      assert.equal((await backup.assertEqualsLog()).batches.length, 1);
+    }));
+}
+
+test("a segment that the log still uses stays, and the warning says how to erase it", () =>
+  withSecret(async (tiered, backup) => {
+    tiered.roll();
+    await tiered.copied();
+    tiered.leader().log.advanceLogStartOffset(2);
+    assert.match(
+      String((await forget(tiered, orders)).warnings),
+      /orders-0 keeps the deleted offsets 1 to 1 .* before offset 3/,
+    );
+    assert.equal((await backup.partition(await backup.next())).batches.length, 1);
+    tiered.leader().log.advanceLogStartOffset(3);
+    await assertErases(tiered, backup, orders);
+  }));
+
+test("an erasure that fails at any stage leaves whole points, and can be repeated", () =>
+  withSecret(async (tiered, backup) => {
+    await tiered.deleteTopic();
+    for (const fault of [
+      { operation: "put", key: backup.keys(".point").sort()[0]! },
+      { operation: "delete", key: ".log" },
+      { operation: "put", key: backup.keys(".pack").sort()[0]! },
+    ] as const) {
+      const heal = tiered.bucket.plan({ kind: "denied", times: Infinity, ...fault });
+      assert.equal((await forget(tiered, orders)).code, "BUCKET_DENIED");
+      heal();
+      await assertPointsAreWhole(backup);
+    }
+    await assertErases(tiered, backup, orders);
+  }));
+
+test("a hold that is written during an erasure stops it, and a second erasure has to wait", () =>
+  withSecret(async (tiered, backup) => {
+    const [point] = await listHistory(backup.store);
+    await tiered.deleteTopic();
+    let second: string | undefined;
+    backup.after(Step.OPEN, async () => {
+      await holdPoint(backup.store, point!.key, { name: "audit" });
+      second = (await forget(tiered, { operationId: "UUUUUUUUUUUUUUUUUUUUUA" })).message;
+    });
+    assert.match((await forget(tiered, orders)).message!, /has the hold audit/);
+    assert.equal(second, "another erasure is under way");
+    assert.equal((await backup.partition(point!)).batches.length, 3);
+  }));
+
+for (const kind of [".metadata", ".part"]) {
+  test(`a point with a damaged ${kind} stops an erasure until that point is forgotten`, () =>
+    withSecret(async (tiered, backup) => {
+      const keys = backup.keys(kind);
+      const points = (await listHistory(backup.store)).map(({ name }) => name);
+      await tiered.createTopic("later");
+      await backup.next();
+      await tiered.deleteTopic();
+      for (const key of keys) await backup.store.put(key, Buffer.from("damaged"));
+      const { code, remedy = "" } = await forget(tiered, orders);
+      assert.deepEqual(
+        [code, remedy.includes(`backup forget ${points[0]}`)],
+        ["BACKUP_DAMAGED", true],
+      );
+      await forget(tiered, { points });
+      await assertErases(tiered, backup, orders);
+    }));
+}
