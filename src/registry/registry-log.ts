@@ -2,6 +2,7 @@ import type { TopicDescription } from "../client/admin/describe-topics.ts";
 import { listOffsets, OffsetSpec } from "../client/consumer/positions/list-offsets.ts";
 import { KafkaError, kafkaError } from "../client/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
+import { WRITE_LARGE_RECORDS } from "../client/options/topic-limits.ts";
 import type { TransactionalProducer } from "../client/producer/transactional-producer.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { IdGuard } from "./id-guard.ts";
@@ -126,7 +127,7 @@ export class RegistryLog {
     const { clock, random } = this.#kafka.cluster.platform;
     for (let attempt = 1; ; attempt++) {
       const isNew = this.#writer === undefined;
-      this.#writer ??= this.#kafka.transactionalProducer(TRANSACTIONAL_ID);
+      this.#writer ??= this.#kafka.transactionalProducer(TRANSACTIONAL_ID, WRITE_LARGE_RECORDS);
       const writer = this.#writer;
       try {
         const transaction = await writer.begin();

@@ -1,4 +1,5 @@
 import type { Kafka } from "../client/kafka.ts";
+import { READ_LARGE_BATCHES } from "../client/options/topic-limits.ts";
 import { RegistryError } from "./registry-error.ts";
 import { decodeRecord, SCHEMAS_TOPIC, type RegistryRecord } from "./registry-records.ts";
 
@@ -12,7 +13,7 @@ const SLICE_BYTES = 256 * 1024;
 type Isolation = "read_committed" | "read_uncommitted";
 
 const open = (kafka: Kafka, isolation: Isolation) =>
-  kafka.consume(SCHEMAS_TOPIC, { from: "earliest", isolation });
+  kafka.consume(SCHEMAS_TOPIC, { ...READ_LARGE_BATCHES, from: "earliest", isolation });
 
 /** Passes each record of the topic to a function, once. Only one read may be in progress. */
 export class TopicReader {

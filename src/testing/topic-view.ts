@@ -1,3 +1,4 @@
+import { READ_LARGE_BATCHES, WRITE_LARGE_RECORDS } from "../client/options/topic-limits.ts";
 import type { RecordOf } from "../client/reading/topic-selection.ts";
 import type { Kafka } from "../client/kafka.ts";
 import type { Named, TypeOf } from "../client/options/kind.ts";
@@ -54,7 +55,7 @@ export class TopicView<T extends TopicLike> {
   /** Writes records in order. Resolves when all are written. */
   produce(...records: readonly RecordFor<T>[]): Promise<RecordMetadata[]> {
     return this.#observe(async (kafka) => {
-      const producer = kafka.producer();
+      const producer = kafka.producer(WRITE_LARGE_RECORDS);
       try {
         return await producer.sendAll(this.#topic, records);
       } finally {
@@ -66,7 +67,11 @@ export class TopicView<T extends TopicLike> {
   /** All committed records, ordered by partition and offset, and decoded if the topic has codecs. */
   records(): Promise<readonly RecordOf<T>[]> {
     return this.#observe(async (kafka) => {
-      const consumer = kafka.consume(this.#topic, { from: "earliest", until: "end" });
+      const consumer = kafka.consume(this.#topic, {
+        ...READ_LARGE_BATCHES,
+        from: "earliest",
+        until: "end",
+      });
       const found: RecordOf<T>[] = [];
       for await (const batch of consumer.batches()) pushAll(found, batch);
       await consumer.close();

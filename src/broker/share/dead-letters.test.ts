@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import type { TestContext } from "node:test";
 import { Machine } from "../../controller/machine.fixture.ts";
 import { SHARE_VERSION } from "../../metadata/features.ts";
@@ -8,6 +9,7 @@ import { ConfigResourceType } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { ProduceRequest } from "../../protocol/messages/produce.ts";
 import { buildBatch } from "../../records/build.ts";
+import { DECOMPRESSED_BYTES_MAX } from "../../records/compression.ts";
 import { batchesIn } from "../../records/record-batch.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
 import { silentLogger, type LogFields } from "../../logging/logger.ts";
@@ -279,4 +281,66 @@ node.test("a topic takes dead letters however its setting spells true", async (t
   const { topic, write } = await newQueue(t, { configs: { [ENABLE]: " TRUE" } });
   await write(0);
   assert.deepEqual(sizes(topic), [1]);
+});
+
+const noise = (bytes: number): Buffer => createHash("shake128", { outputLength: bytes }).digest();
+
+/** Appends a batch to the jobs, and returns its first offset. */
+async function addJobs(batch: Buffer): Promise<number> {
+  const { highWatermark } = node.broker.replicas.partitionOf("jobs", 3)!;
+  await node.produce("jobs", batch, { partition: 3 });
+  return highWatermark;
+}
+
+node.test(
+  "a letter that is too large gets a smaller form, and the others stay whole",
+  async (t) => {
+    const values = [
+      noise(1),
+      Buffer.alloc(9000),
+      noise(1900),
+      noise(9000),
+      noise(1500),
+      noise(1500),
+    ];
+    const first = await addJobs(batchOf(...values));
+    const configs = { [ENABLE]: "true", "max.message.bytes": "2000" };
+    const { topic, warnings, write } = await newQueue(t, { isCopied: true, configs });
+    await write(...values.map((_, index) => first + index));
+    const letters = stored(topic).flat();
+    assert.deepEqual(
+      letters.map(({ value }) => value),
+      values.map((value, index) => (index === 3 ? null : value)),
+    );
+    assert.deepEqual(
+      letters.map(({ headers }) => headers.length),
+      [6, 6, 0, 6, 6, 6],
+    );
+    assert.deepEqual(
+      warnings.map(([, fields]) => fields?.["offset"]),
+      [first + 2, first + 3],
+    );
+  },
+);
+
+node.test("a topic that is too small for the headers gets no empty letters", async (t) => {
+  const configs = { [ENABLE]: "true", "max.message.bytes": "100" };
+  const { topic, warnings, write } = await newQueue(t, { configs });
+  await write(0, 1);
+  assert.deepEqual(sizes(topic), []);
+  assert.match(warnings[0]![0], /^dead letters are lost: max.message.bytes/);
+});
+
+node.test("the letter of a batch that is too large to open says where its record is", async (t) => {
+  const record = { timestamp: 0, key: null, value: Buffer.alloc(DECOMPRESSED_BYTES_MAX) };
+  const offset = await addJobs(buildBatch([record], { compression: "lz4" }));
+  const { topic, warnings, write } = await newQueue(t, { isCopied: true });
+  await write(offset, 0);
+  assert.deepEqual(
+    stored(topic)
+      .flat()
+      .map(({ value }) => String(value)),
+    ["null", "a"],
+  );
+  assert.match(warnings[0]![0], /only says where its record is: lz4 gives more than/);
 });

@@ -5,15 +5,23 @@
 
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { groupValue } from "../../config/group-config.ts";
+import type { Uuid } from "../../core/uuid.ts";
 import { SHARE_VERSION } from "../../metadata/features.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { produceRequest, produceResponse } from "../../protocol/messages/produce.ts";
-import { BatchBuilder, type NewRecord } from "../../records/build.ts";
+import { buildBatch, recordBytesMax, type NewRecord } from "../../records/build.ts";
+import {
+  DEAD_LETTER_FORMS,
+  needsSmallerForm,
+  omissionWarning,
+  type DeadLetterForm,
+} from "../../records/dead-letter-forms.ts";
+import { CompressionError } from "../../records/errors.ts";
 import { batchesIn } from "../../records/record-batch.ts";
-import type { Logger } from "../../logging/logger.ts";
+import type { LogFields, Logger } from "../../logging/logger.ts";
 import type { ReadResult } from "../../storage/reading/log-reader.ts";
 import type { TieredReader } from "../../tiering/reading/tiered-reader.ts";
 import { apiCall } from "../../wire/api-call.ts";
@@ -55,8 +63,10 @@ const PRODUCE_MS = 5000;
 /** After this wait for the bucket, the letters that are ready are written. */
 const BUCKET_WAIT_MS = 5000;
 const NOT_DOWNLOADED = problem("the bucket does not deliver the record", true);
+const TOO_LARGE = problem("max.message.bytes of their topic is too small for any of them", false);
 /** Half of the default of `max.message.bytes`. */
 const BATCH_BYTES = 512 * 1024;
+const REQUEST_OVERHEAD_BYTES = 1024;
 const ENABLED = "errors.deadletterqueue.group.enable";
 const CONTROLLER_DEFAULT = -1;
 
@@ -80,10 +90,15 @@ export class DeadLetters {
     const { leaderEpoch } = source;
     let left = letters;
     let failures = 0;
+    let countMax = letters.length;
     while (left.length > 0) {
-      const problem = await this.#writeSome(groupId, source, left);
+      const problem = await this.#writeSome(groupId, source, left.slice(0, countMax));
       if (typeof problem === "number") {
         left = left.slice(problem);
+        continue;
+      }
+      if (problem === TOO_LARGE && countMax > 1) {
+        countMax = Math.ceil(countMax / 2);
         continue;
       }
       if (problem === NOT_DOWNLOADED) {
@@ -118,7 +133,7 @@ export class DeadLetters {
     source: Partition,
     letters: readonly DeadLetter[],
   ): Promise<number | Problem> {
-    const { clock, metadata, peers } = this.#options;
+    const { clock, metadata } = this.#options;
     const name = this.#topicOf(groupId);
     const unusable = await this.#prepare(name);
     if (unusable !== undefined) return unusable;
@@ -126,28 +141,65 @@ export class DeadLetters {
     const index = source.partition % (topic?.partitions.length ?? 1);
     const leader = topic?.partitions[index]?.leader ?? -1;
     if (topic === undefined || leader < 0) return problem(`${name} has no leader`, true);
-    const builder = new BatchBuilder();
+    const target = { name, topicId: topic.id, index, leader };
+    const records: NewRecord[] = [];
     const nowMs = clock.nowMs();
+    let bytes = 0;
     for (const letter of letters) {
       const record = await this.#recordOf(groupId, source, letter, nowMs);
-      if (record === undefined || !hasRoom(builder, record)) break;
-      builder.append(record);
+      if (record === undefined) break;
+      bytes += recordBytesMax(record.key, record.value, record.headers);
+      if (records.length > 0 && bytes > BATCH_BYTES) break;
+      records.push(record);
     }
-    const { count } = builder;
-    if (count === 0) return NOT_DOWNLOADED;
-    const partitionData = [{ index, records: builder.finish() }];
+    const [first] = records;
+    if (first === undefined) return NOT_DOWNLOADED;
+    if (records.length > 1)
+      return (await this.#produce(target, buildBatch(records))) ?? records.length;
+    const origin = { groupId, topic: source.topic, partition: source.partition };
+    return (await this.#writeAlone(target, first, { ...origin, offset: letters[0]?.offset })) ?? 1;
+  }
+
+  /** Writes a letter in the first form that its topic takes. */
+  async #writeAlone(
+    target: Target,
+    record: NewRecord,
+    origin: LogFields,
+  ): Promise<Problem | undefined> {
+    const hasContent = record.key !== null || record.value !== null;
+    for (const { compression, omits } of DEAD_LETTER_FORMS) {
+      if (omits !== undefined && !hasContent) break;
+      const failure = await this.#produce(
+        target,
+        buildBatch([without(record, omits)], { compression }),
+      );
+      if (failure === TOO_LARGE) continue;
+      if (failure === undefined && omits !== undefined)
+        this.#options.logger.warn(omissionWarning(omits), origin);
+      return failure;
+    }
+    return TOO_LARGE;
+  }
+
+  async #produce(
+    { name, topicId, index, leader }: Target,
+    records: Buffer,
+  ): Promise<Problem | undefined> {
+    const { config, peers } = this.#options;
+    // The leader would close the connection without saying why.
+    if (records.length + REQUEST_OVERHEAD_BYTES > config.get("socket.request.max.bytes"))
+      return TOO_LARGE;
+    const partitionData = [{ index, records }];
     try {
       const { responses } = await peers.request(leader, produceCall, {
         acks: -1,
         timeoutMs: PRODUCE_MS,
-        topicData: [{ name, topicId: topic.id, partitionData }],
+        topicData: [{ name, topicId, partitionData }],
       });
       const answer = responses[0]?.partitionResponses[0];
-      if (answer?.errorCode === ErrorCode.NONE) return count;
-      return problem(
-        `${name}: ${errorName(answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR)}`,
-        true,
-      );
+      if (answer?.errorCode === ErrorCode.NONE) return undefined;
+      const error = errorName(answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+      return needsSmallerForm(error) ? TOO_LARGE : problem(`${name}: ${error}`, true);
     } catch (error) {
       return problem(`${name}: ${String(error)}`, true);
     }
@@ -200,7 +252,17 @@ export class DeadLetters {
     const isCopied = groupValue(config, overrides, "errors.deadletterqueue.copy.record.enable");
     const read = isCopied ? await this.#read(source, offset) : undefined;
     if (isCopied && read === undefined) return undefined;
-    const original = read && originalIn(read, offset);
+    let original: Pick<NewRecord, "key" | "value"> | undefined;
+    try {
+      original = read && originalIn(read, offset);
+    } catch (thrown) {
+      if (!(thrown instanceof CompressionError)) throw thrown;
+      const fields = { groupId, topic: source.topic, partition: source.partition, offset };
+      this.#options.logger.warn(
+        `a dead letter only says where its record is: ${thrown.message}`,
+        fields,
+      );
+    }
     const header = (key: string, value: string | number) => ({
       key: `__dlq.errors.${key}`,
       value: Buffer.from(String(value)),
@@ -221,9 +283,17 @@ export class DeadLetters {
   }
 }
 
-/** A large record gets a batch of its own: if the topic refused their batch as too large, all its letters would be lost. */
-function hasRoom({ count, sizeBytes }: BatchBuilder, { key, value }: NewRecord): boolean {
-  return count === 0 || sizeBytes + (key?.length ?? 0) + (value?.length ?? 0) <= BATCH_BYTES;
+function without(record: NewRecord, omitted: DeadLetterForm["omits"]): NewRecord {
+  if (omitted === undefined) return record;
+  return omitted === "origin" ? { ...record, headers: [] } : { ...record, key: null, value: null };
+}
+
+/** A partition of a dead letter topic. */
+interface Target {
+  readonly name: string;
+  readonly topicId: Uuid;
+  readonly index: number;
+  readonly leader: number;
 }
 
 interface Problem {

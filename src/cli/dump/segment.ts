@@ -1,3 +1,4 @@
+import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Disk, DiskFile } from "../../platform/disk.ts";
 import { LegacyBatchView, type AnyBatchView } from "../../records/legacy.ts";
@@ -76,7 +77,7 @@ function batchEntry(batch: AnyBatchView, position: number): BatchEntry {
     maxTimestamp: batch.maxTimestamp,
   };
   if (batch instanceof LegacyBatchView) {
-    const records = attempt(() => batch.records()) ?? [];
+    const records = attempt(() => batch.records(READ_LARGE_BATCHES.decompressedMaxBytes)) ?? [];
     return {
       ...common,
       baseOffset: attempt(() => batch.baseOffset()) ?? batch.lastOffset,
@@ -116,7 +117,7 @@ function attempt<T>(read: () => T): T | undefined {
 function* recordEntries(batch: AnyBatchView, topic: string): Generator<Entry> {
   const isControl = batch instanceof RecordBatchView && batch.isControl;
   try {
-    for (const record of batch.records()) {
+    for (const record of batch.records(READ_LARGE_BATCHES.decompressedMaxBytes)) {
       const { key, value, sequence } = record;
       const content = isControl ? decodeControl(key, value) : decodeStored(topic, key, value);
       const shown = recordToJson({ ...record, topic, partition: -1 });

@@ -1,4 +1,5 @@
 import type { ConsumeOptions } from "../../client/consumer/consumer-options.ts";
+import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import type { TransactionalProducerOptions } from "../../client/producer/transactional-producer.ts";
 import type { Acks, ProducerOptions } from "../../client/producer/producer-options.ts";
 import { usageProblem } from "../terminal/problem.ts";
@@ -38,6 +39,7 @@ export function fetchingOf(properties: Properties, inGroup: boolean): ConsumeOpt
     sessionTimeoutMs: numberOf(properties, "session.timeout.ms"),
   };
   return defined({
+    ...READ_LARGE_BATCHES,
     isolation: oneOf(properties, "isolation.level", ["read_committed", "read_uncommitted"]),
     fetchMinBytes: numberOf(properties, "fetch.min.bytes"),
     fetchWaitMs: numberOf(properties, "fetch.max.wait.ms"),

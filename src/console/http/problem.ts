@@ -1,3 +1,4 @@
+import { isTooLarge } from "../../client/reading/unreadable-records.ts";
 import { MoldauError, messageOf } from "../../core/errors.ts";
 import type { Problem } from "../shared/api.ts";
 import { RegistryRefusal } from "../../schemas/registry-client.ts";
@@ -34,7 +35,10 @@ export function problemOf(error: unknown): {
   if (!(error instanceof MoldauError)) {
     return { status: 500, body: { code: "UNEXPECTED", message: messageOf(error) } };
   }
-  const { code, remedy, retriable } = error;
+  const { code, retriable } = error;
+  const remedy = isTooLarge(error.cause)
+    ? "The console does not open a batch of this size. Use moldau consume or moldau replay."
+    : error.remedy;
   // The body has the code as a field of its own.
   const message = error.message.replace(` (${code})`, "");
   const body = { code, message, ...(remedy === undefined ? {} : { remedy }) };

@@ -1,3 +1,4 @@
+import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
 import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
@@ -49,7 +50,8 @@ export async function produce(
   const { clock } = kafka.cluster.platform;
   const makeRecord = await recordMaker(target, topic, request);
   const { count, perSecond } = repetitionOf(request);
-  const writer = new TopicWriter({ producer: kafka.producer(), topic, clock, perSecond, signal });
+  const producer = kafka.producer(WRITE_LARGE_RECORDS);
+  const writer = new TopicWriter({ producer, topic, clock, perSecond, signal });
   let last: RecordMetadata | undefined;
   try {
     let progressMs = clock.monotonicMs();

@@ -2,6 +2,7 @@ import { createTopicLike } from "../../client/admin/create-topic-like.ts";
 import { resolvePositions, type LogPosition } from "../../client/admin/log-positions.ts";
 import { KafkaError } from "../../client/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
+import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
 import { copyOfRecord } from "../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
 import type { ReplayProgress, ReplayRequest } from "../shared/api.ts";
@@ -39,7 +40,7 @@ export async function replay(
   const partitions = await prepareTarget(kafka, topic, target);
   if (total === 0) return onProgress({ copied: 0, total: 0, done: true });
   const writer = new TopicWriter({
-    producer: kafka.producer({}),
+    producer: kafka.producer(WRITE_LARGE_RECORDS),
     topic: target,
     clock,
     perSecond,

@@ -8,6 +8,7 @@ import { manifestTopicOf } from "../../client/admin/stream-programs/program-name
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { only } from "../../client/admin/outcome.ts";
 import { KafkaError, kafkaError } from "../../client/errors.ts";
+import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
 import { decodeManifest, encodeManifest, foreignManifest, type Manifest } from "./manifest.ts";
 import type { Preparation } from "./preparation.ts";
 import { refusal } from "./refusal.ts";
@@ -65,6 +66,7 @@ export async function writeManifest(
   const { kafka, plan, deadline } = preparation;
   const topic = manifestTopicOf(plan.name);
   const producer = kafka.transactionalProducer(topic, {
+    ...WRITE_LARGE_RECORDS,
     transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
   });
   const write = async (): Promise<void> => {

@@ -1,6 +1,7 @@
 import { valueOf } from "../../client/admin/outcome.ts";
 import { callOptions } from "../../client/admin/requests/routes.ts";
 import { AuthorizationError } from "../../client/errors.ts";
+import { RECORD_BYTES_MAX } from "../../client/options/topic-limits.ts";
 import type { Preparation } from "./preparation.ts";
 import { refusal } from "./refusal.ts";
 
@@ -62,8 +63,8 @@ export async function checkSettings(
         outcomes[at]!.error instanceof AuthorizationError ? [] : valueOf(outcomes[at]!);
       const values = new Map(entries.map(({ name, value }) => [name, value]));
       refuseUnsafe(use, values);
-      const recordBytesMax =
-        Number(values.get("max.message.bytes") ?? DEFAULT_MESSAGE_BYTES_MAX) - BATCH_OVERHEAD_BYTES;
+      const batchBytesMax = Number(values.get("max.message.bytes") ?? DEFAULT_MESSAGE_BYTES_MAX);
+      const recordBytesMax = Math.min(batchBytesMax, RECORD_BYTES_MAX) - BATCH_OVERHEAD_BYTES;
       return [
         use.topic,
         { recordBytesMax, deleteRetentionMs: Number(values.get("delete.retention.ms") ?? DAY_MS) },

@@ -4,6 +4,7 @@ import { callOptions } from "../../client/admin/requests/routes.ts";
 import { groupOfProgram } from "../../client/admin/stream-programs/describe-program.ts";
 import { findProgram } from "../../client/admin/stream-programs/find-programs.ts";
 import { brokerError } from "../../client/errors.ts";
+import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { InternalTopic, Manifest } from "./manifest.ts";
 import type { Preparation } from "./preparation.ts";
@@ -170,7 +171,7 @@ async function isDrained(preparation: Preparation, { topic }: InternalTopic): Pr
     const offset = committed.find((one) => one.partition === partition)?.offset ?? 0;
     return { topic, partition, offset: Math.max(offset, earliest ?? 0) };
   });
-  const consumer = kafka.consume(topic, { from: { offsets }, until: "end" });
+  const consumer = kafka.consume(topic, { ...READ_LARGE_BATCHES, from: { offsets }, until: "end" });
   try {
     const first = await deadline.within(consumer[Symbol.asyncIterator]().next());
     return first.done === true;

@@ -2,6 +2,7 @@ import type { CallOptions } from "../../client/cluster/cluster.ts";
 import type { Position } from "../../client/consumer/consumer-options.ts";
 import { Consumer } from "../../client/consumer/consumer.ts";
 import { MIB } from "../../client/options/kinds.ts";
+import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { byteString } from "../state/byte-string.ts";
 import { addressOfRecord } from "../state/changelog-record.ts";
@@ -101,6 +102,7 @@ function follower(
       offset > 0 ? [{ topic, partition, offset }] : [],
     );
     const consumer = new Consumer(stores.cluster, topic, {
+      ...READ_LARGE_BATCHES,
       from: { offsets },
       prefetchMaxBytes: PREFETCH_BYTES_MAX,
       signal,

@@ -1,7 +1,8 @@
 import { KafkaError, kafkaError } from "../../client/errors.ts";
 import { fetchOffsets } from "../../client/group/group-offsets.ts";
 import type { GroupMetadata } from "../../client/group/membership.ts";
-import { KIB, MIB } from "../../client/options/kinds.ts";
+import { KIB } from "../../client/options/kinds.ts";
+import { RECORD_BYTES_MAX } from "../../client/options/topic-limits.ts";
 import type { RawRecord } from "../../client/producer/records/producer-record.ts";
 import { engineOf, TransactionalProducer } from "../../client/producer/transactional-producer.ts";
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
@@ -17,8 +18,6 @@ import { byPartition } from "./reading/partition-map.ts";
 import { inBackground, isTransient, pause, persist } from "./retries.ts";
 import type { TaskCommit } from "./tasks/active-task.ts";
 
-/** The limits of the topics decide how large a record may be. */
-const REQUEST_BYTES_MAX = 32 * MIB;
 /** A commit sends many records at once, and a request has one batch for each partition. */
 const BATCH_BYTES = 256 * KIB;
 /** Other events get a turn after this many records. */
@@ -187,7 +186,7 @@ export class Committer {
         transactionTimeoutMs,
         deliveryTimeoutMs: transactionTimeoutMs,
         blockTimeoutMs: transactionTimeoutMs,
-        requestBytesMax: REQUEST_BYTES_MAX,
+        requestBytesMax: RECORD_BYTES_MAX,
         batchBytes: BATCH_BYTES,
       });
       return this.#producer.begin({ signal });

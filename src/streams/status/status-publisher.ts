@@ -1,6 +1,7 @@
 import { statusTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import { STATUS_EVERY_MS } from "../../client/admin/stream-programs/program-status.ts";
 import type { InstanceStatus } from "../../client/admin/stream-programs/program-types.ts";
+import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { InstanceView } from "../runtime/view.ts";
@@ -58,7 +59,7 @@ export class StatusPublisher {
     const topic = statusTopicOf(plan.name);
     this.#isSending = true;
     try {
-      this.#producer ??= new Producer(kafka.cluster, { idempotent: false });
+      this.#producer ??= new Producer(kafka.cluster, { ...WRITE_LARGE_RECORDS, idempotent: false });
       await this.#producer.send(topic, {
         key: instanceId,
         value: JSON.stringify(this.status()),

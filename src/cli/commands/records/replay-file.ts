@@ -1,3 +1,4 @@
+import { WRITE_LARGE_RECORDS } from "../../../client/options/topic-limits.ts";
 import type { RawRecord } from "../../../client/producer/records/producer-record.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
@@ -57,7 +58,8 @@ export function fromFile(
       return carryOut(terminal, options, {
         changes: [changeOf(target, [])],
         apply: async () => {
-          await importing.run(terminal, new Producer(cluster, how), runs, stop);
+          const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how });
+          await importing.run(terminal, producer, runs, stop);
           return [outcomeOf(importing)];
         },
       });

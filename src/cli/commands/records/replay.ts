@@ -1,5 +1,6 @@
 import { createTopicLike } from "../../../client/admin/create-topic-like.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
+import { WRITE_LARGE_RECORDS } from "../../../client/options/topic-limits.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import { RateLimit } from "../../../client/producer/copying/rate-limit.ts";
 import { copyOfRecord } from "../../../client/producer/copying/record-copy.ts";
@@ -120,7 +121,7 @@ async function toTopic(replay: Replay, target: string): Promise<ExitCode> {
   if (options.create) await createTopicLike(cluster, { source, target });
   await cluster.topic(target);
   const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
-  const producer = new Producer(cluster, { ...how, createTopics: false });
+  const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how, createTopics: false });
   const { clock } = cluster.platform;
   const writer = new TopicWriter({ producer, topic: target, clock, perSecond, signal });
   return carryOut(terminal, options, {

@@ -1,5 +1,6 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import { kafkaError, type KafkaError, type KafkaErrorCode } from "../../errors.ts";
+import { WRITE_LARGE_RECORDS } from "../../options/topic-limits.ts";
 import { Producer } from "../../producer/producer.ts";
 import { describeTopics } from "../describe-topics.ts";
 import { alterGroupOffsets, deleteGroupOffsets, listGroupOffsets } from "../group-offsets.ts";
@@ -138,7 +139,7 @@ async function write(
   keys: readonly string[],
   value: object | null,
 ): Promise<void> {
-  const producer = new Producer(cluster);
+  const producer = new Producer(cluster, WRITE_LARGE_RECORDS);
   const records = keys.map((key) => ({ key, value: value && JSON.stringify(value), partition: 0 }));
   try {
     await producer.sendAll(manifestTopicOf(program), records);

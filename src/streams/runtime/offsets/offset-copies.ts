@@ -3,6 +3,7 @@ import { manifestTopicOf } from "../../../client/admin/stream-programs/program-n
 import type { TypeOf } from "../../../client/options/kind.ts";
 import { flag, offset, text } from "../../../client/options/kinds.ts";
 import { declareData } from "../../../client/options/options.ts";
+import { WRITE_LARGE_RECORDS } from "../../../client/options/topic-limits.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { RuntimeContext } from "../context.ts";
@@ -37,7 +38,7 @@ export class OffsetCopies {
   constructor(context: RuntimeContext) {
     this.#context = context;
     this.#topic = manifestTopicOf(context.plan.name);
-    this.#producer = new Producer(context.cluster);
+    this.#producer = new Producer(context.cluster, WRITE_LARGE_RECORDS);
   }
 
   /** Tasks that start together share one reading. */

@@ -3,6 +3,7 @@ import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import { kafkaError, type KafkaError } from "../../../client/errors.ts";
 import { KIB, MIB } from "../../../client/options/kinds.ts";
+import { READ_LARGE_BATCHES } from "../../../client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
 import { TopicSelection } from "../../../client/reading/topic-selection.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
@@ -27,6 +28,7 @@ export class Reader extends ConsumerCore {
       Math.max(PARTITION_BYTES_MIN, Math.floor(FETCH_BYTES / expected.length)),
     );
     const options = {
+      ...READ_LARGE_BATCHES,
       onOutOfRange: "fail",
       fetchWaitMs: FETCH_WAIT_MS,
       fetchPartitionMaxBytes: shareBytes,

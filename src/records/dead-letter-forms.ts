@@ -1,0 +1,33 @@
+/** A way to write a dead letter. */
+export interface DeadLetterForm {
+  readonly compression: "none" | "gzip";
+  /** `origin` stands for the added headers, and `content` for the original record. */
+  readonly omits?: "origin" | "content";
+}
+
+/**
+ * **The size of a dead letter never stops its group.** If a topic refuses one form as too large,
+ * the writer tries the next. A dead letter can exceed the limit that its original has passed,
+ * because it has more headers and the original may have been compressed. All clients can read gzip.
+ */
+export const DEAD_LETTER_FORMS: readonly DeadLetterForm[] = [
+  { compression: "none" },
+  { compression: "gzip" },
+  { compression: "none", omits: "origin" },
+  { compression: "gzip", omits: "origin" },
+  { compression: "none", omits: "content" },
+];
+
+/** Whether an error, given by its name, means that a smaller form may be accepted. */
+export function needsSmallerForm(name: string): boolean {
+  return name === "MESSAGE_TOO_LARGE" || name === "RECORD_LIST_TOO_LARGE";
+}
+
+/** The warning for a dead letter that was written without one of its parts. */
+export function omissionWarning(omitted: "origin" | "content"): string {
+  const result =
+    omitted === "origin"
+      ? "has no headers about its origin"
+      : "only says where the record is, until retention deletes the record";
+  return `a dead letter is too large for its topic, so it ${result}; raise max.message.bytes of the dead letter topic`;
+}
