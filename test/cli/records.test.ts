@@ -477,3 +477,18 @@ test("produce refuses options without effect, and accepts JSON as an argument", 
   await moldau.ok(["produce", topic, "-f", "ndjson", '{"key":"k","value":"v"}']);
   assert.deepEqual(await pairsIn(topic), [["k", "v"]]);
 });
+
+test("replay copies a record above 1 MiB to a topic that takes it, also through a file", async () => {
+  const [source, copy] = [await moldau.topic(), uniqueName("copy")];
+  const input = "x".repeat(1_100_000);
+  await moldau.ok(["config", "set", "topic", source, "max.message.bytes=2000000"]);
+  await moldau.ok(["produce", source, "-X", "max.request.size=2000000"], { input });
+  await moldau.ok(["replay", source, copy, "--create"]);
+  const path = file("large.ndjson", await moldau.ok(["consume", source, "-e"]));
+  await moldau.ok(["replay", "--from-file", path, copy]);
+  const copied = await moldau.lines(["consume", copy, "-e"]);
+  assert.deepEqual(
+    copied.map(({ value }) => value === input),
+    [true, true],
+  );
+});

@@ -7,7 +7,7 @@ import { LINE_BYTES_MAX } from "../../src/console/messages/payload.ts";
 import { SCAN_BOUNDS } from "../../src/console/messages/scan-budget.ts";
 import type { MessageRow } from "../../src/console/shared/api.ts";
 import { readCursor } from "../../src/console/shared/message-cursor.ts";
-import type { ConsoleClient } from "./console-client.fixture.ts";
+import { jsonRequest, type ConsoleClient } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 
 const RECORDS = 3000;
@@ -199,4 +199,14 @@ test("a replay of large messages waits for the broker instead of failing", async
     total: 500,
     done: true,
   });
+});
+
+test("a message above 1 MiB is written and replayed if its topic takes it", async () => {
+  const configs = { "max.message.bytes": 2_000_000 };
+  await cluster.kafka.admin.createTopic({ name: "scans", partitions: 1, configs });
+  const message = { key: null, value: "x".repeat(1_100_000) };
+  assert.equal((await console_.ask("POST", "/api/topics/scans/messages", message)).status, 200);
+  const request = jsonRequest("POST", { target: "scans-copy", from: "earliest", to: "end" });
+  await (await console_.fetch("/api/topics/scans/replay", request)).text();
+  assert.equal((await cluster.kafka.admin.topicOffsets("scans-copy"))[0]?.latest, 1);
 });

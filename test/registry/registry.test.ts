@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { after, before, test } from "node:test";
+import { connect } from "../../src/client/connect.ts";
 import type { HttpCall } from "../../src/platform/http.ts";
+import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import { startTarget, type Target } from "../client/target.ts";
 import { avroRecord, startTestRegistry, type TestRegistry } from "./registry.fixture.ts";
 import { commandPlatform } from "../cli/moldau.fixture.ts";
@@ -284,4 +286,26 @@ test("a change is visible at every node once it is answered", async () => {
   } finally {
     await other.close();
   }
+});
+
+test("a schema that is too large for the topic is registered once the topic takes it", async () => {
+  // Quotes are escaped again in the record, which makes it twice as large as the schema.
+  const schema = JSON.stringify({
+    type: "record",
+    name: "Large",
+    fields: [],
+    doc: '"'.repeat(300_000),
+  });
+  const [status, body] = await registry.call("POST", "/subjects/large/versions", { schema });
+  assert.equal(status, 422);
+  assert.match(JSON.stringify(body), /max.message.bytes/);
+  const platform = target.platform();
+  await using kafka = await connect(target.bootstrap, { platform });
+  await kafka.admin.alterConfigs(
+    { type: "topic", name: "_schemas" },
+    { "max.message.bytes": 2_000_000 },
+  );
+  await eventually(platform.clock, "the schema is registered", async () => {
+    return (await registry.call("POST", "/subjects/large/versions", { schema }))[0] === 200;
+  });
 });
