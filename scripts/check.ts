@@ -4,11 +4,17 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { checkLayers, readLayers, readSources } from "./check-layers.ts";
+import { checkSpreads } from "./check-spreads.ts";
 import { binary, printResult, programStep, runSteps, sourceFolders, type Step } from "./lib.ts";
 
 const layers: Step = {
   name: "layers",
   run: () => Promise.resolve(checkLayers(readLayers(), readSources()).join("\n")),
+};
+
+const spreads: Step = {
+  name: "spread arguments",
+  run: () => Promise.resolve(checkSpreads(readSources()).join("\n")),
 };
 
 const { values } = parseArgs({ options: { "no-tests": { type: "boolean", default: false } } });
@@ -18,6 +24,7 @@ process.env.GOGC ??= "400";
 
 const steps: readonly Step[] = [
   layers,
+  spreads,
   programStep("format", binary("oxfmt"), ["--check", ...sourceFolders]),
   programStep("types", binary("tsc"), ["-p", "."]),
   programStep("types of the page", binary("tsc"), ["-p", "src/console/page"]),

@@ -1,4 +1,5 @@
 import { MoldauError } from "../core/errors.ts";
+import { pushAll } from "../core/lists.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Clock } from "../platform/clock.ts";
@@ -107,7 +108,10 @@ export class HistoryCheck {
       raft.voters.kraftVersion === 0 && others.length > 0
         ? []
         : peers.bootstrapIds.map((to) => ({ to, endpoints: [] }));
-    destinations.push(...others.map(({ id, endpoints }) => ({ to: id, endpoints })));
+    pushAll(
+      destinations,
+      others.map(({ id, endpoints }) => ({ to: id, endpoints })),
+    );
     this.#starting = this.#askAll(destinations, point).then(() => {
       this.#starting = undefined;
     });

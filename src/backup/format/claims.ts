@@ -1,3 +1,4 @@
+import { largest } from "../../core/lists.ts";
 import { ZERO_UUID, type Uuid } from "../../core/uuid.ts";
 import { listObjects, type CallOptions, type ObjectStore } from "../../platform/object-store.ts";
 import { encodeObject, readObject, unlessLost } from "./framing.ts";
@@ -38,7 +39,7 @@ export async function newestClaims(
   call: CallOptions = {},
 ): Promise<ClaimName[]> {
   const claims = await listClaims(store, call);
-  const highest = Math.max(...claims.map(({ generation }) => generation));
+  const highest = largest(claims.map(({ generation }) => generation));
   return claims.filter(({ generation }) => generation === highest);
 }
 

@@ -2,6 +2,7 @@ import type { PartEntry } from "../../backup/format/schemas.ts";
 import { Reason, type TopicChange } from "../../backup/history/events.ts";
 import { partsWith, type ClusterCut } from "../../backup/points/point-writer.ts";
 import { inSlices } from "../../backup/slices.ts";
+import { pushAll } from "../../core/lists.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
@@ -57,7 +58,7 @@ export async function judgeCut(
   }
   const parts: PartEntry[] = [];
   for await (const [id, { accepted }] of inSlices(clock, brokers))
-    parts.push(...partsWith(results.get(id)?.parts ?? [], accepted));
+    pushAll(parts, partsWith(results.get(id)?.parts ?? [], accepted));
   const areTransactionsWhole =
     problems.length === 0 || image.topic(TRANSACTION_STATE_TOPIC) === undefined;
   return {

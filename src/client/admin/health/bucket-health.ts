@@ -1,3 +1,4 @@
+import { largest, smallest } from "../../../core/lists.ts";
 import { bytesText, countText } from "../../../core/quantity-text.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import type { BucketReport } from "../../../protocol/bucket-report.ts";
@@ -79,9 +80,9 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
 
 function backupHealth(reports: readonly Report[]): HealthCheck {
   const ages = reports.map((report) => report.completePointAgeMs).filter((age) => age >= 0);
-  const ageMs = ages.length > 0 ? Math.min(...ages) : undefined;
-  const intervalMs = Math.max(...reports.map((report) => report.backupIntervalMs));
-  const stale = Math.max(...reports.map((report) => report.stalePartitions));
+  const ageMs = ages.length > 0 ? smallest(ages) : undefined;
+  const intervalMs = largest(reports.map((report) => report.backupIntervalMs));
+  const stale = largest(reports.map((report) => report.stalePartitions));
   const state =
     ageMs === undefined
       ? "no complete recovery point is known yet"
