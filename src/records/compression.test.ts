@@ -136,7 +136,7 @@ test("lz4 frames that Kafka's readers refuse are refused", () => {
   const wrong = lz4Frame(0x60, 0x40, [block]);
   wrong[6]! ^= 1;
   refuses(() => decompressLz4Frame(wrong, cap), "damaged");
-  assert.equal(String(decompressLz4Frame(wrong, cap, true)), "hello");
+  assert.equal(String(decompressLz4Frame(wrong, cap, { skipHeaderChecksum: true })), "hello");
 });
 
 test("invalid lz4 blocks are refused", () => {

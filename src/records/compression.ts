@@ -1,11 +1,12 @@
 import * as zlib from "node:zlib";
 import { nativeModule } from "../core/native-module.ts";
 import { CompressionError } from "./errors.ts";
-import { inflate } from "./inflate.ts";
+import { checkGzipMembers } from "./gzip.ts";
+import { inflate, ZLIB_CHUNK_BYTES } from "./inflate.ts";
 import { decompressLz4Frame } from "./lz4.ts";
 import { portableLz4Frame } from "./portable-compression.ts";
 import { compressXerial, decompressSnappy } from "./snappy.ts";
-import { decompressZstd } from "./zstd.ts";
+import { checkZstdWindows, decompressZstd } from "./zstd.ts";
 
 /** Codecs of record batches, named as in `compression.type`. */
 export type CompressionCodec = "none" | "gzip" | "snappy" | "lz4" | "zstd";
@@ -85,10 +86,27 @@ export function decompress(
     case "snappy":
       return decompressSnappy(bytes, capBytes, memory);
     case "lz4":
-      return decompressLz4Frame(bytes, capBytes, false, memory);
+      return decompressLz4Frame(bytes, capBytes, { memory });
     case "zstd":
       return decompressZstd(bytes, capBytes, memory);
   }
+}
+
+/**
+ * Like {@link decompress}, for the batch of a producer. **The broker accepts no batch that Kafka's
+ * consumers cannot read**, because they would never get past it. Stored batches are read without
+ * these checks, since a log may already have such a batch.
+ */
+export function decompressStrictly(
+  codec: CompressionCodec,
+  bytes: Buffer,
+  capBytes: number,
+  memory: Buffer,
+): Buffer {
+  if (codec === "lz4") return decompressLz4Frame(bytes, capBytes, { isStrict: true, memory });
+  if (codec === "gzip") checkGzipMembers(bytes);
+  if (codec === "zstd") checkZstdWindows(bytes, ZLIB_CHUNK_BYTES);
+  return decompress(codec, bytes, capBytes, memory);
 }
 
 interface Lz4Module {

@@ -2,10 +2,11 @@ import { Readable, pipeline, type Transform } from "node:stream";
 import { createGunzip, createZstdDecompress } from "node:zlib";
 import { DECOMPRESSED_BYTES_MAX, type CompressionCodec } from "./compression.ts";
 import { CompressionError } from "./errors.ts";
+import { checkGzipMembers } from "./gzip.ts";
 import { tooLarge } from "./inflate.ts";
 import { lz4Parts } from "./lz4.ts";
 import { snappyParts } from "./snappy.ts";
-import { zstdFrames } from "./zstd.ts";
+import { checkZstdWindows, zstdFrames } from "./zstd.ts";
 
 /** Approximate size of the parts. */
 const PART_BYTES = 256 * 1024;
@@ -19,6 +20,8 @@ const PART_COST_BYTES = 1024;
 export interface PartsOptions {
   /** Default {@link DECOMPRESSED_BYTES_MAX}. */
   readonly capBytes?: number | undefined;
+  /** Refuses the same data as `decompressStrictly`. */
+  readonly isStrict?: boolean;
   /** Resolves after the events that are ready now. Rejects to cancel the work. */
   readonly pause: () => Promise<void>;
 }
@@ -37,7 +40,7 @@ export async function* decompressInParts(
   let total = 0;
   let sincePause = 0;
   const turnBytes = codec === "gzip" || codec === "zstd" ? THREADED_TURN_BYTES : TURN_BYTES;
-  for await (const part of partsOf(codec, bytes, capBytes)) {
+  for await (const part of partsOf(codec, bytes, capBytes, options.isStrict === true)) {
     total += part.length;
     if (total > capBytes) throw tooLarge(codec, capBytes);
     // One LZ4 sequence may produce a whole block.
@@ -56,17 +59,20 @@ function partsOf(
   codec: CompressionCodec,
   bytes: Buffer,
   capBytes: number,
+  isStrict: boolean,
 ): Iterable<Buffer> | AsyncIterable<Buffer> {
   switch (codec) {
     case "none":
       return [bytes];
     case "gzip":
+      if (isStrict) checkGzipMembers(bytes);
       return throughStream(codec, [bytes], createGunzip({ chunkSize: PART_BYTES }));
     case "snappy":
       return snappyParts(bytes, PART_BYTES, capBytes);
     case "lz4":
-      return lz4Parts(bytes, PART_BYTES);
+      return lz4Parts(bytes, PART_BYTES, isStrict);
     case "zstd":
+      if (isStrict) checkZstdWindows(bytes, PART_BYTES);
       // Each frame needs its own write: the decoder drops the bytes after a frame.
       return throughStream(
         codec,

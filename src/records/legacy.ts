@@ -110,7 +110,7 @@ export class LegacyBatchView {
     // LZ4 frames in format 0 have a wrong header checksum.
     const inner =
       compression === "lz4" && this.magic === 0
-        ? decompressLz4Frame(value, capBytes, true)
+        ? decompressLz4Frame(value, capBytes, { skipHeaderChecksum: true })
         : decompress(compression, value, capBytes);
     return this.#innerRecords(inner);
   }

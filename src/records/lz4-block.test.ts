@@ -3,35 +3,12 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { CompressionError } from "./errors.ts";
 import { appendLz4Block } from "./lz4-block.ts";
-import { lz4Frame } from "./lz4-frame.fixture.ts";
+import { lz4Frame, lz4Sequence } from "./lz4-frame.fixture.ts";
 import { decompressLz4Frame, lz4Parts } from "./lz4.ts";
 import { CappedOutput } from "./output.ts";
 
 const SMALLEST = { descriptor: 0x40, blockBytesMax: 64 * 1024 };
 const LARGEST = { descriptor: 0x70, blockBytesMax: 4 * 1024 * 1024 };
-
-interface Match {
-  readonly distance: number;
-  readonly count: number;
-}
-
-function lengthBytes(length: number): Buffer {
-  if (length < 15) return Buffer.alloc(0);
-  const rest = length - 15;
-  return Buffer.concat([Buffer.alloc(Math.floor(rest / 255), 255), Buffer.of(rest % 255)]);
-}
-
-function sequence(literals: Uint8Array, match?: Match): Buffer {
-  const count = (match?.count ?? 4) - 4;
-  const token = (Math.min(literals.length, 15) << 4) | Math.min(count, 15);
-  const head = [Buffer.of(token), lengthBytes(literals.length), literals];
-  if (match === undefined) return Buffer.concat(head);
-  return Buffer.concat([
-    ...head,
-    Buffer.of(match.distance, match.distance >> 8),
-    lengthBytes(count),
-  ]);
-}
 
 /** The result of the decoder in TypeScript, which is the only one for batches in parts. */
 function expectedOf(block: Buffer, { descriptor } = SMALLEST): Buffer | undefined {
@@ -62,9 +39,9 @@ const validBlocks = fc
       const first = length + bytes.length === 0 ? Buffer.of(7) : bytes;
       const distance = 1 + (far % (length + first.length));
       length += first.length + count;
-      return sequence(first, { distance, count });
+      return lz4Sequence(first, { distance, count });
     });
-    return Buffer.concat([...parts, sequence(last)]);
+    return Buffer.concat([...parts, lz4Sequence(last)]);
   });
 
 test("WebAssembly decompresses each valid block as TypeScript does, and only within its limit", () => {
@@ -94,10 +71,10 @@ test("WebAssembly and TypeScript agree on blocks that are changed or cut", () =>
 });
 
 test("a match cannot reach the bytes of an earlier block", () => {
-  const end = sequence(Buffer.of(1));
+  const end = lz4Sequence(Buffer.of(1));
   for (let length = 0; length <= 40; length++) {
     const withMatch = (distance: number): Buffer =>
-      Buffer.concat([sequence(Buffer.alloc(length, 5), { distance, count: 4 }), end]);
+      Buffer.concat([lz4Sequence(Buffer.alloc(length, 5), { distance, count: 4 }), end]);
     assert.equal(resultOf(withMatch(0)), undefined);
     assert.equal(resultOf(withMatch(length + 1)), undefined);
     if (length > 0) assert.equal(resultOf(withMatch(length))?.length, length + 5);
@@ -107,12 +84,12 @@ test("a match cannot reach the bytes of an earlier block", () => {
 test("blocks of the largest size stay within the memory", () => {
   const { blockBytesMax } = LARGEST;
   const repeated = (count: number): Buffer =>
-    Buffer.concat([sequence(Buffer.alloc(15, 3), { distance: 15, count }), Buffer.of(0)]);
+    Buffer.concat([lz4Sequence(Buffer.alloc(15, 3), { distance: 15, count }), Buffer.of(0)]);
   assert.ok(
     resultOf(repeated(blockBytesMax - 15), Infinity)?.equals(Buffer.alloc(blockBytesMax, 3)),
   );
   assert.equal(resultOf(repeated(blockBytesMax - 14), Infinity), undefined);
-  const plain = sequence(Buffer.alloc(blockBytesMax - 17_000, 9));
+  const plain = lz4Sequence(Buffer.alloc(blockBytesMax - 17_000, 9));
   assert.ok(resultOf(plain, Infinity)?.equals(expectedOf(plain, LARGEST)!));
   // The longest lengths that a block can spell, of literals and of a match.
   const ones = Buffer.alloc(blockBytesMax - 5, 255);
@@ -132,9 +109,9 @@ test("blocks at any alignment follow each other in the decoder's memory, up to t
       const expected = Buffer.concat(
         all.map(([block, isCompressed]) => (isCompressed ? expectedOf(block)! : block)),
       );
-      assert.deepEqual(decompressLz4Frame(frame, expected.length, false, REUSED), expected);
+      assert.deepEqual(decompressLz4Frame(frame, expected.length, { memory: REUSED }), expected);
       if (expected.length === 0) return;
-      assert.throws(() => decompressLz4Frame(frame, expected.length - 1, false, REUSED), {
+      assert.throws(() => decompressLz4Frame(frame, expected.length - 1, { memory: REUSED }), {
         kind: "too-large",
       });
     }),
@@ -142,12 +119,18 @@ test("blocks at any alignment follow each other in the decoder's memory, up to t
 });
 
 test("in the decoder's memory a match cannot reach the block before", () => {
-  const reaching = Buffer.concat([sequence(Buffer.of(1), { distance: 2, count: 4 }), Buffer.of(0)]);
+  const reaching = Buffer.concat([
+    lz4Sequence(Buffer.of(1), { distance: 2, count: 4 }),
+    Buffer.of(0),
+  ]);
   const frame = lz4Frame(0x60, SMALLEST.descriptor, [
-    [sequence(Buffer.alloc(20)), true],
+    [lz4Sequence(Buffer.alloc(20)), true],
     [reaching, true],
   ]);
-  assert.throws(() => decompressLz4Frame(frame, 100, false, REUSED), /a match before the block/);
+  assert.throws(
+    () => decompressLz4Frame(frame, 100, { memory: REUSED }),
+    /a match before the block/,
+  );
 });
 
 test("a frame that outgrows the decoder's memory keeps its earlier blocks", () => {
@@ -155,10 +138,12 @@ test("a frame that outgrows the decoder's memory keeps its earlier blocks", () =
   for (const count of [blockBytesMax / 2 - 2, blockBytesMax / 2 - 1, blockBytesMax / 2]) {
     const bytes = [1, 2, 3, 4];
     const blocks = bytes.map((byte) => {
-      const repeated = sequence(Buffer.of(byte), { distance: 1, count });
+      const repeated = lz4Sequence(Buffer.of(byte), { distance: 1, count });
       return [Buffer.concat([repeated, Buffer.of(0)]), true] as const;
     });
-    const output = decompressLz4Frame(lz4Frame(0x60, descriptor, blocks), Infinity, false, REUSED);
+    const output = decompressLz4Frame(lz4Frame(0x60, descriptor, blocks), Infinity, {
+      memory: REUSED,
+    });
     assert.ok(output.equals(Buffer.concat(bytes.map((byte) => Buffer.alloc(count + 1, byte)))));
   }
 });

@@ -10,7 +10,13 @@ const ALIGNMENT_BYTES = 8;
 /** The exports of `lz4-block.wat`. */
 interface Decoder {
   readonly memory: { readonly buffer: ArrayBuffer };
-  readonly decompress: (at: number, end: number, base: number, toMax: number) => number;
+  readonly decompress: (
+    at: number,
+    end: number,
+    base: number,
+    toMax: number,
+    isStrict: number,
+  ) => number;
 }
 
 /** The types of Node do not declare it. */
@@ -34,9 +40,14 @@ export function lz4Memory(): Buffer | undefined {
 /**
  * Decompresses a block in WebAssembly, which takes a third of the time of JavaScript. Returns false, and appends nothing,
  * if the block is damaged or gives more than `bytesMax`, if it does not fit into the rest of {@link lz4Memory}, and in a
- * runtime without WebAssembly.
+ * runtime without WebAssembly. With `isStrict`, a match too close to the end counts as damage.
  */
-export function appendLz4Block(block: Uint8Array, bytesMax: number, output: CappedOutput): boolean {
+export function appendLz4Block(
+  block: Uint8Array,
+  bytesMax: number,
+  output: CappedOutput,
+  isStrict = false,
+): boolean {
   const quick = loaded();
   if (quick === undefined || block.length > BLOCK_BYTES_MAX) return false;
   const bytes = new Uint8Array(quick.memory.buffer);
@@ -49,7 +60,7 @@ export function appendLz4Block(block: Uint8Array, bytesMax: number, output: Capp
     base + bytesMax,
     OUTPUT_AT + (isInPlace ? output.bytes.length : BLOCK_BYTES_MAX),
   );
-  const end = quick.decompress(at, at + block.length, base, toMax);
+  const end = quick.decompress(at, at + block.length, base, toMax, Number(isStrict));
   if (end < 0) return false;
   if (isInPlace) output.length += end - base;
   else output.append(bytes, base, end);

@@ -7,9 +7,9 @@
   ;; or too large. Copies take 16 bytes at a time, so they read and write up to 48 bytes beyond both ranges. They are
   ;; written out in place, because older versions of Node do not inline calls.
   (func (export "decompress")
-    (param $at i32) (param $end i32) (param $base i32) (param $toMax i32) (result i32)
+    (param $at i32) (param $end i32) (param $base i32) (param $toMax i32) (param $isStrict i32) (result i32)
     (local $to i32) (local $token i32) (local $count i32) (local $byte i32)
-    (local $distance i32) (local $from i32) (local $next i32)
+    (local $distance i32) (local $from i32) (local $next i32) (local $matchAt i32)
     (local.set $to (local.get $base))
     (block $refuse
       (loop $sequence
@@ -42,7 +42,14 @@
           (br_if $literals (i32.lt_u (local.get $to) (local.get $next))))
         (local.set $to (local.get $next))
         (if (i32.eq (local.get $at) (local.get $end))
-          (then (return (local.get $to))))
+          (then
+            ;; A strict reader needs 5 literals after the last match, and 12 bytes of room from its start.
+            (if (i32.and (local.get $isStrict) (i32.ne (local.get $matchAt) (i32.const 0)))
+              (then
+                (br_if $refuse (i32.lt_u (local.get $count) (i32.const 5)))
+                (br_if $refuse (i32.gt_u (i32.add (local.get $matchAt) (i32.const 12)) (local.get $toMax)))))
+            (return (local.get $to))))
+        (local.set $matchAt (local.get $to))
 
         ;; The distance of the match, which must lie in the output of this block. If the block ends within these two
         ;; bytes, the next check of $at refuses it.

@@ -16,3 +16,26 @@ export function lz4Frame(
   }
   return Buffer.concat([...parts, Buffer.alloc(4)]);
 }
+
+export interface Match {
+  readonly distance: number;
+  readonly count: number;
+}
+
+function lengthBytes(length: number): Buffer {
+  if (length < 15) return Buffer.alloc(0);
+  const rest = length - 15;
+  return Buffer.concat([Buffer.alloc(Math.floor(rest / 255), 255), Buffer.of(rest % 255)]);
+}
+
+export function lz4Sequence(literals: Uint8Array, match?: Match): Buffer {
+  const count = (match?.count ?? 4) - 4;
+  const token = (Math.min(literals.length, 15) << 4) | Math.min(count, 15);
+  const head = [Buffer.of(token), lengthBytes(literals.length), literals];
+  if (match === undefined) return Buffer.concat(head);
+  return Buffer.concat([
+    ...head,
+    Buffer.of(match.distance, match.distance >> 8),
+    lengthBytes(count),
+  ]);
+}

@@ -23,18 +23,27 @@ const UNCOMPRESSED_BLOCK = 0x8000_0000;
 const MATCH_LENGTH_MIN = 4;
 /** A length from here on takes more than one byte after the token. */
 const LONG_LENGTH = 15 + 255;
+/** The format requires so many literals after the last match of a block. */
+const LAST_LITERALS_MIN = 5;
+/** Java's reader needs so much room in its block buffer from the start of a match. */
+const MATCH_ROOM_BYTES = 12;
 
-/**
- * Decompresses one frame, up to `capBytes`, and ignores bytes after it. `skipHeaderChecksum` is for format
- * 0, whose writers computed a wrong header checksum.
- */
+interface Lz4Options {
+  /** For format 0, whose writers computed a wrong header checksum. */
+  readonly skipHeaderChecksum?: boolean;
+  /** Refuses frames that have a clear meaning, but on which Java's reader may fail. */
+  readonly isStrict?: boolean;
+  readonly memory?: Buffer | undefined;
+}
+
+/** Decompresses one frame, up to `capBytes`, and ignores bytes after it. */
 export function decompressLz4Frame(
   bytes: Buffer,
   capBytes: number,
-  skipHeaderChecksum = false,
-  memory?: Buffer,
+  { skipHeaderChecksum = false, isStrict = false, memory }: Lz4Options = {},
 ): Buffer {
   const { flags, blockBytesMax, blocksAt } = readFrameHeader(bytes, skipHeaderChecksum);
+  const rules = new BlockRules(blockBytesMax, isStrict);
   let at = blocksAt;
   const reused = memory && (lz4Memory() ?? memory);
   const output = new CappedOutput("lz4", Math.min(bytes.length * 4, capBytes), capBytes, reused);
@@ -46,18 +55,24 @@ export function decompressLz4Frame(
     if (block.isCompressed) {
       const bytesMax = Math.min(blockBytesMax, capBytes - base);
       // Only the code below refuses a block, so the reason is the same with and without WebAssembly.
-      if (!appendLz4Block(bytes.subarray(start, end), bytesMax, output))
-        decompressBlock(bytes, start, end, output, base, blockBytesMax, Infinity);
+      if (!appendLz4Block(bytes.subarray(start, end), bytesMax, output, isStrict))
+        decompressBlock(bytes, start, end, output, base, rules, Infinity);
     } else {
       appendPlain(bytes, start, end, output);
     }
+    rules.checkOutput(output.length - base);
     at = block.next;
   }
 }
 
 /** The same in parts of about `partBytes`, each valid until the next one. */
-export function* lz4Parts(bytes: Buffer, partBytes: number): Generator<Buffer, void, undefined> {
+export function* lz4Parts(
+  bytes: Buffer,
+  partBytes: number,
+  isStrict = false,
+): Generator<Buffer, void, undefined> {
   const { flags, blockBytesMax, blocksAt } = readFrameHeader(bytes, false);
+  const rules = new BlockRules(blockBytesMax, isStrict);
   const output = new CappedOutput("lz4", partBytes, 2 * blockBytesMax);
   for (let at = blocksAt; ;) {
     const block = readBlockHeader(bytes, at, flags, blockBytesMax);
@@ -66,12 +81,39 @@ export function* lz4Parts(bytes: Buffer, partBytes: number): Generator<Buffer, v
     let given = 0;
     for (at = block.start; at < block.end;) {
       at = block.isCompressed
-        ? decompressBlock(bytes, at, block.end, output, 0, blockBytesMax, given + partBytes)
+        ? decompressBlock(bytes, at, block.end, output, 0, rules, given + partBytes)
         : appendPlain(bytes, at, block.end, output);
       yield output.bytes.subarray(given, output.length);
       given = output.length;
     }
+    rules.checkOutput(output.length);
     at = block.next;
+  }
+}
+
+/** The limits for the blocks of one frame. */
+class BlockRules {
+  readonly blockBytesMax: number;
+  readonly #isStrict: boolean;
+  #hasEmptyBlock = false;
+
+  constructor(blockBytesMax: number, isStrict: boolean) {
+    this.blockBytesMax = blockBytesMax;
+    this.#isStrict = isStrict;
+  }
+
+  /** `bytesLeft` follow the match in the input: at least a token and the last literals. */
+  checkMatch(outputAt: number, bytesLeft: number): void {
+    if (bytesLeft === 0) throw damaged("a block that ends with a match");
+    if (!this.#isStrict) return;
+    if (bytesLeft <= LAST_LITERALS_MIN || outputAt + MATCH_ROOM_BYTES > this.blockBytesMax)
+      throw damaged("a match too close to the end of its block");
+  }
+
+  /** Java's reader takes an empty block for the end of the frame. */
+  checkOutput(blockBytes: number): void {
+    if (blockBytes === 0) this.#hasEmptyBlock = true;
+    else if (this.#isStrict && this.#hasEmptyBlock) throw damaged("data after an empty block");
   }
 }
 
@@ -158,9 +200,10 @@ function decompressBlock(
   end: number,
   output: CappedOutput,
   base: number,
-  blockBytesMax: number,
+  rules: BlockRules,
   until: number,
 ): number {
+  const { blockBytesMax } = rules;
   let at = start;
   const source = viewOf(bytes);
   const outputEnd = Math.min(until, base + blockBytesMax);
@@ -200,8 +243,8 @@ function decompressBlock(
     if (output.length - base + count > blockBytesMax) {
       throw damaged("a block larger than the frame allows");
     }
+    rules.checkMatch(output.length - base, end - at);
     output.repeat(distance, count);
-    if (at === end) throw damaged("a block that ends with a match");
   }
   if (output.length - base > blockBytesMax) throw damaged("a block larger than the frame allows");
   return at;

@@ -1,7 +1,7 @@
 import { assert } from "../core/assert.ts";
 import { UnsafeIntegerError } from "../core/bytes.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import { codecId, codecOfId, decompress, type CompressionCodec } from "./compression.ts";
+import { codecId, codecOfId, decompressStrictly, type CompressionCodec } from "./compression.ts";
 import type { AllowedBatches, BatchRules, ScannedBatch } from "./batch-rules.ts";
 import { decompressInParts } from "./decompress-parts.ts";
 import { CompressionError } from "./errors.ts";
@@ -134,7 +134,7 @@ export async function validateLargeBatch(
     const errors = new RecordErrors(batch, 0, rules, nowMs);
     const records = new RecordStream(recordCountAt(batch, 0), errors);
     const codec = codecOfId(attributesAt(batch, 0) & BatchAttribute.codecMask);
-    for await (const part of decompressInParts(codec, body, { capBytes, pause })) {
+    for await (const part of decompressInParts(codec, body, { capBytes, pause, isStrict: true })) {
       recordBytes += part.length;
       if (!records.push(part)) break;
     }
@@ -253,7 +253,7 @@ export function scanBatch(batch: Buffer, memory: Buffer): ScannedBatch | undefin
     const codec = codecOfId(attributesAt(batch, 0) & BatchAttribute.codecMask);
     const body = batch.subarray(BATCH_HEADER_BYTES, size);
     if (takesLong(codec, body, memory.length)) return undefined;
-    const records = decompress(codec, body, memory.length, memory);
+    const records = decompressStrictly(codec, body, memory.length, memory);
     const recordBytes = records.length;
     return { ...scanRecords(records, 0, recordBytes, recordCountAt(batch, 0)), recordBytes };
   } catch (thrown) {
@@ -299,7 +299,7 @@ function checkRecords(
       const body = bytes.subarray(from, to);
       if (stepBytesMax < Infinity && takesLong(codec, body, stepBytesMax)) return "large";
       stepMemory ??= Buffer.allocUnsafeSlow(STEP_BYTES_MAX);
-      records = decompress(codec, body, capBytes, stepMemory);
+      records = decompressStrictly(codec, body, capBytes, stepMemory);
       from = 0;
       to = records.length;
     } catch (thrown) {

@@ -18,6 +18,11 @@ const DICTIONARY_ID_BYTES = [0, 1, 2, 4] as const;
 const CONTENT_SIZE_BYTES = [0, 2, 4, 8] as const;
 /** The kept decoder holds on to a window of at most this size. Levels up to 19 need no more. */
 const KEPT_WINDOW_BYTES_MAX = 8 * 1024 * 1024;
+/** Streaming decoders refuse a larger window by default. */
+const WINDOW_BYTES_MAX = 128 * 1024 * 1024;
+const WINDOW_BYTES_MIN = 1024;
+/** Limits the time that {@link checkZstdWindows} spends on decoding. */
+const RECHECKED_FRAMES_MAX = 16;
 
 /** Decompresses all frames to at most `capBytes`. */
 export function decompressZstd(bytes: Buffer, capBytes: number, memory?: Buffer): Buffer {
@@ -41,22 +46,65 @@ export function decompressZstd(bytes: Buffer, capBytes: number, memory?: Buffer)
  * fits into the frame's own window, and has the size that the frame names.
  */
 function decompressUsualFrame(frame: Buffer, memory: Buffer): Buffer | undefined {
-  const descriptor = frame[4]!;
-  const sizeFlag = descriptor >>> 6;
-  if (frame.readUInt32LE(0) !== FRAME_MAGIC || (descriptor & 3) !== 0 || sizeFlag === 3)
-    return undefined;
-  const isSingleSegment = (descriptor & SINGLE_SEGMENT) !== 0;
-  const sizeAt = isSingleSegment ? 5 : 6;
-  let contentBytes: number | undefined;
-  if (sizeFlag === 2) contentBytes = frame.readUInt32LE(sizeAt);
-  else if (sizeFlag === 1) contentBytes = frame.readUInt16LE(sizeAt) + 256;
-  else if (isSingleSegment) contentBytes = frame[sizeAt];
-  const windowBytes = isSingleSegment ? contentBytes! : 2 ** (10 + (frame[5]! >>> 3));
+  if (frame.readUInt32LE(0) !== FRAME_MAGIC || (frame[4]! & 3) !== 0) return undefined;
+  const { windowBytes, contentBytes } = readSizes(frame, 0);
   if (windowBytes > KEPT_WINDOW_BYTES_MAX || (contentBytes ?? 0) > memory.length) return undefined;
   const length = decodeInto(frame, memory);
   if (length === undefined || length > windowBytes || length !== (contentBytes ?? length))
     return undefined;
   return memory.subarray(0, length);
+}
+
+/**
+ * libzstd ignores the window of a frame whose content fits into the output buffer, which has
+ * `bufferBytes` here. Java's reader has a smaller buffer, so it depends on the window. Throws
+ * {@link CompressionError} if that makes a difference. Other damage is left to the decoder.
+ */
+export function checkZstdWindows(bytes: Buffer, bufferBytes: number): void {
+  let rechecked = 0;
+  for (
+    let at = 0, end = frameEnd(bytes, 0);
+    end <= bytes.length;
+    at = end, end = frameEnd(bytes, at)
+  ) {
+    if (bytes.readUInt32LE(at) !== FRAME_MAGIC) continue;
+    const { windowBytes, contentBytes = 0 } = readSizes(bytes, at);
+    if (windowBytes > WINDOW_BYTES_MAX) throw damaged("a window of more than 128 MiB");
+    if (contentBytes <= windowBytes || contentBytes > bufferBytes) continue;
+    if (++rechecked > RECHECKED_FRAMES_MAX) throw damaged("too many frames with a small window");
+    const frame = bytes.subarray(at, end);
+    const decode = (chunkSize: number): Buffer =>
+      inflate(
+        "zstd",
+        (input, options) => zstdDecompressSync(input, { ...options, chunkSize }),
+        frame,
+        bufferBytes,
+      );
+    if (!decode(WINDOW_BYTES_MIN).equals(decode(bufferBytes)))
+      throw damaged("a match beyond the window");
+  }
+}
+
+/** Reads the header of a complete frame (RFC 8878, 3.1.1.1). */
+function readSizes(
+  bytes: Buffer,
+  at: number,
+): { windowBytes: number; contentBytes: number | undefined } {
+  const descriptor = bytes[at + 4]!;
+  const isSingleSegment = (descriptor & SINGLE_SEGMENT) !== 0;
+  const sizeFlag = descriptor >>> 6;
+  const sizeAt = at + (isSingleSegment ? 5 : 6) + DICTIONARY_ID_BYTES[descriptor & 3]!;
+  let contentBytes: number | undefined;
+  if (sizeFlag === 3) contentBytes = Number(bytes.readBigUInt64LE(sizeAt));
+  else if (sizeFlag === 2) contentBytes = bytes.readUInt32LE(sizeAt);
+  else if (sizeFlag === 1) contentBytes = bytes.readUInt16LE(sizeAt) + 256;
+  else if (isSingleSegment) contentBytes = bytes[sizeAt];
+  if (isSingleSegment) return { windowBytes: contentBytes!, contentBytes };
+  const window = bytes[at + 5]!;
+  return {
+    windowBytes: WINDOW_BYTES_MIN * 2 ** (window >>> 3) * (1 + (window & 7) / 8),
+    contentBytes,
+  };
 }
 
 /** The frames with data. Throws {@link CompressionError} at an incomplete one. */

@@ -192,6 +192,11 @@ export function javaLoadGenerator(): Promise<string> {
   return compiled("java-load-generator", "LoadGenerator.java");
 }
 
+/** The class path of the program that reads record batches, compiled. */
+export function javaBatchReader(): Promise<string> {
+  return compiled("java-batch-reader", "BatchReader.java");
+}
+
 /** The class path of the program that logs in, compiled. */
 export function javaLogins(): Promise<string> {
   return compiled("java-logins", "LoginClient.java");

@@ -4,6 +4,7 @@ import { clientPart, type ClientProgram } from "./client-program.ts";
 import { javaProgram } from "./java.ts";
 import type { Part, PartWithOwnBrokers } from "./part.ts";
 import { authorizationPart } from "./parts/authorization.ts";
+import { batchReadersPart } from "./parts/batch-readers.ts";
 import { cliPart } from "./parts/cli.ts";
 import { clientClusterPart } from "./parts/client-cluster.ts";
 import { clientMemoryPart } from "./parts/client-memory.ts";
@@ -112,6 +113,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   clientSecurityPart,
   refusedLoginsPart,
   keyStoresPart,
+  batchReadersPart,
   authorizationPart,
   differentialPart,
   loginsPart,
