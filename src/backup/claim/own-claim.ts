@@ -1,5 +1,6 @@
 /** Finds the claim of a cluster in a bucket, and writes it if the cluster may. */
 import type { MoldauError } from "../../core/errors.ts";
+import { largest } from "../../core/lists.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { CallOptions, ObjectStore } from "../../platform/object-store.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
@@ -102,7 +103,7 @@ async function lostGeneration(store: ObjectStore, ownerId: Uuid): Promise<number
       return undefined;
     generations.push(point.generation);
   }
-  return generations.length === 0 ? undefined : Math.max(...generations);
+  return generations.length === 0 ? undefined : largest(generations);
 }
 
 /** A cluster uses its claim only after it has seen the claim alone, which at most one cluster does. */
