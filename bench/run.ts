@@ -39,6 +39,10 @@ if (process.argv[2] === "client") {
   buildMoldau();
   const { measureRestore } = await import("./restore.ts");
   await measureRestore(process.argv.slice(3));
+} else if (process.argv[2] === "verify") {
+  buildMoldau();
+  const { measureVerification } = await import("./verify.ts");
+  await measureVerification(process.argv.slice(3));
 } else if (process.argv[2] === "starts") {
   const { measureStarts } = await import("./starts.ts");
   await measureStarts(process.argv.slice(3));

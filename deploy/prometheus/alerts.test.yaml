@@ -546,6 +546,20 @@ tests:
               summary: "The cluster has no recent recovery point that is complete."
               description: A restore would lose more than two intervals of records. The logs of the brokers say why.
 
+  - interval: 1m
+    input_series:
+      - series: 'moldau_backup_damaged_objects{job="kafka",instance="one:9404"}'
+        values: 0x9 1x60
+    alert_rule_test:
+      - { alertname: MoldauBackupDamaged, eval_time: 14m }
+      - alertname: MoldauBackupDamaged
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "kafka" }
+            exp_annotations:
+              summary: "Objects of the backup are missing or damaged."
+              description: Some recovery points cannot be restored in full. Run moldau backup verify to list them.
+
   # The first point is never made.
   - interval: 1m
     input_series:

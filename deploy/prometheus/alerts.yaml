@@ -228,6 +228,14 @@ groups:
           summary: "Partitions have lost their disks or committed records."
           description: Records that were not in the bucket are gone. moldau cluster health names the partitions or the last recovery point before the loss.
 
+      - alert: MoldauBackupDamaged
+        expr: max by (job, namespace) (moldau_backup_damaged_objects) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Objects of the backup are missing or damaged."
+          description: Some recovery points cannot be restored in full. Run moldau backup verify to list them.
+
       - alert: MoldauBackupTooOld
         expr: |-
           max by (job, namespace) (moldau_backup_active) == 1

@@ -46,6 +46,8 @@ export interface FolderLocation {
    * Afterwards, and without such a file, a missing or empty folder is an error, because a volume may not be mounted.
    */
   readonly firstUseFile?: string | undefined;
+  /** Allows a missing or empty folder without such a file. The first upload creates it. */
+  readonly mayBeNew?: boolean | undefined;
 }
 
 /** The location for logs and messages: `s3://bucket/prefix`, or a path. */

@@ -34,7 +34,8 @@ export class LogRetention {
     if (!this.isLocal) count = this.#expired(log.config, nowMs, segmentsMax);
     else {
       // Recovery cannot rebuild epochs and producer state from records that have left the disk, so those are flushed first.
-      const copiedTo = Math.min(log.tiering.highestOffset + 1, log.safeRecoveryPoint);
+      const { highestOffset, retainedFrom } = log.tiering;
+      const copiedTo = Math.min(highestOffset + 1, retainedFrom, log.safeRecoveryPoint);
       const savedStart = isDiskFull ? Infinity : log.leaderEpochs.savedStartOffset;
       const upTo = Math.max(copiedTo, Math.min(log.logStartOffset, savedStart));
       const countMax = Math.min(segmentsMax, this.#segments.floorIndex(upTo));

@@ -160,6 +160,13 @@ export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   "backup forget --topic orders -y",
   (machines) => machines.nodes.get(1)?.close(),
   (machines) => machines.kill(1),
+  `backup copy ${BUCKET} s3://vault --prune -y`,
+  ({ bucket }) => {
+    for (const [url, { bytes }] of bucket.objects)
+      if (url.startsWith(BUCKET) && url.endsWith(".pack")) bytes.fill(0);
+  },
+  `backup verify ${BUCKET} --read-data 100% --mark`,
+  `backup copy s3://vault ${BUCKET} --repair`,
   `restore ${BUCKET} --data /copy --read-only`,
   `restore ${BUCKET} --data /restored --brokers 3`,
   (machines) =>

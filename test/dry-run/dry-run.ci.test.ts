@@ -222,6 +222,7 @@ test("dry runs change nothing in a backup", async () => {
   await machines.pause(10 * REST_MS);
   const [point = ""] = (await machines.ok("backup list -o id")).split("\n");
   await walk(machines, WITH_A_BACKUP, observe(machines), (line) =>
-    machines.ok(line.replace("POINT", point), { on: 2 }),
+    // A verification that finds something to mark exits with 1.
+    machines[line.includes("--mark") ? "run" : "ok"](line.replace("POINT", point), { on: 2 }),
   );
 });

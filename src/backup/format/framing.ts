@@ -43,9 +43,7 @@ export async function readObject<M extends AnyMessage>(
   { clock, ...call }: ReadOptions = {},
 ): Promise<ValueOf<M>> {
   const bytes = await store.get(key, call);
-  if (bytes.length < HEAD_BYTES || bytes.readUInt32BE() !== crc32c(bytes.subarray(TYPE_AT))) {
-    throw damagedBackup(store, key, "its checksum is wrong");
-  }
+  checkFrame(store, key, bytes);
   if (bytes.readInt16BE(TYPE_AT) !== schema.traits.apiKey)
     throw damagedBackup(store, key, `it is no ${schema.name}`);
   const version = bytes.readInt16BE(VERSION_AT);
@@ -64,6 +62,13 @@ export async function readObject<M extends AnyMessage>(
     return step.value;
   } catch (error) {
     throw error instanceof ProtocolError ? damagedBackup(store, key, error.message) : error;
+  }
+}
+
+/** @throws MoldauError BACKUP_DAMAGED */
+export function checkFrame(store: ObjectStore, key: string, bytes: Buffer): void {
+  if (bytes.length < HEAD_BYTES || bytes.readUInt32BE() !== crc32c(bytes.subarray(TYPE_AT))) {
+    throw damagedBackup(store, key, "its checksum is wrong");
   }
 }
 

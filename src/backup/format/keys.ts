@@ -6,6 +6,9 @@ export const HEARTBEATS_PREFIX = "moldau/heartbeats/";
 export const POINTS_PREFIX = "moldau/points/";
 export const HOLDS_PREFIX = "moldau/holds/";
 export const DATA_PREFIX = "moldau/data/";
+export const DAMAGED_PREFIX = "moldau/damaged/";
+/** Shows that `backup copy` has filled this place. */
+export const COPY_KEY = "moldau/copy";
 
 /** That of a cluster that was not restored. */
 export const FIRST_GENERATION = 1;
@@ -61,6 +64,11 @@ export function parseNumberedKey(key: string): (PointNumber & { readonly id: str
 /** The name under which users know a point: `GENERATION.SEQUENCE`. */
 export function pointName({ generation, sequence }: PointNumber): string {
   return `${generation}.${sequence}`;
+}
+
+/** Takes the key of a pack, or the id of a tiered segment. */
+export function damageMarkKey(itemId: string): string {
+  return DAMAGED_PREFIX + (parseNumberedKey(itemId)?.id ?? itemId);
 }
 
 function numberText({ generation, sequence }: PointNumber): string {

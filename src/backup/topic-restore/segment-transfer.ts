@@ -1,20 +1,18 @@
 /** Gives tiered segments of the backup to a partition of the running cluster. */
 import { createHash } from "node:crypto";
 import { readUuid } from "../../core/uuid.ts";
-import type { ObjectSource, ObjectStore } from "../../platform/object-store.ts";
 import { SegmentState, type RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
-import { CheckedSource } from "../../tiering/objects/checked-source.ts";
 import { encodeManifest } from "../../tiering/objects/manifest.ts";
 import { objectKey } from "../../tiering/objects/object-keys.ts";
 import { readManifest } from "../../tiering/objects/segment-objects.ts";
 import { writeState, type TaskContext } from "../../tiering/tasks/task-context.ts";
 import type { TaskPool } from "../../tiering/tasks/task-pool.ts";
 import { damagedBackup } from "../format/framing.ts";
+import { checkedRecords } from "../verification/checked-objects.ts";
 
 /** These segments share their writes to the catalogue, and are copied again after a failure. */
 const SEGMENTS_PER_ROUND = 16;
-const DOWNLOAD_BYTES = 8 * 1024 * 1024;
 
 export interface TransferContext extends TaskContext {
   /** Limits the downloads of all restores on a broker. */
@@ -82,31 +80,4 @@ async function copySegment(
   await store.put(objectKey(target, "log"), checkedRecords(store, source, signal), { signal });
   await store.put(objectKey(target, "indexes"), indexes, { signal });
   await store.put(objectKey(target, "rsm-manifest"), encodeManifest(target, manifest), { signal });
-}
-
-/** Downloads a segment in large ranges while a store uploads it, and verifies its batches. */
-function checkedRecords(
-  store: ObjectStore,
-  segment: RemoteSegment,
-  signal: AbortSignal,
-): ObjectSource {
-  const key = objectKey(segment, "log");
-  let unread: Buffer = Buffer.alloc(0);
-  return new CheckedSource({
-    path: key,
-    sizeBytes: segment.sizeBytes,
-    baseOffset: segment.startOffset,
-    nextOffset: segment.endOffset + 1,
-    async read(target, start) {
-      for (let filled = 0; filled < target.length;) {
-        const position = start + filled;
-        const range = { position, length: Math.min(DOWNLOAD_BYTES, segment.sizeBytes - position) };
-        if (unread.length === 0) unread = await store.get(key, { range, signal });
-        if (unread.length === 0) throw damagedBackup(store, key, "it is too short");
-        const copied = unread.copy(target, filled);
-        unread = unread.subarray(copied);
-        filled += copied;
-      }
-    },
-  });
 }

@@ -21,6 +21,7 @@ import { PointMaker } from "./point-maker.ts";
 import { PointSchedule } from "./point-schedule.ts";
 import { markersOrStepRequest, markersOrStepResponse } from "./step-messages.ts";
 import { StepServer } from "./step-server.ts";
+import { SelfCheck, type VerificationFigures } from "./verification/self-check.ts";
 
 const REQUEST_MS_MAX = 5000;
 /** How often a new cluster looks whether it has something to back up. */
@@ -53,6 +54,7 @@ export interface BackupFigures {
   /** Of the newest point. */
   readonly stalePartitions: number | undefined;
   readonly restore: RestoreReport;
+  readonly verification: VerificationFigures | undefined;
   /** Of this broker, since its start. */
   readonly copiedBytes: number;
   readonly errors: number;
@@ -68,6 +70,7 @@ export class BrokerBackup {
   readonly #options: BrokerBackupOptions;
   readonly #context: BackupContext;
   readonly #maker: PointMaker;
+  readonly #selfCheck: SelfCheck;
   readonly #peers: BrokerPeers;
   readonly #call = apiCall(ApiKey.WRITE_TXN_MARKERS, markersOrStepRequest, markersOrStepResponse);
   readonly #group: TaskGroup;
@@ -92,10 +95,12 @@ export class BrokerBackup {
     };
     this.#options = options;
     this.#context = context;
+    this.#selfCheck = new SelfCheck(context, tiering);
     this.#maker = new PointMaker(context, {
       claim: options.claim,
       send: this.#send,
       isBusy: () => this.steps.isBusy,
+      damagedKeys: () => this.#selfCheck.damagedKeys,
       onPoint: () => this.#removal?.wake(),
     });
     this.#peers = new BrokerPeers({
@@ -129,6 +134,7 @@ export class BrokerBackup {
       this.#removal,
       this.#group.start(REMOTE_LOG_METADATA_TOPIC, () => this.#activate(), periodMs / 2),
       this.#group.start("the next recovery point", points, periodMs / 4),
+      this.#group.start("the verification", (signal) => this.#selfCheck.run(signal)),
     );
   }
 
@@ -141,6 +147,7 @@ export class BrokerBackup {
       completePointTimeMs: this.#maker.completeTimeMs,
       stalePartitions: point?.stale.length,
       restore: this.restores.report(point),
+      verification: this.#selfCheck.figures(),
       copiedBytes: this.steps.copies.copiedBytes,
       errors: this.#group.errors,
       failure: this.#group.failure,

@@ -22,6 +22,8 @@ import type { CutVerdict } from "./cut-verdict.ts";
 const RETRY_PAUSES_MS = [100, 300, 1000, 2000, 4000, 8000];
 
 export interface PointMakerOptions {
+  /** The objects that the verification has found missing or damaged. */
+  readonly damagedKeys: () => readonly string[];
   readonly claim: Pick<BucketClaim, "check">;
   readonly send: SendStep;
   /** Whether this broker takes part in an attempt. */
@@ -94,7 +96,7 @@ export class PointMaker {
       logDefaults: logDefaultsOf(this.#context.config),
       listing,
       previous: isBase ? newest : undefined,
-      missingKeys: this.#missingKeys,
+      missingKeys: [...this.#missingKeys, ...this.#options.damagedKeys()],
     };
   }
 

@@ -67,6 +67,7 @@ export class BrokerTiering implements TieredSegments {
   readonly #pointGuard: PassiveGuard;
   readonly #deletedTopics: TopicDeletion;
   #topicDeletion: RepeatedTask | undefined;
+  #retainedFrom: (partition: Partition) => number = () => Infinity;
   #isClosed = false;
 
   constructor(options: BrokerTieringOptions) {
@@ -130,6 +131,16 @@ export class BrokerTiering implements TieredSegments {
           };
         },
       }));
+  }
+
+  /** Sets the offset from which each replica keeps its local segments although they are tiered. */
+  retainLocally(retainedFrom: (partition: Partition) => number): void {
+    this.#retainedFrom = retainedFrom;
+    for (const replica of this.#replicas.values()) {
+      const { partition } = replica;
+      if (partition.log.tiering.retainedFrom !== retainedFrom(partition))
+        replica.catalogueChanged();
+    }
   }
 
   figures(): TieringFigures {
@@ -207,6 +218,7 @@ export class BrokerTiering implements TieredSegments {
         deletionTasks,
         metadataTasks,
         isWriter,
+        retainedFrom: (own) => this.#retainedFrom(own),
         before: replica,
       });
       this.#replicas.set(key, replica);

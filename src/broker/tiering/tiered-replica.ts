@@ -23,6 +23,8 @@ export interface TieredReplicaOptions {
   readonly metadataTasks: TaskGroup;
   /** Whether it copies and deletes: this broker leads the partition, and the bucket is not read-only. */
   readonly isWriter: boolean;
+  /** The offset from which the local segments must stay although they are tiered. */
+  readonly retainedFrom: (partition: Partition) => number;
   /** The same replica in its former role. */
   readonly before: TieredReplica | undefined;
 }
@@ -33,6 +35,7 @@ export class TieredReplica {
   readonly isWriter: boolean;
   readonly isTiered: boolean;
   readonly #context: TaskContext;
+  readonly #retainedFrom: TieredReplicaOptions["retainedFrom"];
   readonly #copyTask: RepeatedTask;
   readonly #copier: SegmentCopier | undefined;
   readonly #expiryTask: RepeatedTask | undefined;
@@ -52,6 +55,7 @@ export class TieredReplica {
     this.#isResuming =
       this.isTiered && before !== undefined && (!before.isTiered || before.#isResuming);
     this.#context = context;
+    this.#retainedFrom = options.retainedFrom;
     this.#copyTask = options.copyTasks.start(name, async (signal) => {
       if (this.#isResuming) await this.#resume(signal);
       if (this.#isResuming) return context.intervalMs;
@@ -140,6 +144,7 @@ export class TieredReplica {
     const { log } = this.partition;
     const catalogue = this.#context.journal.catalogueOf(this.partition);
     if (log.isOffline || this.#isResuming) return;
+    log.tiering.retainedFrom = this.#retainedFrom(this.partition);
     log.tiering.highestOffset = catalogue?.highestOffset(log, log.localStartOffset) ?? -1;
   }
 }

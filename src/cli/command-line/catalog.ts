@@ -51,7 +51,7 @@ const rows: readonly Row[] = [
   {
     section: "broker",
     words: "backup backups",
-    about: "list, now, hold, release, forget",
+    about: "list, now, hold, forget, verify, copy",
     from: backup,
   },
   { section: "broker", words: "restore", about: "restore from a bucket", from: node },

@@ -1,4 +1,5 @@
 import { backupClaim } from "../specs/backup-claim.ts";
+import { backupCopy, backupVerify } from "../specs/backup-verification.ts";
 import * as specs from "../specs/backup.ts";
 import { withCode, type CommandSpec } from "../specs/command-spec.ts";
 
@@ -12,4 +13,6 @@ export const backupCommands: readonly CommandSpec[] = [
     async () => (await import("../commands/backup/hold.ts")).runRelease,
   ),
   withCode(backupClaim, async () => (await import("../commands/backup/claim.ts")).run),
+  withCode(backupVerify, async () => (await import("../commands/backup/verify.ts")).run),
+  withCode(backupCopy, async () => (await import("../commands/backup/copy.ts")).run),
 ];

@@ -9,7 +9,7 @@ export const ENTRY_BYTES = 34;
 const VERSION = 0;
 const PRODUCER_ID = 2;
 const FIRST_OFFSET = 10;
-const LAST_OFFSET = 18;
+export const LAST_OFFSET = 18;
 const LAST_STABLE_OFFSET = 26;
 /** Entries in one read. */
 const READ_ENTRIES = 128;

@@ -30,6 +30,8 @@ interface TieringParts {
 export class LogTiering {
   /** Called when a segment is closed. An append may be under way, so the listener only takes note. */
   onRoll: (() => void) | undefined;
+  /** Local retention keeps the records from here on, because the object store may have lost them. */
+  retainedFrom = Infinity;
   readonly #environment: LogEnvironment;
   readonly #log: TieredLog;
   readonly #parts: TieringParts;

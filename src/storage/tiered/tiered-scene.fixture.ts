@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { LogConfig } from "../../config/log-config.ts";
 import { silentLogger } from "../../logging/logger.ts";
+import type { ObjectStore } from "../../platform/object-store.ts";
 import { SimWorld, type SimHost } from "../../simulator/sim-platform.ts";
 import { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";
@@ -13,12 +14,14 @@ const place = { topic: "orders", partition: 0 };
 export class TieredScene {
   readonly host: SimHost;
   readonly clock: SimWorld["clock"];
+  readonly world: SimWorld;
   config: LogConfig;
   manager!: LogManager;
   log!: Log;
 
   private constructor(changes: Partial<LogConfig>, seed: number) {
     const world = new SimWorld({ seed });
+    this.world = world;
     this.clock = world.clock;
     this.host = world.host("broker");
     this.config = logConfig({
@@ -58,6 +61,11 @@ export class TieredScene {
     const { manager, config } = this;
     await this.clock.wait(manager.loadLogs(() => config));
     this.log = manager.logOf(place) ?? manager.createLog(place, { topicId: TOPIC_ID, config });
+  }
+
+  openBucket(): ObjectStore {
+    const { objectStores } = this.world.host("uploader").start().platform;
+    return objectStores!.open({ kind: "s3", bucket: "bucket", prefix: "" });
   }
 
   async stop(): Promise<void> {

@@ -43,10 +43,24 @@ test("a manifest gives the description of its segment, unless no event could hav
   const describe = (text: string): unknown =>
     decodeSegmentOfManifest(Buffer.from(text), { topic, topicId, partition, id, startOffset });
   assert.deepEqual(describe(OF_PLUGIN), { ...segment, sizeBytes: 1034648 });
+  for (const [from, to, expected] of [
+    ["1020", "0", { endOffset: 0 }],
+    ["1034648", "2147483647", { sizeBytes: 2 ** 31 - 1 }],
+    ["1798302484205", "-1", { maxTimestampMs: -1 }],
+    ['{"position":556,"size":34}', "null", { isTransactionIndexEmpty: true }],
+  ] as const)
+    assert.partialDeepStrictEqual(describe(OF_PLUGIN.replace(from, to)), expected);
+  const backwards = Buffer.from(OF_PLUGIN.replace('"startOffset":0', '"startOffset":1021'));
+  assert.throws(
+    () => decodeSegmentOfManifest(backwards, { ...segment, startOffset: 1021 }),
+    /impossible/,
+  );
   for (const [from, to] of [
     [id, "other"],
     ['"startOffset":0', '"startOffset":1'],
     ["1020", "-1"],
+    ['{"0":0}', '{"-1":0}'],
+    ['{"0":0}', '{"0.5":0}'],
     ["1034648", "4000000000"],
     ['{"0":0}', "{}"],
     ['{"0":0}', '{"x":0}'],
@@ -60,6 +74,7 @@ test("a manifest that cannot be used is refused with its cause", () => {
   const rows: [string, RegExp][] = [
     [OF_PLUGIN.slice(0, 100), /key is damaged: it is not JSON/],
     ["null", /no version/],
+    ["7", /no version/],
     [OF_PLUGIN.replace('"1"', '"2"'), /later version/],
     [OF_PLUGIN.replace("false", "true"), /compression\.enabled/],
     [OF_PLUGIN.replace("{", '{"encryption":{},'), /encryption\.enabled/],

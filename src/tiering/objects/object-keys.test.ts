@@ -19,7 +19,15 @@ test("objects have the keys of the plugin, also with dashes in names and ids", (
 });
 
 test("other files, and the objects under a longer prefix, are not taken for segments", () => {
-  for (const key of [NAME, `${NAME}.txt`, `${NAME}.log.bak`, `staging/${NAME}.log`, "notes.log"]) {
+  for (const key of [
+    NAME,
+    `${NAME}.txt`,
+    `${NAME}.log.bak`,
+    `staging/${NAME}.log`,
+    "notes.log",
+    `${NAME.replace("/0/0", "/0/9")}.log`,
+    `${NAME.replace("/0/", "/01/")}.log`,
+  ]) {
     assert.equal(parseObjectKey(key), undefined, key);
   }
 });

@@ -16,12 +16,18 @@ export interface SegmentFiles {
   readonly indexes: Readonly<Record<IndexKind, Uint8Array | undefined>>;
 }
 
+interface UploadOptions extends CallOptions {
+  readonly chunkBytes: number;
+  /** The bucket may still have an old manifest, which must never describe the new indexes. */
+  readonly isReplacement?: boolean;
+}
+
 /** @throws ObjectStoreError, or the error of `content.log` */
 export async function uploadSegment(
   store: ObjectStore,
   segment: RemoteSegment,
   content: SegmentFiles,
-  { chunkBytes, ...call }: CallOptions & { readonly chunkBytes: number },
+  { chunkBytes, isReplacement = false, ...call }: UploadOptions,
 ): Promise<void> {
   const files: Uint8Array[] = [];
   const add = (kind: IndexKind): IndexPlace => {
@@ -39,6 +45,7 @@ export async function uploadSegment(
   };
   const manifest = encodeManifest(segment, { chunkBytes, indexes });
   await store.put(objectKey(segment, "log"), content.log, call);
+  if (isReplacement) await store.delete(objectKey(segment, "rsm-manifest"), call);
   await store.put(objectKey(segment, "indexes"), Buffer.concat(files), call);
   await store.put(objectKey(segment, "rsm-manifest"), manifest, call);
 }

@@ -53,9 +53,9 @@ export class Downloads {
     return bytes;
   }
 
-  async manifest(segment: RemoteSegment): Promise<SegmentManifest> {
+  async manifest(segment: RemoteSegment, owner?: IndexKind): Promise<SegmentManifest> {
     const key = objectKey(segment, "rsm-manifest");
-    const bytes = await this.#cached(segment, "rsm-manifest");
+    const bytes = await this.#cached(segment, "rsm-manifest", owner);
     try {
       const manifest = decodeManifest(bytes, key);
       if (manifest.sizeBytes === segment.sizeBytes) return manifest;
@@ -75,11 +75,14 @@ export class Downloads {
     kind: IndexKind,
     entryBytes: number,
   ): AsyncGenerator<Buffer> {
-    const { position, size } = (await this.manifest(segment)).indexes[kind];
+    // A repair moves the indexes within their object, so an index and the manifest that locates it
+    // are downloaded together. The offset index is the first, and its entries are checked.
+    const owner = kind === "offset" ? undefined : kind;
+    const { position, size } = (await this.manifest(segment, owner)).indexes[kind];
     if (size % entryBytes !== 0) throw this.damagedIndex(segment, kind);
     const pageBytes = INDEX_PAGE_BYTES - (INDEX_PAGE_BYTES % entryBytes);
     for (let at = 0; at < size; at += pageBytes) {
-      yield await this.#cached(segment, "indexes", {
+      yield await this.#cached(segment, "indexes", owner, {
         position: position + at,
         length: Math.min(pageBytes, size - at),
       });
@@ -97,12 +100,20 @@ export class Downloads {
     this.#generations.set(segment, (this.#generations.get(segment) ?? 0) + 1);
   }
 
-  #cached(segment: RemoteSegment, kind: ObjectKind, range?: ByteRange): Promise<Buffer> {
-    const key = `${segment.id} ${this.#generations.get(segment) ?? 0} ${range?.position ?? kind}`;
+  #cached(
+    segment: RemoteSegment,
+    kind: ObjectKind,
+    owner: IndexKind | undefined,
+    range?: ByteRange,
+  ): Promise<Buffer> {
+    const key = `${segment.id} ${this.#generations.get(segment) ?? 0} ${owner} ${range?.position} ${range?.length}`;
     let bytes = this.#indexes.get(key);
     if (bytes === undefined) {
       bytes = this.get(segment, kind, range);
-      bytes.catch(() => this.#indexes.delete(key));
+      bytes.catch(() => {
+        this.#indexes.delete(key);
+        if (owner !== undefined) this.forget(segment);
+      });
       this.#indexes.set(key, bytes, Math.max(ENTRY_BYTES_MIN, range?.length ?? 0));
     }
     return bytes;

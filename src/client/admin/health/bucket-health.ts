@@ -88,6 +88,7 @@ function backupHealth(reports: readonly Report[]): HealthCheck {
       ? "no complete recovery point is known yet"
       : `the last complete recovery point is ${ageText(ageMs)} old`;
   const problems = [
+    ...damagedBackup(reports),
     ...failing(reports, "backup"),
     ...restoreProblems(reports),
     ...warnIf(ageMs === undefined ? stale > 0 : ageMs > POINT_AGE_INTERVALS_MAX * intervalMs, {
@@ -100,7 +101,41 @@ function backupHealth(reports: readonly Report[]): HealthCheck {
     }),
   ];
   if (problems.length > 0) return checkWith("backup", problems, []);
-  return plainCheck("backup", ageMs === undefined ? "unknown" : "ok", state);
+  return plainCheck(
+    "backup",
+    ageMs === undefined ? "unknown" : "ok",
+    ageMs === undefined ? state : `${state}, ${verificationText(reports)}`,
+  );
+}
+
+/** Each broker verifies its own replicas, so the oldest verification counts. */
+function verificationText(reports: readonly Report[]): string {
+  const ages = reports.map(({ verification }) => verification.ageMs);
+  return smallest(ages) < 0 ? "not verified yet" : `verified ${ageText(largest(ages))} ago`;
+}
+
+function damagedBackup(reports: readonly Report[]): HealthProblem[] {
+  const [worst] = reports
+    .map(({ verification }) => verification)
+    .sort((a, b) => b.damagedObjects - a.damagedObjects);
+  if (worst === undefined) return [];
+  const retained = reports.flatMap(({ id, verification }) =>
+    verification.retainedPartitions.map((name) => `${name} on broker ${id}`),
+  );
+  return [
+    ...warnIf(worst.damagedObjects > 0, {
+      title: "The backup is damaged",
+      why: `${countText(worst.damagedPoints.length, "recovery point")} cannot be restored in full because of ${countText(worst.damagedObjects, "object")}: ${worst.example}.`,
+      remedy:
+        "List the objects with moldau backup verify BUCKET, and see docs/backup-verification.md#repair.",
+    }),
+    ...warnIf(retained.length > 0, {
+      title: "Disks have the last copies of tiered records",
+      why: `The bucket has lost segments, so local retention is suspended for ${named(retained)}.`,
+      remedy:
+        "A leader uploads the segments that it has in full. If only a follower has them, make it the leader.",
+    }),
+  ];
 }
 
 /** Brokers mostly fail for the same reason, so the problem quotes the first. */

@@ -28,6 +28,18 @@ export const backupFamilies = {
     "moldau_backup_loss_points",
     "Kept recovery points after which the cluster lost disks or committed records.",
   ),
+  verificationAge: gauge(
+    "moldau_backup_verification_age_seconds",
+    "Time since this broker last verified the backup.",
+  ),
+  damaged: gauge(
+    "moldau_backup_damaged_objects",
+    "Missing or damaged objects that recovery points need. A tiered segment counts once.",
+  ),
+  repaired: counter(
+    "moldau_backup_repaired_objects_total",
+    "Lost segments and packs that this broker has uploaded again.",
+  ),
   copiedBytes: counter(
     "moldau_backup_copied_bytes_total",
     "Bytes that this broker has copied for recovery points, without tiered segments.",
@@ -56,6 +68,10 @@ export function addBackup(out: Exposition, { broker }: WatchedNode): void {
     backupFamilies.lossPoints,
     knowsPoints ? figures.restore.pointsBeforeLoss.length : undefined,
   );
+  const { verification } = figures;
+  out.add(backupFamilies.verificationAge, verification && verification.ageMs / 1000);
+  out.add(backupFamilies.damaged, verification?.damagedObjects);
+  out.add(backupFamilies.repaired, verification?.repairedObjects ?? 0);
   out.add(backupFamilies.copiedBytes, figures.copiedBytes);
   out.add(backupFamilies.errors, figures.errors);
 }

@@ -1,5 +1,6 @@
 import { mkdir, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import type { FolderLocation } from "../../../core/bucket-location.ts";
 import { ObjectStoreError } from "../../object-store.ts";
 import { FILE_MODE, FOLDER_MODE, MARKER, syncFolder, unlessMissing } from "./folder-files.ts";
 
@@ -13,13 +14,15 @@ const MARKER_TEXT =
 export class FolderMount {
   readonly #root: string;
   readonly #firstUseFile: string | undefined;
+  readonly #mayBeNew: boolean;
   #hasSeenMarker = false;
   #hasSeenFiles = false;
   #isUseNoted = false;
 
-  constructor(folder: { readonly root: string; readonly firstUseFile?: string | undefined }) {
+  constructor(folder: Pick<FolderLocation, "root" | "firstUseFile" | "mayBeNew">) {
     this.#root = folder.root;
     this.#firstUseFile = folder.firstUseFile;
+    this.#mayBeNew = folder.mayBeNew ?? folder.firstUseFile !== undefined;
   }
 
   /** Rejects if the folder is gone, and else says whether it has the marker. It changes nothing in the folder. */
@@ -68,7 +71,7 @@ export class FolderMount {
     const names = (await unlessMissing(readdir(this.#root))) ?? [];
     const hasFiles = names.some((name) => name !== "lost+found");
     this.#hasSeenFiles ||= hasFiles;
-    return hasFiles || (this.#firstUseFile !== undefined && !this.#hasSeenFiles);
+    return hasFiles || (this.#mayBeNew && !this.#hasSeenFiles);
   }
 
   async #noteUse(): Promise<void> {

@@ -1,0 +1,43 @@
+import { readHistory } from "../history/history.ts";
+import { ItemListing } from "../verification/item-listing.ts";
+import { itemKeys, transferItems, type BucketAccess } from "../verification/item.ts";
+import { requirePoints, verifyBackup } from "../verification/verify.ts";
+import { copyItem, type CopyOptions, type CopyOutcome } from "./backup-copy.ts";
+import { copyRefused } from "./copy-target.ts";
+
+/** Puts back what the points of `to` have lost, as far as `from` has it. A cluster may be using `to`. */
+export async function repairFromCopy(options: CopyOptions): Promise<CopyOutcome> {
+  const { from, to, isDryRun = false } = options;
+  for (const { store } of [from, to]) await requirePoints(store);
+  if ((await countErasures(from)) < (await countErasures(to)))
+    throw copyRefused(
+      `${from.store.url} may have records that were erased from ${to.store.url}`,
+      "First update the copy: swap the two places, and use --skip-damaged instead of --repair.",
+    );
+  const counts = { copiedObjects: 0, copiedBytes: 0, unusedKeys: [], isPruned: false };
+  const tried = new Set<string>();
+  // A point or a part that has returned may name further lost objects.
+  for (;;) {
+    const pass = await verifyBackup(to);
+    const source = await ItemListing.read(from, pass.inventory.items);
+    const wanted = pass.damaged.filter(
+      (item) => !tried.has(item.id) && source.findProblem(item) === undefined,
+    );
+    await transferItems(wanted, async (item) => {
+      tried.add(item.id);
+      if (!isDryRun) await copyItem(options, item, true);
+      counts.copiedObjects += itemKeys(item).length;
+      counts.copiedBytes += source.get(item)!.sizeBytes;
+    });
+    if (isDryRun || wanted.length === 0)
+      return {
+        ...pass,
+        ...counts,
+        damaged: pass.damaged.filter(({ problem }) => problem !== undefined),
+      };
+  }
+}
+
+async function countErasures({ store }: BucketAccess): Promise<number> {
+  return (await readHistory(store).next()).value?.erasures ?? 0;
+}

@@ -1,0 +1,67 @@
+import { listObjects, type ListedObject } from "../../platform/object-store.ts";
+import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
+import { itemKeys, type BucketAccess, type Item } from "./item.ts";
+
+interface Listed {
+  /** Bit n stands for key n of the item. */
+  found: number;
+  sizeBytes: number;
+  modifiedMs: number;
+  problem?: string | undefined;
+}
+
+/** What one listing of a bucket shows about some items. It takes a request for 1,000 objects. */
+export class ItemListing {
+  readonly #listed = new Map<Item, Listed>();
+
+  /** `onOther` gets the objects that belong to none of the items. */
+  static async read(
+    { store, signal }: BucketAccess,
+    items: ReadonlyMap<string, Item>,
+    onOther?: (object: ListedObject) => void,
+  ): Promise<ItemListing> {
+    const listing = new ItemListing();
+    for await (const object of listObjects(store, "", { signal })) {
+      const item = items.get(parseObjectKey(object.key)?.segment.id ?? object.key);
+      if (item === undefined || !listing.#add(item, object)) onOther?.(object);
+    }
+    return listing;
+  }
+
+  /** The size of all objects of the item, and the time at which the last of them was written. */
+  get(item: Item): Readonly<Listed> | undefined {
+    return this.#listed.get(item);
+  }
+
+  findProblem(item: Item): string | undefined {
+    const { found = 0, problem } = this.#listed.get(item) ?? {};
+    const missing = itemKeys(item).find((_, index) => (found & (1 << index)) === 0);
+    return missing === undefined ? problem : `${missing} is missing`;
+  }
+
+  #add(item: Item, object: ListedObject): boolean {
+    const index = itemKeys(item).indexOf(object.key);
+    if (index < 0) return false;
+    const listed = this.#listed.get(item) ?? { found: 0, sizeBytes: 0, modifiedMs: 0 };
+    listed.found |= 1 << index;
+    listed.sizeBytes += object.sizeBytes;
+    listed.modifiedMs = Math.max(listed.modifiedMs, object.modifiedMs);
+    listed.problem ??= findObjectProblem(item, object);
+    this.#listed.set(item, listed);
+    return true;
+  }
+}
+
+function findObjectProblem(
+  item: Item,
+  { key, sizeBytes, isArchived }: ListedObject,
+): string | undefined {
+  if (isArchived === true) return `${key} is archived`;
+  if (item.kind === "segment" && key.endsWith(".log"))
+    return sizeBytes === item.sizeBytes
+      ? undefined
+      : `${key} has ${sizeBytes} bytes instead of ${item.sizeBytes}`;
+  return sizeBytes < (item.kind === "pack" ? item.sizeBytes : 1)
+    ? `${key} is truncated to ${sizeBytes} bytes`
+    : undefined;
+}

@@ -1,0 +1,48 @@
+import type { PartitionId } from "../../../backup/format/schemas.ts";
+import { rebuildPack } from "../../../backup/repair/pack-rebuild.ts";
+import { rebuildSegment } from "../../../backup/repair/segment-rebuild.ts";
+import type { Item } from "../../../backup/verification/item.ts";
+import { DamagedFileError } from "../../../storage/storage-error.ts";
+import { PinRevokedError } from "../../../storage/tiered/pinned-segment.ts";
+import type { Partition } from "../../partition/partition.ts";
+import type { BackupContext } from "../backup-context.ts";
+
+/** Uploads an item again from this broker's replicas. Returns false if they do not have it. */
+export async function repairItem(
+  context: BackupContext,
+  item: Item,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { store, chunkBytes, quota, policy, journal, logger } = context;
+  const beforeUpload = async (sizeBytes: number): Promise<void> => {
+    await quota.take(sizeBytes, signal);
+    await policy.checkWritable();
+  };
+  const repair = { store, chunkBytes, signal, beforeUpload };
+  try {
+    if (item.kind === "description") return false;
+    if (item.kind === "pack")
+      return await rebuildPack(repair, item, (id) => findReplica(context, id)?.log);
+    const replica = findReplica(context, item);
+    // The indexes of replicas differ, so only one of them may write the segment.
+    if (replica?.isLeader !== true) return false;
+    const segment = journal
+      .catalogueOf(replica)
+      ?.segmentsWith(item.startOffset)
+      .find(({ id }) => id === item.id);
+    return segment !== undefined && (await rebuildSegment(repair, replica.log, segment));
+  } catch (error) {
+    if (error instanceof DamagedFileError)
+      logger.warn(`a damaged local copy cannot repair the backup: ${error.message}`);
+    else if (!(error instanceof PinRevokedError)) throw error;
+    return false;
+  }
+}
+
+export function findReplica(
+  { metadata, replicas }: BackupContext,
+  { topicId, partition }: PartitionId,
+): Partition | undefined {
+  const replica = replicas.partitionOf(metadata.image.topicById(topicId)?.name ?? "", partition);
+  return replica?.topicId === topicId ? replica : undefined;
+}

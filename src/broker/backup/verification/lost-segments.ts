@@ -1,0 +1,36 @@
+import type { Item, SegmentItem } from "../../../backup/verification/item.ts";
+import { smallest } from "../../../core/lists.ts";
+import type { Log } from "../../../storage/log.ts";
+import { partitionKey, type TopicIdPartition } from "../../../tiering/catalogue/remote-segment.ts";
+
+interface LocalReplica extends TopicIdPartition {
+  readonly log: Pick<Log, "logStartOffset" | "localStartOffset"> & {
+    readonly directory: { readonly isFull: boolean };
+  };
+}
+
+/** Keeps local retention from deleting the last copies of records that the bucket has lost. */
+export class LostSegments {
+  readonly #byPartition: ReadonlyMap<string, readonly SegmentItem[]> | undefined;
+
+  /** `damaged` is unknown until the first verification after a start. */
+  constructor(damaged: readonly Item[] | "unknown") {
+    if (damaged !== "unknown")
+      this.#byPartition = Map.groupBy(
+        damaged.filter((item) => item.kind === "segment"),
+        partitionKey,
+      );
+  }
+
+  /** The offset from which a replica must keep its local segments, or Infinity. */
+  retainedFrom(replica: LocalReplica): number {
+    const { logStartOffset, localStartOffset, directory } = replica.log;
+    // Otherwise a restart would delete what the previous process has retained.
+    if (this.#byPartition === undefined) return directory.isFull ? Infinity : 0;
+    const lost = this.#byPartition.get(partitionKey(replica)) ?? [];
+    const local = lost.filter(
+      ({ endOffset }) => endOffset >= Math.max(logStartOffset, localStartOffset),
+    );
+    return smallest(local.map(({ startOffset }) => startOffset));
+  }
+}

@@ -1,0 +1,206 @@
+import type { PartitionId } from "../../../backup/format/schemas.ts";
+import { inSlices } from "../../../backup/slices.ts";
+import { addMarks, removeMarks } from "../../../backup/verification/damage-marks.ts";
+import type { Item } from "../../../backup/verification/item.ts";
+import {
+  affectedPoints,
+  verifyBackup,
+  type Verification,
+  type VerifyOptions,
+} from "../../../backup/verification/verify.ts";
+import { countText } from "../../../core/quantity-text.ts";
+import type { ObjectStore } from "../../../platform/object-store.ts";
+import type { VerificationReport } from "../../../protocol/bucket-report.ts";
+import { sleep } from "../../../tiering/tasks/sleep.ts";
+import { REMOTE_LOG_METADATA_TOPIC } from "../../metadata/internal-topics.ts";
+import type { BrokerTiering } from "../../tiering/broker-tiering.ts";
+import type { BackupContext } from "../backup-context.ts";
+import { findReplica, repairItem } from "./local-repair.ts";
+import { LostSegments } from "./lost-segments.ts";
+import { pausePeriods, retryPeriods, RoutineScope } from "./routine-scope.ts";
+
+const EXAMPLE_LENGTH_MAX = 2000;
+
+export interface VerificationFigures extends VerificationReport {
+  /** Segments and packs that this broker has uploaded again since its start. */
+  readonly repairedObjects: number;
+}
+
+/** Verifies the backup in rounds, repairs what this broker's replicas have, and reports the rest. */
+export class SelfCheck {
+  readonly #context: BackupContext;
+  readonly #tiering: BrokerTiering;
+  readonly #store: ReturnType<typeof countReads>;
+  readonly #scope: RoutineScope;
+  #lost = new LostSegments("unknown");
+  #damaged: readonly Item[] = [];
+  /** Also has the damage that an unfinished round has found, by the ids of the items. */
+  #suspects = new Map<string, Item>();
+  #damagedPoints: readonly string[] = [];
+  #verifiedAtMs: number | undefined;
+  #repairedObjects = 0;
+  #hasNotedVersions = false;
+
+  constructor(context: BackupContext, tiering: BrokerTiering) {
+    this.#context = context;
+    this.#tiering = tiering;
+    this.#store = countReads(context.store);
+    this.#scope = new RoutineScope(context.random);
+    tiering.retainLocally((replica) => this.#lost.retainedFrom(replica));
+  }
+
+  /** The objects on which the next recovery point must not be built. */
+  get damagedKeys(): string[] {
+    return this.#damaged.filter(({ kind }) => kind !== "segment").map(({ id }) => id);
+  }
+
+  /** `undefined` until a recovery point has been verified. */
+  figures(): VerificationFigures | undefined {
+    if (this.#verifiedAtMs === undefined) return undefined;
+    const { clock, replicas } = this.#context;
+    const candidates = this.#damaged.length === 0 ? [] : [...replicas.partitions()];
+    return {
+      ageMs: Math.round(clock.monotonicMs() - this.#verifiedAtMs),
+      damagedObjects: this.#damaged.length,
+      damagedPoints: this.#damagedPoints,
+      example: this.#damaged[0]?.problem?.slice(0, EXAMPLE_LENGTH_MAX) ?? "",
+      retainedPartitions: candidates
+        .filter((replica) => this.#lost.retainedFrom(replica) < Infinity)
+        .map(({ log }) => log.name),
+      repairedObjects: this.#repairedObjects,
+    };
+  }
+
+  /** Runs one round, and resolves with the milliseconds until the next. */
+  async run(signal: AbortSignal): Promise<number> {
+    const { clock, periodMs } = this.#context;
+    // Requests are left over only if the previous round has failed.
+    await sleep(clock, retryPeriods(this.#store.requests) * periodMs, signal);
+    this.#store.requests = 0;
+    const pauseMs = await this.#round(signal);
+    this.#store.requests = 0;
+    return pauseMs;
+  }
+
+  async #round(signal: AbortSignal): Promise<number> {
+    const { clock, metadata, periodMs, policy } = this.#context;
+    if (metadata.image.topic(REMOTE_LOG_METADATA_TOPIC) === undefined) {
+      this.#retain([]);
+      return periodMs;
+    }
+    // The bucket of another cluster says nothing about this cluster's segments.
+    await policy.checkWritable();
+    this.#noteVersions();
+    const isFirst = this.#verifiedAtMs === undefined;
+    const routine = await this.#verify(signal, {
+      choosePoints: (keys) => this.#scope.choosePoints(keys),
+      // Local retention waits for the first round, so that round downloads no sample.
+      chooseData: (items) => (isFirst ? [] : this.#scope.chooseData(items)),
+      wantsSegments: this.#isOwn,
+    });
+    if (routine.pointKeys.length === 0) return periodMs;
+    const pauseMs = pausePeriods(this.#store.requests) * periodMs;
+    const isSuspicious = this.#suspects.size + routine.marks.size > 0;
+    if (isSuspicious) await this.#investigate(routine, signal);
+    else if (isFirst) {
+      const history = await this.#verify(signal, { wantsSegments: this.#isOwn });
+      if (history.damaged.length > 0) await this.#investigate(history, signal);
+    }
+    this.#verifiedAtMs = clock.monotonicMs();
+    return pauseMs;
+  }
+
+  /** Deleted topics have no replicas, so every broker checks their segments. */
+  readonly #isOwn = (id: PartitionId): boolean =>
+    findReplica(this.#context, id) !== undefined ||
+    this.#context.metadata.image.topicById(id.topicId) === undefined;
+
+  /** Verifies all points, repairs what it can, and reads the repaired objects back. */
+  async #investigate(earlier: Verification, signal: AbortSignal): Promise<void> {
+    const { clock, logger, store, policy } = this.#context;
+    let result = await this.#verify(signal, {});
+    this.#record(result);
+    const before = this.#repairedObjects;
+    for await (const item of inSlices(clock, result.damaged))
+      if (await repairItem(this.#context, item, signal)) this.#repairedObjects++;
+    const repaired = this.#repairedObjects - before;
+    if (repaired > 0) {
+      logger.info(`uploaded ${countText(repaired, "lost object")} to ${store.url} again`);
+      result = await this.#verify(signal, {});
+      this.#record(result);
+    }
+    await policy.checkWritable();
+    await removeMarks({ store, clock, signal }, result, earlier.marks);
+  }
+
+  async #verify(signal: AbortSignal, options: VerifyOptions): Promise<Verification> {
+    // Local copies are released only after their replacement has been read back.
+    const suspects = [...this.#suspects.values()].filter(
+      (item) => item.kind !== "segment" || this.#isOwn(item),
+    );
+    const bucket = { store: this.#store, clock: this.#context.clock, signal };
+    const result = await verifyBackup(bucket, {
+      ...options,
+      suspects: new Set(suspects.map(({ id }) => id)),
+    });
+    this.#retain([...this.#suspects.values(), ...result.damaged]);
+    await this.#context.policy.checkWritable();
+    await addMarks(bucket, result);
+    return result;
+  }
+
+  /** Takes the result of a verification of all points. */
+  #record(result: Verification): void {
+    const { clock, logger, store } = this.#context;
+    const { damaged } = result;
+    if (damaged[0] !== undefined) {
+      logger.warn(
+        `the backup in ${store.url} has ${countText(damaged.length, "missing or damaged object")}: ${damaged[0].problem}`,
+        {
+          code: "BACKUP_DAMAGED",
+          remedy:
+            "Check that no lifecycle rule and no other program changes objects there. Brokers upload again what they still have; see docs/backup-verification.md#repair.",
+        },
+      );
+    } else if (this.#damaged.length > 0) logger.info(`the backup in ${store.url} is whole again`);
+    this.#damaged = damaged;
+    this.#damagedPoints = affectedPoints(result, damaged);
+    this.#verifiedAtMs = clock.monotonicMs();
+    this.#retain(damaged);
+  }
+
+  #retain(damaged: readonly Item[]): void {
+    this.#suspects = new Map(damaged.map((item) => [item.id, item]));
+    this.#lost = new LostSegments(damaged);
+    this.#tiering.retainLocally((replica) => this.#lost.retainedFrom(replica));
+  }
+
+  #noteVersions(): void {
+    const { logger, store } = this.#context;
+    if (store.isVersioned !== true || this.#hasNotedVersions) return;
+    this.#hasNotedVersions = true;
+    logger.warn(`${store.url} keeps the versions of deleted objects`, {
+      code: "BUCKET_VERSIONED",
+      remedy:
+        "Make sure that a lifecycle rule expires them; see docs/buckets.md#versioning-and-object-lock.",
+    });
+  }
+}
+
+function countReads(store: ObjectStore): ObjectStore & { requests: number } {
+  return {
+    url: store.url,
+    requests: 0,
+    get(key, options) {
+      this.requests++;
+      return store.get(key, options);
+    },
+    list(prefix, options) {
+      this.requests++;
+      return store.list(prefix, options);
+    },
+    put: store.put.bind(store),
+    delete: store.delete.bind(store),
+    close: store.close.bind(store),
+  };
+}

@@ -1,0 +1,124 @@
+import { copyBackup, type CopyOutcome } from "../../../backup/mirror/backup-copy.ts";
+import { repairFromCopy } from "../../../backup/mirror/repair-from-copy.ts";
+import { pointNames } from "../../../backup/verification/verify.ts";
+import { parseBucketLocation, type BucketLocation } from "../../../core/bucket-location.ts";
+import { bytesText, countText } from "../../../core/quantity-text.ts";
+import { printItems } from "../../output/listing.ts";
+import type { Column } from "../../output/table.ts";
+import type { CopyRow } from "../../shapes/backup-verification.ts";
+import type { backupCopy } from "../../specs/backup-verification.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import { noteDryRun } from "../../terminal/dry-run.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import { confirm } from "../../terminal/prompt.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import {
+  damageError,
+  damageRows,
+  formatDamage,
+  formatPoints,
+  withBucket,
+  withProgress,
+} from "./bucket-work.ts";
+
+type CopyFlags = Options<typeof backupCopy>;
+
+/** `moldau backup copy`. */
+export function run(
+  terminal: Terminal,
+  [source = "", target = ""]: readonly string[],
+  options: CopyFlags,
+): Promise<ExitCode> {
+  const { repair, prune: prunes, "skip-damaged": skipsDamaged, "dry-run": isDryRun } = options;
+  if (repair && (prunes || skipsDamaged))
+    throw usageProblem("--repair takes neither --prune nor --skip-damaged");
+  const location = targetLocation(target, terminal.env);
+  return withBucket(terminal, parseBucketLocation(source), (from) =>
+    withBucket(terminal, location, async (to) => {
+      const question = `Delete from ${to.store.url} what has expired in ${from.store.url}?`;
+      if (prunes && !isDryRun && !options.yes && !(await confirm(terminal, question)))
+        return ExitCode.failed;
+      const outcome = await withProgress(terminal, "Copied", (onProgress) =>
+        (repair ? repairFromCopy : copyBackup)({
+          from,
+          to,
+          isDryRun,
+          prunes,
+          skipsDamaged,
+          onProgress,
+        }),
+      );
+      const row = toRow(outcome);
+      await printItems(
+        terminal,
+        options,
+        { items: [row], single: true, columns, id: () => to.store.url, empty: "" },
+        (isWide) => formatDamage(row.damage, isWide) + formatRow(row, options),
+      );
+      if (isDryRun) await noteDryRun(terminal);
+      if (outcome.damaged.length === 0) return ExitCode.ok;
+      if (skipsDamaged) return ExitCode.partial;
+      throw repair
+        ? damageError(
+            to,
+            outcome,
+            "The copy has no sound version either; see docs/backup-verification.md#repair.",
+          )
+        : damageError(
+            from,
+            outcome,
+            "The copy keeps its earlier points. Repair the source, or add --skip-damaged.",
+          );
+    }),
+  );
+}
+
+/** The target may belong to another account, so it can have its own keys. */
+export function targetLocation(text: string, env: Terminal["env"]): BucketLocation {
+  const location = parseBucketLocation(text);
+  if (location.kind === "folder") return { ...location, mayBeNew: true };
+  const [accessKeyId, secretAccessKey, sessionToken] = [
+    "ACCESS_KEY_ID",
+    "SECRET_ACCESS_KEY",
+    "SESSION_TOKEN",
+  ]
+    .map((name) => env[`MOLDAU_TO_${name}`]?.trim())
+    .map((value) => (value === "" ? undefined : value));
+  if (accessKeyId !== undefined && secretAccessKey !== undefined)
+    return { ...location, credentials: { accessKeyId, secretAccessKey, sessionToken } };
+  if ((accessKeyId ?? secretAccessKey) === undefined) return location;
+  throw usageProblem(
+    "set both MOLDAU_TO_ACCESS_KEY_ID and MOLDAU_TO_SECRET_ACCESS_KEY, or neither",
+  );
+}
+
+function toRow(outcome: CopyOutcome): CopyRow {
+  const { pointKeys, copiedObjects, copiedBytes, unusedKeys, isPruned } = outcome;
+  return {
+    points: pointNames(pointKeys),
+    copiedObjects,
+    copiedBytes,
+    unusedObjects: unusedKeys.length,
+    pruned: isPruned,
+    damage: damageRows(outcome),
+  };
+}
+
+function formatRow(row: CopyRow, { "dry-run": isDryRun }: CopyFlags): string {
+  const copied = `${isDryRun ? "Would copy" : "Copied"} ${countText(row.copiedObjects, "object")} (${bytesText(row.copiedBytes)}) for ${formatPoints(row.points)}.\n`;
+  if (row.unusedObjects === 0) return copied;
+  const unused = countText(row.unusedObjects, "expired object");
+  return row.pruned
+    ? `${copied}${isDryRun ? "Would delete" : "Deleted"} ${unused}.\n`
+    : `${copied}The copy also has ${unused}, which --prune deletes if nothing is damaged.\n`;
+}
+
+const columns: readonly Column<CopyRow>[] = [
+  { title: "points", of: ({ points }) => points.join(", ") },
+  ...(["copiedObjects", "copiedBytes", "unusedObjects", "pruned"] as const).map((field) => ({
+    title: field,
+    of: (row: CopyRow) => row[field],
+  })),
+  { title: "damage", of: ({ damage }) => damage.map(({ problem }) => problem).join("; ") },
+];

@@ -1,0 +1,122 @@
+import { pointName } from "../../../backup/format/keys.ts";
+import { isComplete } from "../../../backup/format/schemas.ts";
+import { addMarks } from "../../../backup/verification/damage-marks.ts";
+import type { DataItem } from "../../../backup/verification/item.ts";
+import {
+  affectedPoints,
+  pointNames,
+  requirePoints,
+  sampleItems,
+  verifyBackup,
+  type Verification,
+} from "../../../backup/verification/verify.ts";
+import { parseBucketLocation } from "../../../core/bucket-location.ts";
+import { MoldauError } from "../../../core/errors.ts";
+import { bytesText, countText } from "../../../core/quantity-text.ts";
+import { totalBytes } from "../../../tiering/tasks/untiered-segments.ts";
+import { printItems } from "../../output/listing.ts";
+import type { Column } from "../../output/table.ts";
+import type { VerificationRow } from "../../shapes/backup-verification.ts";
+import type { backupVerify } from "../../specs/backup-verification.ts";
+import type { Options } from "../../specs/command-spec.ts";
+import { noteDryRun } from "../../terminal/dry-run.ts";
+import { ExitCode } from "../../terminal/exit-code.ts";
+import { usageProblem } from "../../terminal/problem.ts";
+import type { Terminal } from "../../terminal/terminal.ts";
+import {
+  damageError,
+  damageRows,
+  formatDamage,
+  formatPoints,
+  withBucket,
+  withProgress,
+} from "./bucket-work.ts";
+
+/** `moldau backup verify`. */
+export function run(
+  terminal: Terminal,
+  [place = ""]: readonly string[],
+  options: Options<typeof backupVerify>,
+): Promise<ExitCode> {
+  const share = parseShare(options["read-data"] ?? "0%");
+  const chooseData = (items: readonly DataItem[]): DataItem[] =>
+    sampleItems(terminal.platform.random, items, {
+      bytes: share === 1 ? Infinity : share * totalBytes(items),
+    });
+  return withBucket(terminal, parseBucketLocation(place), async (bucket) => {
+    await requirePoints(bucket.store);
+    const result = await withProgress(terminal, "Read", (onProgress) =>
+      verifyBackup(bucket, { chooseData, onProgress }),
+    );
+    const row = toRow(result);
+    await printItems(
+      terminal,
+      options,
+      { items: [row], single: true, columns, id: () => bucket.store.url, empty: "" },
+      (isWide) => formatRow(row, isWide),
+    );
+    if (options["dry-run"]) await noteDryRun(terminal);
+    else if (options.mark) await addMarks(bucket, result);
+    if (result.damaged.length > 0)
+      throw damageError(bucket, result, "See docs/backup-verification.md#repair.");
+    if (row.restorablePoint !== null) return ExitCode.ok;
+    throw new MoldauError(`${bucket.store.url} has no recovery point that is complete`, {
+      code: "BACKUP_NOT_WHOLE",
+      remedy: 'Run "moldau cluster health" to see why partitions are not backed up.',
+    });
+  });
+}
+
+function parseShare(text: string): number {
+  const percent = Number(/^(\d*\.?\d+) ?%$/.exec(text.trim())?.[1]);
+  if (percent <= 100) return percent / 100;
+  throw usageProblem(
+    `--read-data takes a percentage such as 5% or 100%, not ${JSON.stringify(text)}`,
+  );
+}
+
+function toRow(result: Verification): VerificationRow {
+  const { inventory, pointKeys } = result;
+  const data = [...inventory.items.values()].filter((item) => item.kind !== "description");
+  const damagedPoints = affectedPoints(result, result.damaged);
+  const restorable = pointKeys
+    .flatMap((key) => inventory.points.get(key) ?? [])
+    .find((point) => isComplete(point) && !damagedPoints.includes(pointName(point)));
+  return {
+    points: pointNames(pointKeys),
+    damagedPoints,
+    restorablePoint: restorable === undefined ? null : pointName(restorable),
+    restorableTime: restorable === undefined ? null : new Date(restorable.timeMs).toISOString(),
+    segments: data.filter(({ kind }) => kind === "segment").length,
+    packs: data.filter(({ kind }) => kind === "pack").length,
+    sizeBytes: totalBytes(data),
+    readBytes: totalBytes(result.read),
+    damage: damageRows(result),
+  };
+}
+
+function formatRow(row: VerificationRow, isWide: boolean): string {
+  const lines = [
+    `Checked ${formatPoints(row.points)} with ${countText(row.segments, "tiered segment")} and ${countText(row.packs, "pack")}.`,
+    `Read ${bytesText(row.readBytes)} of ${bytesText(row.sizeBytes)} of records${row.readBytes < row.sizeBytes ? "; --read-data 100% reads all" : ""}.`,
+    row.damage.length === 0
+      ? "Found no damage."
+      : `Found damage in ${formatPoints(row.damagedPoints)}.`,
+  ];
+  if (row.restorablePoint !== null)
+    lines.push(
+      `The newest complete point without damage is ${row.restorablePoint} of ${row.restorableTime}.`,
+    );
+  return `${formatDamage(row.damage, isWide)}${lines.join("\n")}\n`;
+}
+
+const columns: readonly Column<VerificationRow>[] = [
+  ...(["points", "damagedPoints"] as const).map((field) => ({
+    title: field,
+    of: (row: VerificationRow) => row[field].join(", "),
+  })),
+  ...(
+    ["restorablePoint", "restorableTime", "segments", "packs", "sizeBytes", "readBytes"] as const
+  ).map((field) => ({ title: field, of: (row: VerificationRow) => row[field] })),
+  { title: "damage", of: ({ damage }) => damage.map(({ problem }) => problem).join("; ") },
+];

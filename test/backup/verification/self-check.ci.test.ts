@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { copyBackup } from "../../../src/backup/mirror/backup-copy.ts";
+import { repairFromCopy } from "../../../src/backup/mirror/repair-from-copy.ts";
+import { SmallBackup } from "../../../src/backup/verification/small-backup.fixture.ts";
+import { withBackup } from "../points/backed-up-cluster.fixture.ts";
+import { corrupt, readEverything, untilVerified, VERIFIED } from "./verified-cluster.fixture.ts";
+
+const set = [...VERIFIED.set, "rsm.config.backup.retention.ms=3600000"];
+
+test("damage to a deleted topic is reported after a start, until a copy has repaired it", () =>
+  withBackup({ set }, async (tiered, backup) => {
+    const vault = new SmallBackup("vault", tiered.cluster.world);
+    const live = { store: backup.store, clock: vault.clock };
+    await tiered.writeSegments(1);
+    await backup.next(2);
+    await tiered.deleteTopic();
+    await backup.next(4);
+    await copyBackup({ from: live, to: vault });
+    await tiered.stop();
+    for (const key of tiered.objects()) await backup.store.delete(key);
+    await tiered.start();
+    await untilVerified(tiered, {});
+    assert.equal(tiered.node().broker.backup?.figures().verification?.damagedObjects, 1);
+    await repairFromCopy({ from: vault, to: live });
+    await untilVerified(tiered, { damagedObjects: 0 });
+    await tiered.logged("infos", /is whole again/);
+  }));
+
+test("new points are not built on damage that cannot be repaired", () =>
+  withBackup({ set }, async (tiered, backup) => {
+    await backup.write("one");
+    await backup.next(2);
+    await corrupt(backup, ".metadata");
+    await tiered.logged("warnings", /damaged objects?: .*\.metadata/);
+    await backup.next();
+    await backup.assertEqualsLog();
+  }));
+
+test("a busy cluster whose points and segments expire raises no alarm, and can be copied", () =>
+  withBackup({ set: VERIFIED.set, configs: { "retention.bytes": 500 } }, async (tiered, backup) => {
+    const vault = new SmallBackup("vault", tiered.cluster.world);
+    await backup.next();
+    tiered.bucket.conditions.delayMsMax = 20;
+    for (let round = 0; round < 12; round++) {
+      await tiered.writeSegments(1);
+      await backup.write("not tiered");
+      assert.deepEqual((await readEverything(tiered, backup)).damaged, []);
+      const { damaged } = await copyBackup({
+        from: { store: backup.store, clock: vault.clock },
+        to: vault,
+        prunes: true,
+      });
+      assert.deepEqual([damaged, await vault.damagedPoints()], [[], []]);
+    }
+    assert.ok(tiered.tiering().figures().deletedSegments > 0);
+    assert.doesNotMatch(tiered.cluster.warnings.join("\n"), /damaged/);
+  }));
