@@ -231,3 +231,18 @@ test("a repair does not bring back erased records", () =>
     await repairFromCopy({ from, to });
     await assertWhole(to, "1.2", "1.1");
   }));
+
+test("a repair stops if records are erased meanwhile", () =>
+  SmallBackup.run(async (to, from) => {
+    await copyBackup({ from: to, to: from });
+    await to.remove(".pack");
+    await assert.rejects(
+      to.during(
+        ".part",
+        () => repairFromCopy({ from, to }),
+        () => to.rewritePoints({ erasures: 1 }),
+      ),
+      { code: "BACKUP_INTERRUPTED" },
+    );
+    assert.equal(to.keys(".pack").length, 1);
+  }));

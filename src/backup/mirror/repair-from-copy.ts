@@ -1,6 +1,6 @@
-import { readHistory } from "../history/history.ts";
+import { countErasures } from "../verification/inventory.ts";
 import { ItemListing } from "../verification/item-listing.ts";
-import { itemKeys, transferItems, type BucketAccess } from "../verification/item.ts";
+import { itemKeys, transferItems } from "../verification/item.ts";
 import { requirePoints, verifyBackup } from "../verification/verify.ts";
 import { copyItem, type CopyOptions, type CopyOutcome } from "./backup-copy.ts";
 import { copyRefused } from "./copy-target.ts";
@@ -25,6 +25,7 @@ export async function repairFromCopy(options: CopyOptions): Promise<CopyOutcome>
     );
     await transferItems(wanted, async (item) => {
       tried.add(item.id);
+      await pass.inventory.checkNothingErased();
       if (!isDryRun) await copyItem(options, item, true);
       counts.copiedObjects += itemKeys(item).length;
       counts.copiedBytes += source.get(item)!.sizeBytes;
@@ -36,8 +37,4 @@ export async function repairFromCopy(options: CopyOptions): Promise<CopyOutcome>
         damaged: pass.damaged.filter(({ problem }) => problem !== undefined),
       };
   }
-}
-
-async function countErasures({ store }: BucketAccess): Promise<number> {
-  return (await readHistory(store).next()).value?.erasures ?? 0;
 }

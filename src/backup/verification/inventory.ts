@@ -14,6 +14,8 @@ import {
   type PartitionId,
   type RecoveryPoint,
 } from "../format/schemas.ts";
+import { readHistory } from "../history/history.ts";
+import { BackupInterruptedError } from "../interruption.ts";
 import { inSlices } from "../slices.ts";
 import { explainLoss, type BucketAccess, type Item } from "./item.ts";
 
@@ -76,6 +78,13 @@ export class Inventory {
       damaged: suspects.filter(({ points }) => points !== 0n),
       pointKeys: this.keysOf(~expired),
     };
+  }
+
+  /** @throws BackupInterruptedError if `backup forget` has run since the points were read */
+  async checkNothingErased(): Promise<void> {
+    const [known] = this.points.values();
+    if ((await countErasures(this.#bucket)) !== known?.erasures)
+      throw new BackupInterruptedError("records were erased from the backup during its repair");
   }
 
   async #load(): Promise<void> {
@@ -210,6 +219,10 @@ function addUse(
   for (const key of partitions.map(partitionKey))
     use.partitions.set(key, (use.partitions.get(key) ?? 0n) | bit);
   return use;
+}
+
+export async function countErasures({ store, signal }: BucketAccess): Promise<number> {
+  return (await readHistory(store, { signal }).next()).value?.erasures ?? 0;
 }
 
 function pointBit(index: number): bigint {

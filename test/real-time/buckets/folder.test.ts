@@ -141,3 +141,12 @@ test("a volume that hangs takes one thread, and its calls fail until it answers"
   await read();
   assert.equal(steps, 2);
 });
+
+test("a folder that may be new is created by its first upload, and only once", async (t) => {
+  const { root, open } = newFolder(t);
+  const store = open({ firstUseFile: undefined, mayBeNew: true });
+  assert.deepEqual([(await store.list("")).objects, existsSync(root)], [[], false]);
+  await store.put("t/a", BYTES);
+  rmSync(root, { recursive: true });
+  await assertGone(store);
+});

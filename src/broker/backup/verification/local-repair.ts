@@ -1,6 +1,7 @@
 import type { PartitionId } from "../../../backup/format/schemas.ts";
 import { rebuildPack } from "../../../backup/repair/pack-rebuild.ts";
 import { rebuildSegment } from "../../../backup/repair/segment-rebuild.ts";
+import type { Inventory } from "../../../backup/verification/inventory.ts";
 import type { Item } from "../../../backup/verification/item.ts";
 import { DamagedFileError } from "../../../storage/storage-error.ts";
 import { PinRevokedError } from "../../../storage/tiered/pinned-segment.ts";
@@ -10,12 +11,14 @@ import type { BackupContext } from "../backup-context.ts";
 /** Uploads an item again from this broker's replicas. Returns false if they do not have it. */
 export async function repairItem(
   context: BackupContext,
-  item: Item,
+  { item, inventory }: { readonly item: Item; readonly inventory: Inventory },
   signal: AbortSignal,
 ): Promise<boolean> {
   const { store, chunkBytes, quota, policy, journal, logger } = context;
   const beforeUpload = async (sizeBytes: number): Promise<void> => {
     await quota.take(sizeBytes, signal);
+    // A pack is shared by topics, so its repair could bring back the records of an erased one.
+    if (item.kind === "pack") await inventory.checkNothingErased();
     await policy.checkWritable();
   };
   const repair = { store, chunkBytes, signal, beforeUpload };

@@ -122,7 +122,8 @@ export class SelfCheck {
     this.#record(result);
     const before = this.#repairedObjects;
     for await (const item of inSlices(clock, result.damaged))
-      if (await repairItem(this.#context, item, signal)) this.#repairedObjects++;
+      if (await repairItem(this.#context, { item, inventory: result.inventory }, signal))
+        this.#repairedObjects++;
     const repaired = this.#repairedObjects - before;
     if (repaired > 0) {
       logger.info(`uploaded ${countText(repaired, "lost object")} to ${store.url} again`);
