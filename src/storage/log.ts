@@ -126,6 +126,10 @@ export class Log implements TopicPartition {
       producers,
       tryRoll: () => this.#guard(undefined, () => this.roll()),
       skipTo: (offset) => this.#restartAt(offset, { keepsStart: true }),
+      setStart: (offset) => {
+        this.#logStartOffset = offset;
+        this.onChange?.();
+      },
     });
     this.truncation = new LogTruncation(environment, this, {
       flusher: this.#flusher,

@@ -56,19 +56,26 @@ test("the sweep deletes uploads that land late, and no object that the cluster d
     await remains(foreign);
   }));
 
-test("a broker that has not seen the deletion of a topic warns before it deletes the segments", () =>
-  TieredCluster.run({ set: ["remote.log.manager.task.interval.ms=100"] }, async (tiered) => {
-    await tiered.writeSegments(1);
-    await tiered.offloaded();
-    tiered.tiering().close();
-    await tiered.deleteTopic();
-    await tiered.stop();
-    await tiered.start();
-    await tiered.logged(
-      "warnings",
-      /the topic orders .* is gone, so its segments leave the bucket in 12 s/,
-    );
-    await tiered.cluster.pause(10_000);
-    assert.equal(tiered.objects().length, 3);
-    await tiered.until("the bucket is empty", () => tiered.objects().length === 0);
-  }));
+for (const hasBackup of [true, false]) {
+  const set = [
+    "remote.log.manager.task.interval.ms=100",
+    `rsm.config.backup.enable=${hasBackup}`,
+    "rsm.config.backup.interval.ms=8000",
+    "rsm.config.backup.retention.ms=0",
+  ];
+  test(`a topic whose deletion no broker has seen is left to ${hasBackup ? "the backup" : "the operator"}`, () =>
+    TieredCluster.run({ set }, async (tiered) => {
+      await tiered.writeSegments(1);
+      await tiered.offloaded();
+      tiered.tiering().close();
+      await tiered.deleteTopic();
+      await tiered.stop();
+      await tiered.start();
+      await tiered.logged("warnings", hasBackup ? /is gone, so in 12 s/ : /delete s3:\S+\/orders-/);
+      await tiered.cluster.pause(hasBackup ? 10_000 : 30_000);
+      assert.equal(tiered.objects().length, 3);
+      if (!hasBackup) for (const key of tiered.objects()) await tiered.tiering().store.delete(key);
+      await tiered.logged("infos", /because its topic was deleted/);
+      assert.deepEqual(tiered.objects(), []);
+    }));
+}

@@ -59,6 +59,7 @@ test("segments below the log start and those of a later leader do not count as l
     tiered.leader().log.advanceLogStartOffset(15);
     await tiered.stop();
     await tiered.start();
+    await tiered.tiering().confirmDeletion(tiered.leader(), { offset: 15, timeoutMs: 0 });
     await tiered.until("the first segment is deleted", () => tiered.objects().length === 3);
     assert.doesNotMatch(tiered.cluster.warnings.join("\n"), /lost/);
   }));

@@ -11,7 +11,7 @@ import type { Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { route, type Uses } from "./route.ts";
 
-type Parts = Uses<"clock" | "replicas">;
+type Parts = Uses<"clock" | "replicas" | "tiering">;
 
 type Wanted = DeleteRecordsRequest["topics"][number]["partitions"][number];
 type TopicAnswer = NonNullable<DeleteRecordsResponseInput["topics"]>[number];
@@ -67,6 +67,8 @@ function deletePartitionRecords(
       ? { partitionIndex: wanted.partitionIndex, errorCode, lowWatermark: partition.lowWatermark }
       : refuse(wanted, errorCode);
   const done = deleteOnAllReplicas(partition, offset, { clock: broker.clock, timeoutMs });
+  const listed = broker.tiering?.confirmDeletion(partition, { offset, timeoutMs });
+  if (listed !== undefined) return listed.then(() => done).then(answer);
   return done instanceof Promise ? done.then(answer) : answer(done);
 }
 

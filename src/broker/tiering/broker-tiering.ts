@@ -24,7 +24,7 @@ import type { TieredSegment, TieredSegments } from "../replication/tiered-start.
 import { BucketOwnership, type BucketOwnershipOptions } from "./bucket-ownership.ts";
 import { MetadataTopic, type MetadataTopicOptions } from "./metadata-topic/metadata-topic.ts";
 import { reportBucket, type BackupState } from "./report-bucket.ts";
-import { TieredReplica } from "./tiered-replica.ts";
+import { TieredReplica, type RecordDeletion } from "./tiered-replica.ts";
 import type { PartitionFigures, TieringFigures } from "./tiering-figures.ts";
 
 /** The pauses between two checks that the metadata are current. They double. */
@@ -106,6 +106,7 @@ export class BrokerTiering implements TieredSegments {
     });
     this.#deletedTopics = new TopicDeletion(this.context, {
       catalogues: () => this.#cataloguesToClear(),
+      hasBackup: settings.backup.isEnabled,
       hasTopic: (topicId) => this.#hasTopic(topicId),
     });
   }
@@ -141,6 +142,14 @@ export class BrokerTiering implements TieredSegments {
       if (partition.log.tiering.retainedFrom !== retainedFrom(partition))
         replica.catalogueChanged();
     }
+  }
+
+  /** A client has deleted the records below an offset. See {@link TieredReplica.confirmDeletion}. */
+  confirmDeletion(
+    partition: TopicIdPartition,
+    deletion: RecordDeletion,
+  ): Promise<unknown> | undefined {
+    return this.#replicas.get(partitionKey(partition))?.confirmDeletion(deletion);
   }
 
   figures(): TieringFigures {

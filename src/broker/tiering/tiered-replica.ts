@@ -1,7 +1,6 @@
 import { SegmentState } from "../../tiering/catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
 import { CatalogueRepair } from "../../tiering/tasks/catalogue-repair.ts";
-import type { LostRecords } from "../../tiering/tasks/lost-records.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
 import { SegmentCopier } from "../../tiering/tasks/segment-copier.ts";
 import { SegmentExpiry } from "../../tiering/tasks/segment-expiry.ts";
@@ -13,8 +12,17 @@ import {
 } from "../../tiering/tasks/task-context.ts";
 import type { TaskGroup } from "../../tiering/tasks/task-group.ts";
 import { totalBytes, untieredSegments } from "../../tiering/tasks/untiered-segments.ts";
+import { within } from "../backup/within.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { PartitionFigures, RemoteFigures } from "./tiering-figures.ts";
+
+/** A deletion of records succeeds after this time, even if the catalogue cannot be written. */
+const DELETION_WAIT_MS_MAX = 5000;
+
+export interface RecordDeletion {
+  readonly offset: number;
+  readonly timeoutMs: number;
+}
 
 export interface TieredReplicaOptions {
   readonly context: TaskContext;
@@ -39,7 +47,9 @@ export class TieredReplica {
   readonly #copyTask: RepeatedTask;
   readonly #copier: SegmentCopier | undefined;
   readonly #expiryTask: RepeatedTask | undefined;
-  readonly #lostRecords: LostRecords | undefined;
+  readonly #expiry: SegmentExpiry | undefined;
+  /** The requests that wait for the catalogue, with the offsets below which they delete. */
+  readonly #deletions = new Map<() => void, number>();
   readonly #repair: CatalogueRepair | undefined;
   readonly #repairTask: RepeatedTask | undefined;
   readonly #unsubscribe: (() => void) | undefined;
@@ -67,7 +77,9 @@ export class TieredReplica {
     const expiry = new SegmentExpiry(context, partition, copier);
     const repair = new CatalogueRepair(context, partition);
     this.#copier = copier;
-    this.#lostRecords = expiry.lostRecords;
+    this.#expiry = expiry;
+    // Switching tiering off has raised the log start.
+    if (this.#isResuming) expiry.confirm(partition.log.logStartOffset);
     this.#repair = repair;
     this.#repairTask = options.metadataTasks.start(name, (signal) => repair.run(signal));
     this.#expiryTask = options.deletionTasks.start(name, (signal) => expiry.run(signal));
@@ -86,9 +98,26 @@ export class TieredReplica {
   catalogueChanged(): void {
     this.#updateHighestOffset();
     this.#copyTask.wake();
+    if (this.#deletions.size > 0) this.#expiryTask?.wake();
+    for (const [resolve, offset] of this.#deletions) if (this.#isDeletedBelow(offset)) resolve();
+  }
+
+  /** Resolves when the catalogue shows the deletion, because the next leader does not trust the log start alone. */
+  confirmDeletion({ offset, timeoutMs }: RecordDeletion): Promise<unknown> | undefined {
+    this.#expiry?.confirm(offset);
+    if (this.#expiryTask === undefined || this.#isDeletedBelow(offset)) return undefined;
+    this.#expiryTask.wake();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#deletions.set(resolve, offset);
+    // The client gives up at its timeout, so the answer has to come earlier.
+    const waitMs = Math.max(0, Math.min(timeoutMs / 2, DELETION_WAIT_MS_MAX));
+    return within(this.#context.clock, waitMs, promise).finally(() =>
+      this.#deletions.delete(resolve),
+    );
   }
 
   stop(): void {
+    for (const resolve of this.#deletions.keys()) resolve();
     this.partition.log.tiering.onRoll = undefined;
     this.#unsubscribe?.();
     this.#copyTask.stop();
@@ -110,10 +139,15 @@ export class TieredReplica {
       localSegments: log.segments.length,
       remote: catalogue && this.#remoteFigures(catalogue),
       copyWaitingMs: this.#copier?.waitingMs ?? 0,
-      loss: this.#lostRecords?.loss,
+      loss: this.#expiry?.lostRecords.loss,
       missing: this.#repair?.missing,
       failure: this.#copyTask.failure ?? this.#expiryTask?.failure,
     };
+  }
+
+  #isDeletedBelow(offset: number): boolean {
+    const catalogue = this.#context.journal.catalogueOf(this.partition);
+    return catalogue !== undefined && (catalogue.finished[0]?.endOffset ?? offset) >= offset;
   }
 
   #remoteFigures({ sizeBytes, finished, deleting }: SegmentCatalogue): RemoteFigures {

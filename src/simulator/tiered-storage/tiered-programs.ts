@@ -166,6 +166,10 @@ export class TieredPrograms implements Workload {
     for (const { host, replica } of tieredReplicas(cluster).filter((one) => one.replica.isLeader)) {
       const { log } = replica;
       logStarts.set(partitionKey(replica), log.logStartOffset);
+      // The operator repeats a deletion that a crash has left unconfirmed.
+      const offset = Math.min(log.logStartOffset, this.#expiring.deletableTo(replica.topic));
+      for (const { node, isUp } of cluster.brokers)
+        if (isUp) void node?.broker.tiering?.confirmDeletion(replica, { offset, timeoutMs: 0 });
       const untieredOffset = Math.max(log.tiering.highestOffset + 1, log.logStartOffset);
       if (untieredOffset < log.segments.at(-1)!.baseOffset)
         return `${log.name} is not tiered from offset ${untieredOffset} on`;

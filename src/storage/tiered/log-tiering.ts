@@ -24,6 +24,7 @@ interface TieringParts {
   readonly tryRoll: () => void;
   /** Moves the end of an empty log up, in one rename. Its start stays. */
   readonly skipTo: (offset: number) => void;
+  readonly setStart: (offset: number) => void;
 }
 
 /** What a log knows about its records in an object store (KIP-405). */
@@ -73,6 +74,16 @@ export class LogTiering {
    */
   saveLogStart(): Promise<boolean> {
     return this.#onDisk(() => this.#log.leaderEpochs.persist());
+  }
+
+  /** Takes earlier records of the object store back into the log, which then starts with the first of these epochs. */
+  lowerStart(epochs: readonly LeaderEpochEntry[]): void {
+    const offset = epochs[0]?.startOffset ?? Infinity;
+    assert(offset < this.#log.logStartOffset, "the epochs must begin below the log start", {
+      offset,
+    });
+    this.#log.leaderEpochs.replaceAll(epochs);
+    this.#parts.setStart(offset);
   }
 
   /** The segments that begin here or below have their producer snapshots on the disk, or need none. */

@@ -1,8 +1,8 @@
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { LIST_PAGE_MAX, listObjects } from "../../platform/object-store.ts";
-import { SegmentState } from "../catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import { parseObjectKey, partitionPrefix } from "../objects/object-keys.ts";
+import { isOrphan } from "./deletion-rules.ts";
 import type { TaskContext } from "./task-context.ts";
 
 /** Task intervals between two sweeps, for each page of the listing. So a large partition costs no more requests than a small one. */
@@ -13,9 +13,6 @@ const LATE_UPLOAD_MS_MAX = 24 * 60 * 60 * 1000;
 /**
  * Finds the objects of one partition that have landed after their segment was deleted. It lists the partition after a
  * deletion, and again at doubling intervals.
- *
- * An object is deleted only if the catalogue says that its segment was deleted, or if its topic was deleted. That the
- * catalogue does not know an object is no reason: the catalogue may be behind or lost, or the object may be another cluster's.
  */
 export class OrphanSweep {
   readonly #context: TaskContext;
@@ -59,10 +56,7 @@ export class OrphanSweep {
       found.listed++;
       const segment = parseObjectKey(key)?.segment;
       if (segment === undefined) continue;
-      const state = catalogue.stateOf(segment.id);
-      const isOrphan =
-        state === SegmentState.DELETE_FINISHED || (state === undefined && topic === "deleted");
-      if (!isOrphan) continue;
+      if (!isOrphan(catalogue.stateOf(segment.id), topic)) continue;
       if (await policy.keeps(segment)) {
         found.kept++;
         continue;

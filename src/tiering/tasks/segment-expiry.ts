@@ -1,28 +1,39 @@
-import { sharedEndOffset } from "../catalogue/log-history.ts";
-import type { RemoteSegment } from "../catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
+import { decideExpiry, type Expiry } from "./deletion-rules.ts";
 import { LostRecords } from "./lost-records.ts";
 import { OrphanSweep } from "./orphan-sweep.ts";
 import type { SegmentCopier } from "./segment-copier.ts";
 import { DELETION_BATCH_MAX, finishDeletions, startDeletions } from "./segment-deletion.ts";
 import { checkRunning } from "./sleep.ts";
 import type { Replica, TaskContext } from "./task-context.ts";
-import { isTooOld, retainedStart, type LogStart } from "./total-retention.ts";
+import { retainedStart, type LogStart } from "./total-retention.ts";
+import { epochsWithSegments, unconfirmedStart } from "./unconfirmed-start.ts";
+
+type LedReplica = Replica & { readonly state: { readonly replicas: readonly number[] } };
 
 /** Deletes the segments of a partition that have expired, for as long as this broker leads it. */
 export class SegmentExpiry {
   readonly lostRecords: LostRecords;
   readonly #context: TaskContext;
-  readonly #replica: Replica;
+  readonly #replica: LedReplica;
   readonly #copier: SegmentCopier;
   readonly #sweep: OrphanSweep;
+  #inheritedStart: number;
+  #confirmedOffset = 0;
+  #unconfirmedSinceMs: number | undefined;
 
-  constructor(context: TaskContext, replica: Replica, copier: SegmentCopier) {
+  constructor(context: TaskContext, replica: LedReplica, copier: SegmentCopier) {
     this.#context = context;
     this.#replica = replica;
     this.#copier = copier;
     this.lostRecords = new LostRecords(context, replica);
     this.#sweep = new OrphanSweep(context);
+    this.#inheritedStart = replica.log.logStartOffset;
+  }
+
+  /** The records below this offset were deleted on purpose. */
+  confirm(offset: number): void {
+    this.#confirmedOffset = Math.max(this.#confirmedOffset, offset);
   }
 
   /** Resolves with the milliseconds until the next run. */
@@ -32,11 +43,14 @@ export class SegmentExpiry {
     if (catalogue === undefined || this.#replica.log.isOffline) return context.intervalMs;
     await this.lostRecords.findIfDue(catalogue, signal);
     const isDue =
-      (await this.#nextStart(catalogue)) !== undefined || this.#unused(catalogue).length > 0;
+      (await this.#nextStart(catalogue)) !== undefined || this.#decide(catalogue).unused.length > 0;
     const hasMore = isDue && (await this.#expire(catalogue, signal));
     await finishDeletions(context, catalogue, signal);
     await this.#sweep.runIfDue(catalogue, "exists", signal);
-    return hasMore ? 0 : context.intervalMs;
+    if (hasMore) return 0;
+    checkRunning(signal);
+    this.#settleUnconfirmed(catalogue);
+    return context.intervalMs;
   }
 
   async #expire(catalogue: SegmentCatalogue, signal: AbortSignal): Promise<boolean> {
@@ -56,7 +70,7 @@ export class SegmentExpiry {
     // The log start moves first, so that no reader is sent to a deleted segment, not even after a crash.
     if (!(await log.tiering.saveLogStart())) return false;
     checkRunning(signal);
-    const unused = this.#unused(catalogue);
+    const { unused } = this.#decide(catalogue);
     this.lostRecords.warnOfDeletion(unused);
     await startDeletions(context, unused, signal);
     if (unused.length > 0 && !log.config.tiered) {
@@ -73,43 +87,43 @@ export class SegmentExpiry {
     return log.config.tiered ? retainedStart(log, catalogue, this.#context.clock) : undefined;
   }
 
-  /**
-   * Kafka deletes the segments of another history as soon as their epochs precede those of the log. Here they stay until the
-   * log start or `retention.ms` passes them, so that the unclean election of an empty replica does not empty the bucket.
-   */
-  #unused(catalogue: SegmentCatalogue): RemoteSegment[] {
+  #decide(catalogue: SegmentCatalogue): Expiry {
     const { log } = this.#replica;
-    const nowMs = this.#context.clock.nowMs();
-    const isSwitchedOff = !log.config.tiered && log.config.remoteLogDeleteOnDisable;
-    const unused = [...catalogue.copying.values()].filter(
-      (one) => isSwitchedOff || this.#isSuperseded(one, catalogue),
-    );
-    for (const segment of catalogue.finished) {
-      if (unused.length >= DELETION_BATCH_MAX) break;
-      const isRead = sharedEndOffset(segment, log) >= log.logStartOffset;
-      const isExpired = segment.endOffset < log.logStartOffset || isTooOld(segment, log, nowMs);
-      if (isSwitchedOff || (isExpired && !isRead)) unused.push(segment);
-      else if (segment.startOffset >= log.logStartOffset) break;
-    }
-    return unused.slice(0, DELETION_BATCH_MAX);
+    // Only this leader can have raised the log start since it was elected.
+    if (log.logStartOffset > this.#inheritedStart) this.confirm(log.logStartOffset);
+    return decideExpiry({
+      log,
+      catalogue,
+      nowMs: this.#context.clock.nowMs(),
+      confirmedOffset: this.#confirmedOffset,
+      ownCopyId: this.#copier.segmentId,
+    });
   }
 
-  /**
-   * A former leader may finish its copy at any moment, and replicas would then delete their local records. So an unfinished
-   * copy is deleted only when other segments have its records.
-   */
-  #isSuperseded(segment: RemoteSegment, catalogue: SegmentCatalogue): boolean {
-    if (segment.id === this.#copier.segmentId) return false;
-    const { log } = this.#replica;
-    // The copy of a later leader looks like another history to a broker that does not know of that leader yet.
-    const ownEpoch = log.leaderEpochs.entries.at(-1)?.epoch ?? -1;
-    if (segment.leaderEpochs.some(({ epoch }) => epoch > ownEpoch)) return false;
-    const endOffset = sharedEndOffset(segment, log);
-    for (let next = Math.max(segment.startOffset, log.logStartOffset); next <= endOffset;) {
-      const range = catalogue.find(log, next);
-      if (range === undefined) return false;
-      next = range.endOffset + 1;
-    }
-    return true;
+  /** The only replica takes the segments back. Followers never lower their log start, so otherwise an operator decides. */
+  #settleUnconfirmed(catalogue: SegmentCatalogue): void {
+    const { clock, logger, intervalMs } = this.#context;
+    const { log, state } = this.#replica;
+    const { unconfirmed } = this.#decide(catalogue);
+    if (unconfirmed.length === 0 || log.isOffline) return;
+    // The events of the former leader may still be on their way.
+    this.#unconfirmedSinceMs ??= clock.monotonicMs();
+    if (clock.monotonicMs() - this.#unconfirmedSinceMs < intervalMs) return;
+    const { logStartOffset } = log;
+    const epochs =
+      state.replicas.length === 1 && log.config.tiered
+        ? epochsWithSegments(log, unconfirmed)
+        : undefined;
+    if (epochs === undefined) throw unconfirmedStart(this.#replica, logStartOffset);
+    log.tiering.lowerStart(epochs);
+    this.#inheritedStart = log.logStartOffset;
+    logger.warn(
+      `${log.name}: the log starts at offset ${log.logStartOffset} again, because nothing explains the start ${logStartOffset} on its disk`,
+      {
+        code: "LOG_START_UNCONFIRMED",
+        remedy:
+          "Do not start versions without tiered storage on this data. If you had deleted these records, delete them again.",
+      },
+    );
   }
 }

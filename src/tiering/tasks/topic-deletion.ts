@@ -1,7 +1,9 @@
 import { MoldauError } from "../../core/errors.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { Uuid } from "../../core/uuid.ts";
+import { listObjects } from "../../platform/object-store.ts";
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
+import { mayDeleteMissingTopic } from "./deletion-rules.ts";
 import { OrphanSweep } from "./orphan-sweep.ts";
 import { finishDeletions, remainingSegments, startDeletions } from "./segment-deletion.ts";
 import type { TaskContext } from "./task-context.ts";
@@ -14,6 +16,7 @@ export interface TopicDeletionOptions {
   /** The catalogues that this broker looks after if their topic is deleted. */
   readonly catalogues: () => Iterable<SegmentCatalogue>;
   readonly hasTopic: (topicId: Uuid) => boolean;
+  readonly hasBackup: boolean;
 }
 
 /** Deletes the segments of deleted topics. It goes by the catalogues, so it continues after an outage or a restart. */
@@ -54,17 +57,36 @@ export class TopicDeletion {
     return this.#context.intervalMs;
   }
 
-  /** A topic is also missing if the quorum was recovered from older metadata, so the operator gets time to save its objects. */
-  #isHeldBack({ topic, topicId, finished }: SegmentCatalogue): boolean {
-    if (finished.length === 0 || this.#seenDeletions.has(topicId)) return false;
-    const { clock, logger, intervalMs } = this.#context;
+  /** Warns at the start of the grace period, and without backups after each further one. */
+  async #isHeldBack(catalogue: SegmentCatalogue, signal: AbortSignal): Promise<boolean> {
+    const { topic, topicId, finished } = catalogue;
+    const { clock, logger, store, intervalMs } = this.#context;
+    const { hasBackup } = this.#options;
     const delayMs = UNSEEN_DELETION_INTERVALS * intervalMs;
     const sinceMs = this.#missingSinceMs.get(topicId);
-    if (sinceMs !== undefined) return clock.monotonicMs() - sinceMs < delayMs;
+    const hasGracePassed = sinceMs !== undefined && clock.monotonicMs() - sinceMs >= delayMs;
+    const folder = `${topic}-${topicId}/`;
+    if (hasGracePassed && !hasBackup && !this.#seenDeletions.has(topicId)) {
+      // The operator confirms the deletion by removing the objects.
+      const { done } = await listObjects(store, folder, { signal }).next();
+      if (done === true) this.sawDeletion(topicId);
+    }
+    const wasDeletionSeen = this.#seenDeletions.has(topicId);
+    if (
+      mayDeleteMissingTopic({
+        wasDeletionSeen,
+        hasRecords: finished.length > 0,
+        hasBackup,
+        hasGracePassed,
+      })
+    )
+      return false;
+    if (sinceMs !== undefined && !hasGracePassed) return true;
     this.#missingSinceMs.set(topicId, clock.monotonicMs());
     logger.warn(
-      `the topic ${topic} with the id ${topicId} is gone, so its segments leave the bucket in ${Math.ceil(delayMs / 1000)} s; ` +
-        "if it was not deleted on purpose, stop the brokers and copy its objects",
+      hasBackup
+        ? `the topic ${topic} with the id ${topicId} is gone, so in ${Math.ceil(delayMs / 1000)} s only recovery points keep its segments; if it was not deleted on purpose, restore it`
+        : `the topic ${topic} is gone, but this broker has not seen its deletion; if you do not need its records, delete ${store.url}/${folder}`,
     );
     return true;
   }
@@ -73,7 +95,7 @@ export class TopicDeletion {
     const context = this.#context;
     const sweep = this.#sweeps.get(catalogue) ?? new OrphanSweep(context);
     this.#sweeps.set(catalogue, sweep);
-    if (this.#isHeldBack(catalogue)) return;
+    if (await this.#isHeldBack(catalogue, signal)) return;
     const hadSegments = !catalogue.isEmpty;
     // A catalogue that was replaced gets no more events.
     while (context.journal.catalogueOf(catalogue) === catalogue) {

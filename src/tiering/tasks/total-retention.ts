@@ -2,11 +2,16 @@
 import type { Clock } from "../../platform/clock.ts";
 import { nextTurn } from "../../platform/next-turn.ts";
 import type { Log } from "../../storage/log.ts";
+import type { LogHistory } from "../catalogue/log-history.ts";
 import type { RemoteSegment } from "../catalogue/remote-segment.ts";
 import type { SegmentCatalogue, TieredRange } from "../catalogue/segment-catalogue.ts";
-import { totalBytes, untieredSegments } from "./untiered-segments.ts";
+import { totalBytes, untieredSegments, type LocalSegments } from "./untiered-segments.ts";
 
 const RANGES_PER_TURN = 1000;
+
+export type RetainedLog = Pick<Log, "config" | "logStartOffset" | "highWatermark"> &
+  LogHistory &
+  LocalSegments;
 
 export interface LogStart {
   readonly offset: number;
@@ -15,7 +20,7 @@ export interface LogStart {
 
 /** `undefined` if the log start stays. */
 export async function retainedStart(
-  log: Log,
+  log: RetainedLog,
   catalogue: SegmentCatalogue,
   clock: Clock,
 ): Promise<LogStart | undefined> {
@@ -39,7 +44,7 @@ export async function retainedStart(
   return start;
 }
 
-export function isTooOld(segment: RemoteSegment, { config }: Log, nowMs: number): boolean {
+export function isTooOld(segment: RemoteSegment, { config }: RetainedLog, nowMs: number): boolean {
   const newestMs = segment.maxTimestampMs >= 0 ? segment.maxTimestampMs : segment.eventTimestampMs;
   return config.delete && config.retentionMs >= 0 && nowMs - newestMs > config.retentionMs;
 }
@@ -48,7 +53,7 @@ export function isTooOld(segment: RemoteSegment, { config }: Log, nowMs: number)
  * A former leader may have deleted segments before this replica learnt of its log start. Kafka starts at the first segment
  * that it knows. Here the catalogue must show the deletion, so a catalogue that is behind or lost drops no records.
  */
-function startAfterDeleted(log: Log, catalogue: SegmentCatalogue): LogStart | undefined {
+function startAfterDeleted(log: RetainedLog, catalogue: SegmentCatalogue): LogStart | undefined {
   const [first] = catalogue.ranges(log, log.logStartOffset);
   const offset = Math.min(
     first?.startOffset ?? Infinity,
@@ -60,7 +65,11 @@ function startAfterDeleted(log: Log, catalogue: SegmentCatalogue): LogStart | un
 }
 
 /** Records count once, even if they are on the disk and in several segments. All ranges are added up only if one may expire. */
-async function excessBytes(log: Log, catalogue: SegmentCatalogue, clock: Clock): Promise<number> {
+async function excessBytes(
+  log: RetainedLog,
+  catalogue: SegmentCatalogue,
+  clock: Clock,
+): Promise<number> {
   const { config, logStartOffset, localStartOffset, segments } = log;
   const [first] = catalogue.ranges(log, logStartOffset);
   if (!config.delete || config.retentionBytes < 0 || first === undefined) return -Infinity;

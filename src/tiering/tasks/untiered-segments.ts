@@ -1,13 +1,23 @@
-import type { Log } from "../../storage/log.ts";
 import type { LogSegment } from "../../storage/segments/log-segment.ts";
 
+type SizedSegment = Pick<LogSegment, "baseOffset" | "sizeBytes">;
+
+/** The part of a `Log` that says which of its segments are in the bucket. */
+export interface LocalSegments<Segment = SizedSegment> {
+  readonly localStartOffset: number;
+  readonly segments: readonly Segment[];
+  readonly tiering: { readonly highestOffset: number };
+}
+
 /** The first offset that is neither deleted nor known to be in the bucket. */
-export function firstUntieredOffset(log: Log): number {
+export function firstUntieredOffset(log: LocalSegments): number {
   return Math.max(log.tiering.highestOffset + 1, log.localStartOffset);
 }
 
 /** The local segments from the one with that offset on. The last of them is the active one. */
-export function untieredSegments(log: Log): readonly LogSegment[] {
+export function untieredSegments<Segment extends SizedSegment>(
+  log: LocalSegments<Segment>,
+): readonly Segment[] {
   const offset = firstUntieredOffset(log);
   return log.segments.slice(
     Math.max(

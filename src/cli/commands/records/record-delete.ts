@@ -67,6 +67,13 @@ export function run(
       (all, one, index) => all + one.before - (bounds[index]?.first ?? 0),
       0,
     );
+    // Repeating a deletion confirms it to a leader that keeps tiered segments below its log start.
+    const repeated = changes.filter((change) => change.settled !== undefined && change.before > 0);
+    if (at?.kind === "offset" && options.yes && !options["dry-run"] && repeated.length > 0)
+      await deleteRecords(
+        cluster,
+        repeated.map((change) => ({ ...change, before: Math.min(change.before, at.offset) })),
+      );
     return carryOut(terminal, options, {
       changes,
       question: `Delete up to ${countText(sum, "record")}?`,
