@@ -125,10 +125,18 @@ export class Machines implements Disposable {
   }
 
   /** Runs `moldau …`, by default on the operator's machine and against the broker `one`. */
-  run(line: CommandLine, { on = 0, input = "" } = {}): Promise<CommandOutcome> {
+  run(
+    line: CommandLine,
+    { on = 0, input = "", isInteractive = false } = {},
+  ): Promise<CommandOutcome> {
     const env = { MOLDAU_BOOTSTRAP: "one:9092", XDG_CONFIG_HOME: "/nonexistent" };
     const platform = simHostPlatform(this.platformOf(on));
-    return moldauHere(typeof line === "string" ? line.split(" ") : line, { platform, env, input });
+    return moldauHere(typeof line === "string" ? line.split(" ") : line, {
+      platform,
+      env,
+      input,
+      isInteractive,
+    });
   }
 
   async ok(line: CommandLine, options: { on?: number; input?: string } = {}): Promise<string> {

@@ -22,6 +22,8 @@ export interface CommandOptions {
   readonly platform?: HostPlatform;
   /** Whether stderr is a terminal, in commands that run in this process. */
   readonly showsProgress?: boolean;
+  /** Whether stdin is a terminal too, so that `input` answers a question. */
+  readonly isInteractive?: boolean;
 }
 
 /** The environment of this process without the variables that change what a command does, and with some others. */
@@ -40,6 +42,8 @@ export async function moldauHere(
   const stdout = new Collector();
   const stderr = Object.assign(new Collector(), { isTTY: options.showsProgress === true });
   const stdin = Readable.from(options.input === undefined ? [] : [Buffer.from(options.input)]);
+  if (options.isInteractive === true)
+    for (const stream of [stdin, stderr]) Object.assign(stream, { isTTY: true });
   const env = environment(options.env);
   const code = await main(
     { stdin, stdout, stderr, env },

@@ -39,6 +39,8 @@ export function decideAdmission(facts: AdmissionFacts): Admission {
     (beat) =>
       !knowsThisProcess(beat) &&
       (beat.binding !== "" || beat.brokerId === brokerId) &&
+      // The command that wrote a newer claim has already watched these.
+      (parseBinding(beat.binding) ?? binding).generation >= binding.generation &&
       !beat.isStopped &&
       beat.quietMs <= QUIET_INTERVALS * beat.intervalMs,
   );

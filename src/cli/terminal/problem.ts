@@ -71,6 +71,8 @@ const known: Readonly<Record<string, Known>> = {
   FORMAT_RELEASE: { code: "MLD1017", exitCode: ExitCode.usage },
   FORMAT_SCRAM: { code: "MLD1017", exitCode: ExitCode.usage },
   BUCKET_CLAIMED: { code: "MLD1019" },
+  BUCKET_MISMATCH: { code: "MLD1035" },
+  BUCKET_USED_BY_COPY: { code: "MLD1036" },
   RESTORE_REFUSED: { code: "MLD1020" },
   BACKUP_DAMAGED: { code: "MLD1021" },
   BACKUP_TOO_NEW: { code: "MLD1021" },

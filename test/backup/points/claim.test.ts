@@ -115,3 +115,22 @@ for (const folder of ["inner", "moldau/claims", "moldau/points", "moldau/data"])
       assert.deepEqual(inner(), before);
     }));
 }
+
+test("a cluster of an earlier version claims only the bucket that has its tiered records", () =>
+  withBackup({ set: ["rsm.config.backup.enable=false"] }, async (tiered, backup) => {
+    await tiered.writeSegments(1);
+    await tiered.offloaded();
+    tiered.tiering().ownership?.close();
+    await tiered.alter({ "moldau.bucket.claim": "none" }, "");
+    await tiered.stop();
+    tiered.cluster.world.host("node-1").disk.remove("/data/bucket-claim");
+    for (const key of backup.keys("moldau/")) await backup.store.delete(key);
+    await tiered.start(1, ["rsm.config.tier=s3://bucket/other"]);
+    await tiered.writeSegments(1);
+    await tiered.logged("warnings", /copying .*other is not the bucket of this cluster/);
+    assert.equal(tiered.tiering().ownership?.refusals().claim.failure?.code, "BUCKET_MISMATCH");
+    await tiered.stop();
+    assert.deepEqual(tiered.bucket.keys("s3://bucket/other"), []);
+    await tiered.start();
+    await tiered.offloaded();
+  }));

@@ -178,3 +178,35 @@ test("the stored backup of format 0 is restored", () =>
       await assertOffsets(tiered, 0, 11);
     },
   ));
+
+test("only a machine of the same restore joins late, and it deletes none of the new segments", () =>
+  withBackup({ set: ["rsm.config.backup.retention.ms=600000"] }, async (tiered, backup) => {
+    await backup.next();
+    const brokerIds = [1, 2, 3];
+    const first = await replace(tiered, { brokerIds });
+    await tiered.createTopic("new");
+    await tiered.writeSegments(1, "new");
+    await tiered.copied("new");
+    const point = `2.${(await backup.next()).sequence}`;
+    for (const [id, options] of [
+      [2, {}],
+      [2, { brokerIds: [1, 2] }],
+      [2, { brokerIds, point }],
+      [4, { brokerIds }],
+    ] as const)
+      await assert.rejects(restoreNode(tiered, id, options), /still writing/);
+    const { clusterId, isLate, takesOver, plan } = await restoreNode(tiered, 2, { brokerIds });
+    assert.deepEqual(
+      [clusterId, isLate, takesOver, plan.surplus],
+      [first.clusterId, true, false, []],
+    );
+    assert.doesNotMatch(tiered.cluster.world.host("node-2").disk.files().join(), /quorum-state/);
+    destroy(tiered);
+    await assert.rejects(restoreNode(tiered, 3, { brokerIds }), /has run without it/);
+    const again = await restoreNode(tiered, 3, { brokerIds, point: plan.point.name });
+    assert.deepEqual(
+      [again.claim.generation, again.plan.surplus.map(({ topic }) => topic)],
+      [3, ["new"]],
+    );
+    assert.equal((await restoreNode(tiered, 1, { brokerIds })).takesOver, false);
+  }));

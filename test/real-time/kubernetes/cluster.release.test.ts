@@ -273,3 +273,30 @@ step("a node works with the user's own Secrets, and as any user", async () => {
     -b dev-0.dev-nodes.streaming.svc.cluster.local:9092 --tls --ca /mnt/tls/ca.crt --user admin`);
   assert.equal(users, "admin\nshop");
 });
+
+step("a release is restored from its bucket alone, and then replaces a lost volume", async () => {
+  const deleteRelease = (): Promise<string> =>
+    shell(`helm uninstall kafka --ignore-not-found --cascade foreground --wait
+      kubectl delete pvc,secret,configmap,job -l app.kubernetes.io/instance=kafka`);
+  await deleteRelease();
+  await plane.call("POST", "persistentvolumeclaims", {
+    metadata: { name: "bucket" },
+    spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
+  });
+  const values = {
+    image: { repository: "localhost/moldau", tag: "latest" },
+    tier: { url: "/bucket/shop" },
+    extraVolumes: [{ name: "bucket", persistentVolumeClaim: { claimName: "bucket" } }],
+    extraVolumeMounts: [{ name: "bucket", mountPath: "/bucket" }],
+    config: { "num.partitions": 3 },
+  };
+  fs.writeFileSync(host.at("kafka.yaml"), JSON.stringify(values));
+  await recipe("install");
+  await admin("produce orders saved");
+  await admin("backup now");
+  await deleteRelease();
+  await shell(markedBlock("helm-restore").replaceAll("s3://logs/shop", values.tier.url));
+  await recipe("lost-volume");
+  await assertAllInSync();
+  assert.equal(await admin("consume orders -e -o raw"), "saved");
+});

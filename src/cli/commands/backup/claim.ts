@@ -7,7 +7,9 @@ import { clusterFacts } from "../../../client/admin/health/cluster-facts.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { BINDING_SETTING } from "../../../config/tiering/plugin-settings.ts";
 import { assert } from "../../../core/assert.ts";
+import { MoldauError } from "../../../core/errors.ts";
 import { largest } from "../../../core/lists.ts";
+import type { Clock } from "../../../platform/clock.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { backupClaim } from "../../specs/backup-claim.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -19,6 +21,8 @@ import { carryOut, difference } from "../change-plan.ts";
 import { printWait } from "../nodes/restore-report.ts";
 import { openBucket } from "../nodes/restore.ts";
 
+const ACCEPT_MS_MAX = 30_000;
+const ACCEPT_CHECK_MS = 500;
 const ALL_BROKERS = { type: "broker", name: "" } as const;
 
 /** `moldau backup claim`. */
@@ -58,6 +62,7 @@ export function run(
       apply: async () => {
         await takeBucket(store, claim, former);
         await admin.alterConfigs(ALL_BROKERS, binding);
+        await untilAccepted(cluster, platform.clock, claim.generation);
         return [{}];
       },
     });
@@ -73,4 +78,23 @@ async function readKnownGeneration(cluster: Cluster): Promise<number> {
       "start the brokers with --tier and without rsm.config.read.only, and log in as an administrator",
     );
   return largest(writers.map(({ claimGeneration }) => claimGeneration));
+}
+
+/** A broker whose `--tier` names another place goes on refusing, and the operator must hear of that. */
+async function untilAccepted(cluster: Cluster, clock: Clock, generation: number): Promise<void> {
+  for (const endMs = clock.monotonicMs() + ACCEPT_MS_MAX; ;) {
+    await new Promise<void>((resolve) => void clock.setTimer(ACCEPT_CHECK_MS, resolve));
+    const refusing = (await clusterFacts(cluster)).nodes.find(
+      ({ bucket }) =>
+        bucket?.isReadOnly === false &&
+        (bucket.claimGeneration < generation ||
+          bucket.failures.some(({ task }) => task === "claim" || task === "produce")),
+    );
+    if (refusing === undefined) return;
+    if (clock.monotonicMs() > endMs)
+      throw new MoldauError(`the claim is written, but broker ${refusing.id} does not use it yet`, {
+        code: "BUCKET_MISMATCH",
+        remedy: 'Give all brokers this bucket as --tier, and check "moldau cluster health".',
+      });
+  }
 }

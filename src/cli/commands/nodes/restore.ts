@@ -27,6 +27,9 @@ import type { Terminal } from "../../terminal/terminal.ts";
 import { quorumOf } from "./format.ts";
 import { printOutcome, printPlan, printWait, progressPrinter } from "./restore-report.ts";
 
+/** The newest points that a restore prints beside its own. A dry run prints all. */
+const LISTED_POINTS = 3;
+
 type RestoreFlags = Options<typeof restoreCommand>;
 
 type ConfigReader = (data?: string, own?: readonly string[]) => BrokerConfig;
@@ -71,7 +74,10 @@ export async function run(
       configuredClusterId: environment.clusterId,
       onWait: (waitMs) => printWait(terminal, waitMs),
       onPlan: async ({ plan, takesOver }) => {
-        await printPlan(terminal, format, plan);
+        const points = plan.points.filter(
+          (kept, index) => index < LISTED_POINTS || kept === plan.point,
+        );
+        await printPlan(terminal, format, { ...plan, points });
         if (takesOver && !options.yes && canAsk(terminal))
           await confirmTakeover(terminal, store.url);
       },
