@@ -103,9 +103,10 @@ function describeTopic(
   { from, to }: { readonly from: number; readonly to: number },
   rights: MetadataRights,
 ): TopicAnswer {
+  const states = broker.metadata.partitionsForClients(topic);
   const partitions: PartitionAnswer[] = [];
   for (let index = from; index < to; index++) {
-    const partition = topic.partitions[index]!;
+    const partition = states[index]!;
     partitions.push({
       errorCode: partition.leader < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE,
       partitionIndex: index,

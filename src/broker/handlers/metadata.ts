@@ -226,7 +226,9 @@ function describeTopic(topic: TopicImage, describing: Describing): TopicAnswer {
     name: topic.name,
     topicId: topic.id,
     isInternal: isInternalTopic(topic.name),
-    partitions: topic.partitions.map((state, index) => describePartition(state, index, describing)),
+    partitions: describing.broker.metadata
+      .partitionsForClients(topic)
+      .map((state, index) => describePartition(state, index, describing)),
     topicAuthorizedOperations: describing.rights.topicOperations(topic.name),
   };
 }

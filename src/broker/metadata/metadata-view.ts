@@ -2,6 +2,8 @@ import type { FeaturesView } from "../../controller/quorum-member.ts";
 import { isDirectoryOnline } from "../../controller/rules/election-rules.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { MetadataImage, PartitionImage, TopicImage } from "../../metadata/image.ts";
+import { NO_LEADER } from "../../metadata/partition-image.ts";
+import { restoreOrderOf } from "../../metadata/restore-order.ts";
 
 /** The metadata of the cluster, as far as this node has them. */
 export interface ClusterMetadata {
@@ -35,6 +37,12 @@ export class MetadataView implements ClusterMetadata {
 
   topics(): TopicImage[] {
     return [...this.image.topicsByName.values()];
+  }
+
+  /** Clients see no leaders while a topic is being restored, so that tools do not wait for it. */
+  partitionsForClients({ name, partitions }: TopicImage): readonly PartitionImage[] {
+    if (restoreOrderOf(this.image, name) === undefined) return partitions;
+    return partitions.map((partition) => ({ ...partition, leader: NO_LEADER }));
   }
 
   topicName(topicId: Uuid): string | undefined {

@@ -2,6 +2,7 @@
 import { MoldauError } from "../../core/errors.ts";
 import { BackupAction } from "../../protocol/backup-request.ts";
 import type { BucketReport } from "../../protocol/bucket-report.ts";
+import { ErrorCode } from "../../protocol/error-code.ts";
 import type {
   DeletedTopic,
   RestoreChoice,
@@ -9,10 +10,11 @@ import type {
   TopicRestorePlan,
 } from "../../protocol/topic-restore.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
+import { brokerError } from "../errors.ts";
 import { requestBackup } from "./backup.ts";
 import { listGroups } from "./groups.ts";
 import { describeLogDirsAt } from "./log-dirs.ts";
-import { everyBroker } from "./requests/routes.ts";
+import { callOptions, everyBroker } from "./requests/routes.ts";
 import { createTopics } from "./topics.ts";
 
 /** @throws MoldauError BACKUP_UNAVAILABLE if the cluster makes no backups */
@@ -46,6 +48,13 @@ export async function startRestore(
   if (planned.isUnderWay) return;
   const plan = await prepare(cluster, { ...choice, point: planned.point }, { isDryRun: false });
   if (!plan.isUnderWay) await create(cluster, choice.target, plan, { validateOnly: false });
+  // Until a broker knows the topic, the restore would look as if it had finished.
+  const deadline = cluster.deadline();
+  await deadline.retry(async () => {
+    const [topic] = await cluster.metadataOf([choice.target], callOptions(deadline));
+    if (topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      throw brokerError(ErrorCode.LEADER_NOT_AVAILABLE, { topic: choice.target });
+  });
 }
 
 /** The command that gives a restored topic its former retention, if the restore suspends any. */
@@ -136,6 +145,6 @@ async function create(
     plan.settings.map((setting) => [setting.name, setting.value ?? ""]),
   );
   const topic = { name, partitions: plan.partitions, replicationFactor: plan.replicas, config };
-  const [outcome] = await createTopics(cluster, [topic], options);
+  const [outcome] = await createTopics(cluster, [topic], { ...options, waitForLeaders: false });
   if (outcome?.error !== undefined) throw outcome.error;
 }

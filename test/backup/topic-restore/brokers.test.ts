@@ -25,6 +25,10 @@ test("a topic opens when all its replicas have the records, whichever broker coo
       await tiered.logged("warnings", /cannot skip the tiered records of orders-0.*indexes/);
       await tiered.cluster.pause(1000);
       assert.ok(operator.isRestoring(), "the topic must wait for its followers");
+      // The controller has to compare the logs of the closed topic.
+      const { leader } = tiered.leader().state;
+      tiered.cluster.kill(tiered.node(leader));
+      await tiered.start(leader);
       heal();
       await restoring;
       assert.deepEqual(

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isComplete } from "../../../src/backup/format/schemas.ts";
 import { readImage } from "../../../src/backup/topic-restore/saved-point.ts";
+import { errorName } from "../../../src/protocol/error-code.ts";
 import { untilHealth } from "../../tiering/health.fixture.ts";
 import { withOperator } from "./operator.fixture.ts";
 
@@ -23,10 +24,17 @@ test("an unfinished restore is closed to clients, stays out of the backup, and c
     const reading = operator.records("copy");
     await operator.fails("topic alter copy -c segment.ms=1000 --yes", /copy is being restored/);
     await operator.fails("topic restore orders --as copy --groups", /with other options/);
+    for (const line of ["topic list", "topic describe copy", "cluster health"])
+      await operator.ok(line);
+    const filled = tiered.node().broker.replicas.partitionOf("copy", 1)!;
+    assert.deepEqual(
+      [filled.isFilling, errorName(filled.checkLeader(-1)), errorName(filled.checkReplica(-1))],
+      [false, "NOT_LEADER_OR_FOLLOWER", "NOT_LEADER_OR_FOLLOWER"],
+    );
     const point = await backup.next();
     const image = await readImage({ store: backup.store, clock: cluster.world.clock }, point);
     assert.deepEqual([isComplete(point), image.topic("copy")], [true, undefined]);
-    assert.equal(tiered.node().broker.replicas.partitionOf("copy", 1)?.log.logEndOffset, 1);
+    assert.equal(filled.log.logEndOffset, 1);
     assert.equal(backup.keys("topic-restore-copy.hold").length, 1);
 
     cluster.losePower(tiered.node());

@@ -5,6 +5,7 @@ import type { HealthCheck } from "./health-check.ts";
 import { partitionsHealth } from "./partition-health.ts";
 import { quorumHealth } from "./quorum-health.ts";
 import { recoveryHealth } from "./recovery-health.ts";
+import { withoutRestores } from "./restore-health.ts";
 
 /**
  * The rules of `moldau cluster health` and of the console's warnings. With `needsAllVoters` one voter that is behind is a
@@ -15,7 +16,7 @@ export function healthOf(facts: ClusterFacts, { needsAllVoters = false } = {}): 
   if (facts.isOfControllers) return [quorum, ...recoveryHealth(facts)];
   return [
     brokersHealth(facts),
-    ...partitionsHealth(facts),
+    ...partitionsHealth(withoutRestores(facts)),
     directoriesHealth(facts),
     ...bucketHealth(facts),
     quorum,

@@ -1,7 +1,15 @@
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import type { BucketReport } from "../../../protocol/bucket-report.ts";
 import { runningRestores } from "../topic-restore.ts";
+import type { ClusterFacts } from "./cluster-facts.ts";
 import { named, type HealthProblem } from "./health-check.ts";
+
+/** A topic that is being restored shows no leaders, which is no fault. */
+export function withoutRestores(facts: ClusterFacts): ClusterFacts {
+  const running = runningRestores(facts.nodes.map(({ bucket }) => bucket));
+  const names = new Set(running.map(({ topic }) => topic));
+  return { ...facts, topics: facts.topics.filter(({ name }) => !names.has(name)) };
+}
 
 /** Lost disks, and restores of topics that make no progress. */
 export function restoreProblems(reports: readonly BucketReport[]): HealthProblem[] {
