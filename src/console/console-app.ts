@@ -2,6 +2,7 @@ import { Hono } from "hono";
 import { messageOf } from "../core/errors.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Logger } from "../logging/logger.ts";
+import { backupRoutes } from "./routes/backup-routes.ts";
 import type { ConsoleState } from "./state/console-state.ts";
 import { TextStream } from "./http/event-stream.ts";
 import { below } from "./clusters/cluster-address.ts";
@@ -109,6 +110,7 @@ export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: strin
   messageRoutes(app, state);
   groupRoutes(app, state);
   streamRoutes(app, state);
+  backupRoutes(app, state);
   bulkRoutes(app, state);
   schemaRoutes(app, state);
   connectRoutes(app, state);

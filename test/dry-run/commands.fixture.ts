@@ -155,6 +155,7 @@ export const BUCKET = "s3://logs/shop";
 /** These lines run against a node whose recovery point `POINT` has the topic `orders`. */
 export const WITH_A_BACKUP: readonly Step<Machines>[] = [
   "backup now",
+  "topic restore orders --as orders-old --groups -y",
   "backup hold POINT --name audit -y",
   "backup release POINT --name audit -y",
   "backup forget --topic orders -y",

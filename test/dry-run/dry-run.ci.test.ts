@@ -82,7 +82,11 @@ test("the dry run of a route changes nothing, and only the real run is in the au
     brokers: 3,
     logins: true,
     schemas: true,
-    settings: { "default.replication.factor": 3 },
+    tier: true,
+    settings: {
+      "default.replication.factor": 3,
+      "rlmm.config.remote.log.metadata.topic.num.partitions": 1,
+    },
   });
   const { clock, folder, node } = features.cluster;
   await features.register("first", '"int"');

@@ -1,4 +1,6 @@
 /** Every route that is not a GET is in this table. A function prepares the rows after it. */
+import { requestBackup } from "../../src/client/admin/backup.ts";
+import { BackupAction } from "../../src/protocol/backup-request.ts";
 import type { Features } from "../console/pairs/features.fixture.ts";
 
 export type RouteStep = readonly [route: string, body?: object] | ((features: Features) => unknown);
@@ -29,6 +31,9 @@ export const ROUTES: readonly RouteStep[] = [
   ["PATCH /api/topics/new/config", { changes: { "segment.ms": "999999" } }],
   ["PUT /api/topics/new/note", { description: "New", labels: [], noteOffset: -1 }],
   ["DELETE /api/topics/new"],
+  ({ kafka }) => requestBackup(kafka.cluster, { action: BackupAction.MAKE_POINT }),
+  ["POST /api/topics/orders/restore", { as: "orders-old" }],
+  ["DELETE /api/topics/orders-old"],
   ["POST /api/topics/orders/messages", { key: null, value: "a", repeat: { count: 3 } }],
   ["POST /api/topics/orders/replay", { target: "copy", from: "earliest", to: "end" }],
   ["POST /api/topics/copy/delete-records", { partition: 0, before: 1 }],

@@ -66,6 +66,11 @@ function Screen(): JSX.Element {
       />
     );
   }
+  return <ClusterScreen first={first} name={name} />;
+}
+
+/** The pages about the cluster as a whole. */
+function ClusterScreen({ first, name }: { first: string; name: string }): JSX.Element {
   if (first === "security") {
     return (
       <Lazy
@@ -75,6 +80,10 @@ function Screen(): JSX.Element {
       />
     );
   }
+  if (first === "backup")
+    return (
+      <Lazy key="backup" load={() => import("./pages/backup.tsx")} pick={(m) => <m.Backup />} />
+    );
   // Old links have the name brokers.
   if (first === "nodes" || first === "brokers") {
     return <Lazy key="nodes" load={() => import("./pages/nodes.tsx")} pick={(m) => <m.Nodes />} />;

@@ -17,5 +17,7 @@ export interface HealthInfo {
   readonly brokersUp: number;
   /** The id of the active controller. */
   readonly controller: number | "no controller" | "not reported";
+  /** Set if a broker makes backups. */
+  readonly hasBackup?: true;
   readonly warnings: readonly Warning[];
 }

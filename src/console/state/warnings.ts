@@ -31,6 +31,7 @@ export function healthInfoOf(facts: ClusterFacts): HealthInfo {
     brokers: nodes.length,
     brokersUp: nodes.filter((node) => !isDown(node)).length,
     controller: typeof quorum === "string" ? quorum : quorum.leaderId,
+    ...(nodes.some(({ bucket }) => bucket?.restore.isSupported === true) && { hasBackup: true }),
     warnings,
   };
 }

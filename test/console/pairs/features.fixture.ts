@@ -49,6 +49,7 @@ export interface FeatureOptions {
   readonly schemas?: true;
   readonly logins?: true;
   readonly brokers?: 3;
+  readonly tier?: true;
   readonly settings?: Readonly<Record<string, string | number>>;
   /** Of the topic `orders`. Default 1. */
   readonly partitions?: number;
@@ -78,6 +79,7 @@ export class Features implements AsyncDisposable {
       brokers,
       settings,
       users: logins && USERS,
+      tier: options.tier,
     });
     const features = new Features(cluster, options);
     await cluster.connectShop(logins && saslOf({ user: "ada", password: PASSWORD }));

@@ -13,7 +13,7 @@ import { NameLink } from "../parts/common/name-link.tsx";
 import { Card, Page, ProblemNotice, Waiting } from "../parts/common/page.tsx";
 import { FigureFacts, FigureTable } from "../parts/streams/figures.tsx";
 import { titleOf, TopologyPicture } from "../parts/streams/topology-picture.tsx";
-import { apiPath, useGet, useReload, type Loaded } from "../state/api.ts";
+import { apiPath, useFresh } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
@@ -29,13 +29,6 @@ const notices: Partial<Record<StreamProgram["state"], string>> = {
     "An instance does not report. It may have just started or been killed, or it may not write to the status topic.",
 };
 
-/** A slow answer is waited for, because a new request would cancel it. */
-function useFresh<T>(path: string): Loaded<T> {
-  const { state, reload } = useGet<T>(path);
-  useReload(() => (state.peek().isLoading ? undefined : reload()), REFRESH_MS);
-  return state.value;
-}
-
 function PhaseBadge({ of }: { of: string }): JSX.Element {
   return (
     <span class={`badge ${of === "running" ? "good" : of === "stopped" ? "" : "warn"}`}>{of}</span>
@@ -44,7 +37,7 @@ function PhaseBadge({ of }: { of: string }): JSX.Element {
 
 /** The programs of `moldau/streams`. */
 export function Programs(): JSX.Element {
-  const { value, problem } = useFresh<readonly ProgramRow[]>(apiPath(["streams"]));
+  const { value, problem } = useFresh<readonly ProgramRow[]>(apiPath(["streams"]), REFRESH_MS);
   const rows = value?.map(({ name, state, instances, figures, isNotAllowed }) => ({
     key: name,
     figures,
@@ -85,7 +78,7 @@ export function Programs(): JSX.Element {
 }
 
 export function Program({ name }: { name: string }): JSX.Element {
-  const { value, problem } = useFresh<StreamProgram>(apiPath(["streams", name]));
+  const { value, problem } = useFresh<StreamProgram>(apiPath(["streams", name]), REFRESH_MS);
   return (
     <Page
       title={name}

@@ -20,7 +20,7 @@ import { messagesSnippets, topicSnippets } from "../parts/code/snippets.ts";
 import { showToast, showProblem } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet, useReloadOnChange } from "../state/api.ts";
 import * as format from "../state/format.ts";
-import { cluster, topics } from "../state/live.ts";
+import { cluster, health, topics } from "../state/live.ts";
 import { wantedOf } from "../state/message-pages.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
@@ -495,10 +495,12 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
       showProblem(thrown);
     }
   };
+  const hasBackup = health.value?.hasBackup === true;
   const warning: ComponentChildren = (
     <>
-      This permanently deletes all records of <strong>{name}</strong> and the offsets that groups
-      have committed in it.
+      This {hasBackup ? "" : "permanently "}deletes all records of <strong>{name}</strong> and the
+      offsets that groups have committed in it.
+      {hasBackup ? " The page Backup can restore what the last recovery point has." : ""}
     </>
   );
   return (

@@ -134,6 +134,16 @@ export function useReload(reload: () => void, everyMs: number): void {
   }, [everyMs]);
 }
 
+/** Fetches a path regularly. A slow answer is waited for, because a new request would cancel it. */
+export function useFresh<T>(
+  path: string,
+  everyMs: number,
+): Loaded<T> & { readonly reload: () => void } {
+  const { state, reload } = useGet<T>(path);
+  useReload(() => (state.peek().isLoading ? undefined : reload()), everyMs);
+  return { ...state.value, reload };
+}
+
 /** A path of the API with escaped segments. */
 export function apiPath(words: readonly (string | number)[], query: Query = {}): string {
   const path = words.map((word) => encodeURIComponent(String(word))).join("/");

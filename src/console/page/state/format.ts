@@ -128,3 +128,8 @@ export function ago(ms: number, nowMs: number): string {
 export function plural(value: number, one: string, many = `${one}s`): string {
   return `${count(value)} ${value === 1 ? one : many}`;
 }
+
+/** The local date, and the time to the second. */
+export function dateAndTime(ms: number): string {
+  return new Date(ms).toLocaleString("sv");
+}

@@ -11,6 +11,7 @@ const paths = {
   schemas: "M6 3h8l4 4v14H6zM14 3v4h4M9 12h6M9 16h6",
   security: "M12 3l7 3v5c0 4.500-2.800 8-7 10-4.200-2-7-5.500-7-10V6zM9 12l2 2 4-4",
   connect: "M9 3v5M15 3v5M6 8h12v4a6 6 0 0 1-12 0zM12 18v3",
+  backup: "M4 12a8 8 0 1 0 2.300-5.700M4 4v4h4M12 8v4l3 2",
   out: "M10 4H5v16h5M14 8l4 4-4 4M9 12h9",
   close: "M6 6l12 12M18 6 6 18",
   code: "M9 7l-5 5 5 5M15 7l5 5-5 5",

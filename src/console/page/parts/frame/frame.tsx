@@ -20,6 +20,7 @@ const entries: readonly (readonly [path: string, title: string, icon: IconName])
   ["schemas", "Schemas", "schemas"],
   ["connectors", "Connect", "connect"],
   ["nodes", "Nodes", "nodes"],
+  ["backup", "Backup", "backup"],
   ["security", "Security", "security"],
 ];
 
@@ -66,8 +67,9 @@ export function Frame({ children }: { children: ComponentChildren }): JSX.Elemen
   );
 }
 
-/** Without a Connect cluster or a stream program there is no page for it. */
+/** Without a Connect cluster, a backup or a stream program there is no page for it. */
 function isShown([path]: (typeof entries)[number]): boolean {
+  if (path === "backup") return health.value?.hasBackup === true;
   if (path === "streams") return programNames.value.length > 0;
   return path !== "connectors" || cluster.value?.hasConnectors === true;
 }

@@ -4,6 +4,7 @@ import type { MoveRow, NodesInfo } from "../../../shared/api.ts";
 import { call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { Card } from "../common/page.tsx";
+import { Progress } from "../common/progress.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
 
 /** Rows shown at once. */
@@ -105,26 +106,6 @@ function Row({ move }: { move: MoveRow }): JSX.Element {
         {format.bytes(copiedBytes)} of {format.bytes(totalBytes)}
       </td>
     </tr>
-  );
-}
-
-function Progress({ copied, total }: { copied: number; total: number }): JSX.Element {
-  const share = total === 0 ? 0 : Math.min(1, copied / total);
-  const text = `${format.bytes(copied)} of ${format.bytes(total)} copied`;
-  return (
-    <>
-      <p class="num">{text}</p>
-      <div
-        class="meter"
-        role="progressbar"
-        aria-label={text}
-        aria-valuenow={Math.round(share * 100)}
-        aria-valuemin={0}
-        aria-valuemax={100}
-      >
-        <span style={{ width: `${share * 100}%` }} />
-      </div>
-    </>
   );
 }
 

@@ -1,0 +1,23 @@
+import type { JSX } from "preact";
+import * as format from "../../state/format.ts";
+
+/** A bar for bytes that are being copied. */
+export function Progress({ copied, total }: { copied: number; total: number }): JSX.Element {
+  const share = total === 0 ? 0 : Math.min(1, copied / total);
+  const text = `${format.bytes(copied)} of ${format.bytes(total)} copied`;
+  return (
+    <>
+      <p class="num">{text}</p>
+      <div
+        class="meter"
+        role="progressbar"
+        aria-label={text}
+        aria-valuenow={Math.round(share * 100)}
+        aria-valuemin={0}
+        aria-valuemax={100}
+      >
+        <span style={{ width: `${share * 100}%` }} />
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,77 @@
+import type { Hono } from "hono";
+import { requestBackup } from "../../client/admin/backup.ts";
+import {
+  bucketReports,
+  listDeletedTopics,
+  planRestore,
+  retentionCommand,
+  runningRestores,
+  startRestore,
+} from "../../client/admin/topic-restore.ts";
+import { largest } from "../../core/lists.ts";
+import { BackupAction } from "../../protocol/backup-request.ts";
+import type { BucketReport } from "../../protocol/bucket-report.ts";
+import { isDryRun, plannedOrDone } from "../http/dry-run.ts";
+import { BadRequest, readBody, text } from "../http/request.ts";
+import type {
+  BackupActivity,
+  BackupInfo,
+  RestoreAnswer,
+  RestoreRequest,
+} from "../shared/backup-api.ts";
+import type { ConsoleState } from "../state/console-state.ts";
+
+/** Nothing is kept, so the brokers check the user's permissions for each request. */
+export function backupRoutes(app: Hono, { kafka: { cluster } }: ConsoleState): void {
+  app.get("/api/backup", async (context) => {
+    const { bucket, retentionMs, points } = await requestBackup(cluster, {
+      action: BackupAction.DESCRIBE,
+    });
+    const deletedTopics = await listDeletedTopics(cluster);
+    const atMs = cluster.platform.clock.nowMs();
+    return context.json({ atMs, bucket, retentionMs, points, deletedTopics } satisfies BackupInfo);
+  });
+
+  app.get("/api/backup/activity", async (context) => {
+    const reports = (await bucketReports(cluster)).flatMap(({ bucket }) => bucket ?? []);
+    return context.json(activityOf(reports));
+  });
+
+  app.post("/api/topics/:name/restore", async (context) => {
+    const topic = context.req.param("name");
+    const body = await readBody<RestoreRequest>(context);
+    const withGroups: unknown = body.groups ?? false;
+    if (typeof withGroups !== "boolean") throw new BadRequest('"groups" must be true or false.');
+    const target = text(body.as ?? topic, '"as"');
+    const choice = {
+      topic,
+      target,
+      point: text(body.point ?? "", '"point"'),
+      timeMs: -1,
+      withGroups,
+    };
+    const plan = await planRestore(cluster, choice);
+    if (!isDryRun(context)) await startRestore(cluster, choice, plan);
+    const { settings: _settings, suspended: _suspended, ...summary } = plan;
+    return plannedOrDone(context, {
+      ...summary,
+      retentionCommand: retentionCommand(target, plan),
+    } satisfies RestoreAnswer);
+  });
+}
+
+function activityOf(reports: readonly BucketReport[]): BackupActivity {
+  const verifications = reports
+    .filter(({ restore }) => restore.isSupported)
+    .map(({ verification }) => verification);
+  const ages = verifications.map(({ ageMs }) => ageMs);
+  return {
+    ...(ages.length > 0 && ages.every((ageMs) => ageMs >= 0) && { verifiedAgoMs: largest(ages) }),
+    damagedObjects: largest(
+      verifications.map(({ damagedObjects }) => damagedObjects),
+      0,
+    ),
+    damagedPoints: [...new Set(verifications.flatMap(({ damagedPoints }) => damagedPoints))],
+    restores: runningRestores(reports),
+  };
+}

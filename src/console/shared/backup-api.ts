@@ -1,0 +1,38 @@
+import type { DescribedPoint } from "../../protocol/backup-request.ts";
+import type {
+  DeletedTopic,
+  RunningRestore,
+  TopicRestorePlan,
+} from "../../protocol/topic-restore.ts";
+
+/** `GET /api/backup`. A broker reads the bucket for each request. */
+export interface BackupInfo {
+  readonly atMs: number;
+  readonly bucket: string;
+  readonly retentionMs: number;
+  /** Newest first. */
+  readonly points: readonly DescribedPoint[];
+  readonly deletedTopics: readonly DeletedTopic[];
+}
+
+/** `GET /api/backup/activity`. The brokers answer from their memory. */
+export interface BackupActivity {
+  /** The age of the oldest of the brokers' last verifications; missing until each has made one. */
+  readonly verifiedAgoMs?: number;
+  readonly damagedObjects: number;
+  readonly damagedPoints: readonly string[];
+  readonly restores: readonly RunningRestore[];
+}
+
+/** The body of `POST /api/topics/:name/restore`. */
+export interface RestoreRequest {
+  readonly as?: string;
+  readonly point?: string;
+  readonly groups?: boolean;
+}
+
+/** The answer comes when the restore has begun. */
+export interface RestoreAnswer extends Omit<TopicRestorePlan, "settings" | "suspended"> {
+  /** The command that switches the topic's retention on again. */
+  readonly retentionCommand?: string | undefined;
+}
