@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { crc32c } from "../../core/crc32c.ts";
 import { BucketScene, keyOf } from "../points/bucket-scene.fixture.ts";
-import { mayDeleteSegment, mayOverwrite, unusedRanges } from "./erasure-rules.ts";
+import { mayDeleteSegment, mayOverwrite, selectPoints, unusedRanges } from "./erasure-rules.ts";
 import { eraseUnusedBytes } from "./pack-erasure.ts";
 import { PointUsage } from "./point-usage.ts";
 
@@ -39,6 +39,26 @@ for (const [name, facts, expected] of [
       }),
       expected,
     ));
+}
+
+for (const [name, names, beforeMs, expected] of [
+  ["a name", ["b"], 0, "b"],
+  ["the newest name", ["d"], 0, "ed"],
+  ["a time", [], 30, "a"],
+  ["a time after a clock that was ahead", [], 31, "cba"],
+  ["the present", [], 41, "edcba"],
+] as const) {
+  test(`${name} selects the points ${expected}`, () => {
+    const state = { isComplete: true, isExpiring: false, remainingMs: 0, events: [], holds: [] };
+    const points = Object.entries({ d: 40, c: 30, b: 999, a: 10 }).map(([key, timeMs]) => ({
+      ...state,
+      key,
+      name: key,
+      timeMs,
+    }));
+    const isDropped = selectPoints(points, { points: names, beforeMs, nowMs: 50 });
+    assert.equal(["e", "d", "c", "b", "a"].filter((key) => isDropped({ key })).join(""), expected);
+  });
 }
 
 test("unused ranges are those before, between and after the used ones", () => {

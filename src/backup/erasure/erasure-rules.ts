@@ -2,9 +2,32 @@
 import { MoldauError } from "../../core/errors.ts";
 import { parseNumberedKey, type PointNumber } from "../format/keys.ts";
 import type { RecordCopy } from "../format/schemas.ts";
-import type { ListedPoint } from "../history/described-points.ts";
+import { findPoints, type ListedPoint } from "../history/described-points.ts";
 
 export type PackRange = Pick<RecordCopy, "position" | "sizeBytes">;
+
+/**
+ * Chooses the points to drop, by their names or their times. If the newest point is dropped, so are
+ * those that are made until the erasure has replaced it.
+ */
+export function selectPoints(
+  points: readonly ListedPoint[],
+  request: {
+    readonly points: readonly string[];
+    readonly beforeMs: number;
+    readonly nowMs: number;
+  },
+): (point: Pick<ListedPoint, "key">) => boolean {
+  const chosen = new Set(findPoints(points, request.points).map(({ key }) => key));
+  let timeMs = request.nowMs;
+  for (const point of points) {
+    // The point of a clock that was ahead takes the time of the next point.
+    if (point.timeMs <= request.nowMs) timeMs = point.timeMs;
+    if (timeMs < request.beforeMs) chosen.add(point.key);
+  }
+  const newestKey = points[0]?.key ?? "";
+  return ({ key }) => chosen.has(key > newestKey ? newestKey : key);
+}
 
 /** A hold may stand for a legal duty to keep records, or for a restore that is reading them. */
 export function refuseHeld(points: readonly Pick<ListedPoint, "name" | "holds">[]): void {

@@ -38,6 +38,7 @@ export class CoordinatorScene {
       send: (brokerId, request) => this.#send(brokerId, request),
       isBusy: () => this.isBusy,
       onPoint: () => undefined,
+      damagedKeys: () => [],
     });
   }
 

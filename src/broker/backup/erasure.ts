@@ -1,14 +1,11 @@
 import { findAffected, type AffectedPoint } from "../../backup/erasure/erasure-plan.ts";
+import { selectPoints } from "../../backup/erasure/erasure-rules.ts";
 import { eraseUnusedBytes, packsWithDeleted } from "../../backup/erasure/pack-erasure.ts";
 import { PointUsage } from "../../backup/erasure/point-usage.ts";
 import { SegmentErasure } from "../../backup/erasure/segment-erasure.ts";
 import { encodeObject } from "../../backup/format/framing.ts";
 import { pointSchema } from "../../backup/format/schemas.ts";
-import {
-  describePoints,
-  findPoints,
-  type ListedPoint,
-} from "../../backup/history/described-points.ts";
+import { describePoints } from "../../backup/history/described-points.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { StoredPoint } from "../../backup/points/kept-points.ts";
 import { MoldauError } from "../../core/errors.ts";
@@ -45,7 +42,7 @@ export class Erasure {
     const { topics } = request;
     refuseInternal(topics);
     const points = await describePoints(context.store, { signal });
-    const isDropped = selectPoints(points, request);
+    const isDropped = selectPoints(points, { ...request, nowMs: context.clock.nowMs() });
     const planned = await findAffected(context, { points, isDropped, topics }, signal);
     const found = new Set(planned.flatMap((point) => [...point.topics.values()]));
     const unknown = topics.find((topic) => !found.has(topic));
@@ -117,18 +114,6 @@ interface Prepared {
   readonly clean: StoredPoint;
   readonly affected: readonly AffectedPoint[];
   readonly segments: SegmentErasure;
-}
-
-/** If the newest point is forgotten, so are those that are made until the erasure has replaced it. */
-function selectPoints(
-  points: readonly ListedPoint[],
-  request: BackupRequest,
-): (point: ListedPoint) => boolean {
-  const named = new Set(findPoints(points, request.points).map(({ key }) => key));
-  const isChosen = ({ key, timeMs }: ListedPoint): boolean =>
-    named.has(key) || timeMs < request.beforeMs;
-  const [newest] = points;
-  return (point) => isChosen(newest !== undefined && point.key > newest.key ? newest : point);
 }
 
 function refuseInternal(topics: readonly string[]): void {

@@ -1,12 +1,12 @@
 import type { BucketClaim } from "../../backup/claim/bucket-claim.ts";
 import { unlessLost } from "../../backup/format/framing.ts";
-import { parseNumberedKey, pointName } from "../../backup/format/keys.ts";
+import { parseNumberedKey } from "../../backup/format/keys.ts";
 import { logDefaultsOf } from "../../backup/format/log-defaults.ts";
 import { readPoint } from "../../backup/format/points.ts";
 import { isComplete } from "../../backup/format/schemas.ts";
-import { formatEvent, Reason } from "../../backup/history/events.ts";
+import { logEvents } from "../../backup/history/event-log.ts";
 import { listHolds, releaseHold, type Hold } from "../../backup/history/holds.ts";
-import { LOSS_KEPT_DAYS, remainingMs } from "../../backup/history/retention.ts";
+import { LOSS_KEPT_DAYS } from "../../backup/history/retention.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import { findNewestPoint, keptKeys, type StoredPoint } from "../../backup/points/kept-points.ts";
 import { NeededSegments } from "../../backup/points/needed-segments.ts";
@@ -164,7 +164,7 @@ export class PointMaker {
         this.#obsoleteHolds = holds.filter(({ pointKey }) => !kept.has(pointKey));
         await this.#follow(stored, signal);
         this.#log(stored, cut, plan.previous);
-        this.#logEvents(stored, plan.listing.newest);
+        logEvents(this.#context.logger, stored.point);
         onPoint();
         return stored;
       },
@@ -180,17 +180,6 @@ export class PointMaker {
     else if (key !== this.#complete?.key) {
       const point = await unlessLost(readPoint(this.#context.store, key, { signal }));
       this.#complete = { key, timeMs: point?.timeMs };
-    }
-  }
-
-  #logEvents({ point }: StoredPoint, before: StoredPoint | undefined): void {
-    const [entry] = point.earlier;
-    if (before === undefined || entry === undefined || remainingMs(entry, point) <= 0) return;
-    for (const event of entry.events) {
-      const level = event.reason === Reason.RECORDS_EXPIRED ? "debug" : "info";
-      this.#context.logger[level](
-        `recovery point ${pointName(before.point)} is kept as the last one before ${formatEvent(event)}`,
-      );
     }
   }
 

@@ -43,6 +43,7 @@ async function settingsFor(root: string): Promise<Record<string, string>> {
     "rsm.config.chunk.size": "8192",
     // Moldau deletes a segment only when no recovery point needs it.
     "rsm.config.backup.interval.ms": "2000",
+    "rsm.config.backup.retention.ms": "0",
     "remote.fetch.max.wait.ms": "10000",
     "remote.log.manager.task.interval.ms": "300",
     "log.retention.check.interval.ms": "300",
