@@ -21,18 +21,19 @@ const HEAP_FLAGS = [
   "--no-incremental-marking",
 ];
 
+function runProgram(file: string, ...args: string[]): Figures {
+  const program = join(import.meta.dirname, file);
+  const output = execFileSync(process.execPath, [...HEAP_FLAGS, program, ...args], {
+    encoding: "utf8",
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const figures: Figures = JSON.parse(output);
+  return figures;
+}
+
 function simulate(brokers: number, ...options: string[]): Columns {
   const partitions = brokers * PARTITIONS_PER_BROKER;
-  const program = join(import.meta.dirname, "cluster.ts");
-  const output = execFileSync(
-    process.execPath,
-    [...HEAP_FLAGS, program, String(brokers), String(partitions), ...options],
-    {
-      encoding: "utf8",
-      stdio: ["ignore", "pipe", "inherit"],
-    },
-  );
-  const figures: Figures = JSON.parse(output);
+  const figures = runProgram("cluster.ts", String(brokers), String(partitions), ...options);
   return { [`${brokers} brokers, ${valueText(partitions)} partitions`]: figures };
 }
 
@@ -44,6 +45,10 @@ const PARTS: Readonly<Record<string, (isQuick: boolean) => Columns | Promise<Col
   }),
   cluster: (isQuick) => ({ ...simulate(5), ...(isQuick ? {} : simulate(50)) }),
   backup: (isQuick) => ({ ...simulate(5, "bucket"), ...(isQuick ? {} : simulate(50, "bucket")) }),
+  history: () => ({
+    "no history": runProgram("history.ts"),
+    "a full history": runProgram("history.ts", "history"),
+  }),
 };
 
 export async function measureSizing(args: string[]): Promise<void> {
