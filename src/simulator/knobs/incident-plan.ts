@@ -15,6 +15,7 @@ export function planIncidents({ seed, nodeCount, controllerCount }: SeedPlan): I
     ["absent node", nodeCount >= 3 ? 0.12 : 0],
     ["separate quorum", voterCount >= 3 ? 0.08 : 0],
     ["one-way firewall", 0.12],
+    ["controller firewall", controllerCount > 0 ? 0.4 : 0],
     ["supervisor", 0.2],
   ];
   return probabilities
