@@ -26,6 +26,8 @@ export interface NodeConfigInputs {
   readonly dataDirectory: string;
   /** A `server.properties`: its name, for messages, and its text. */
   readonly file?: { readonly name: string; readonly text: string };
+  /** A file whose settings all others override. */
+  readonly baseFile?: NodeConfigInputs["file"];
   readonly environment?: EnvironmentConfig;
   readonly flags?: NodeFlags;
   /** For config providers and the JAAS file. Without it there are no variables and no files. */
@@ -54,8 +56,9 @@ const NO_SOURCES: ValueSources = {
  */
 export function loadNodeConfig(inputs: NodeConfigInputs): LoadedConfig {
   const operators: ConfigLayer[] = [];
-  if (inputs.file !== undefined) {
-    operators.push({ origin: inputs.file.name, texts: parseProperties(inputs.file.text) });
+  for (const file of [inputs.baseFile, inputs.file]) {
+    if (file !== undefined)
+      operators.push({ origin: file.name, texts: parseProperties(file.text) });
   }
   if (inputs.environment !== undefined) operators.push(inputs.environment.layer);
   const set = setLayer(inputs.flags?.set ?? []);

@@ -15,7 +15,7 @@ import type { AskBroker } from "../controller/partition-recoveries.ts";
 import { QuorumMember } from "../controller/quorum-member.ts";
 import { supportedFeatures } from "../metadata/features.ts";
 import type { Uuid } from "../core/uuid.ts";
-import type { EndpointImage } from "../metadata/image.ts";
+import type { EndpointImage, MetadataImage } from "../metadata/image.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Disk } from "../platform/disk.ts";
 import { randomUuid, type Random } from "../platform/random.ts";
@@ -52,6 +52,8 @@ export interface NodeRolesOptions {
   /** Notices the end of a broker's process. Without it sessions alone count. */
   readonly watchBroker?: WatchProcess | undefined;
   readonly askBroker: AskBroker;
+  /** Sees the stored metadata before any role changes it, and may refuse the start by throwing. */
+  readonly checkMetadata?: (image: MetadataImage) => void;
   readonly tryBroker: TryBroker;
   /** The replicas of this node, once its broker has loaded them. */
   readonly replicas: () => Iterable<Partition>;
@@ -93,9 +95,7 @@ export class NodeRoles {
     const { clock } = platform;
     const incarnationId = (this.incarnationId = randomUuid(platform.random));
     const { others } = options;
-    this.quorum = QuorumMember.open(
-      others === undefined ? options : { ...options, peers: others.peers },
-    );
+    this.quorum = openQuorum(options);
     this.isOnlyController = others === undefined;
     const [listenerName = "CONTROLLER"] = nodeListeners(config).controllerNames;
     const { clusterId } = logManager;
@@ -256,4 +256,18 @@ function controllerRegistration(
       return { name, minSupportedVersion: min, maxSupportedVersion: max };
     }),
   };
+}
+
+function openQuorum(options: NodeRolesOptions): QuorumMember {
+  const { others } = options;
+  const quorum = QuorumMember.open(
+    others === undefined ? options : { ...options, peers: others.peers },
+  );
+  try {
+    options.checkMetadata?.(quorum.head);
+    return quorum;
+  } catch (error) {
+    quorum.abandon();
+    throw error;
+  }
 }

@@ -7,7 +7,6 @@ import { routes } from "../broker/handlers.ts";
 import type { ListenerKind, Route } from "../broker/handlers/route.ts";
 import {
   GROUP_METADATA_TOPIC,
-  SHARE_GROUP_STATE_TOPIC,
   TRANSACTION_STATE_TOPIC,
 } from "../broker/metadata/internal-topics.ts";
 import { sendMarker } from "../broker/transactions/write-marker.ts";
@@ -41,12 +40,7 @@ import { TransactionCoordinator } from "../coordinator/transaction/transaction-c
 import { transactionSettingsOf } from "../coordinator/transaction/transaction-settings.ts";
 import { groupCoordinatorSettingsOf } from "../coordinator/group/group-coordinator-settings.ts";
 import { GroupCoordinator } from "../coordinator/group/group-coordinator.ts";
-import {
-  ConfigResourceType,
-  scramKey,
-  type EndpointImage,
-  type MetadataImage,
-} from "../metadata/image.ts";
+import { ConfigResourceType, scramKey, type EndpointImage } from "../metadata/image.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Platform } from "../platform/platform.ts";
 import { randomUuid } from "../platform/random.ts";
@@ -87,6 +81,8 @@ import { TokenCredentials } from "./security/token-credentials.ts";
 import { UnreadAnswers } from "./connections/unread-answers.ts";
 import { RepeatedLines } from "./repeated-lines.ts";
 import { RequestMetrics } from "./request-metrics.ts";
+import { ProtectionGuard, type ProtectionOverride } from "./security/protection-guard.ts";
+import { startCoordinators } from "./start-coordinators.ts";
 
 /** Bound on incomplete requests if `queued.max.request.bytes` sets none. */
 const REQUEST_BYTES_MAX = 256 * 1024 * 1024;
@@ -111,6 +107,10 @@ export interface NodeOptions {
   readonly onFatal?: (error: Error) => void;
   /** The node has all its parts, and goes on to join its quorum. For probes and metrics during the start. */
   readonly onOpen?: (node: RunningNode) => void;
+  /** Runs while only the listeners without SASL answer, so that it can store the first users. */
+  readonly beforeLogins?: ((node: RunningNode) => Promise<void>) | undefined;
+  /** Without it the node refuses to start with less protection than its data had. */
+  readonly protectionOverride?: ProtectionOverride | undefined;
   /** Aborts the start. Has no effect once the node runs. */
   readonly signal?: AbortSignal;
   /** Replaces handlers, so that a test kit can answer with errors. */
@@ -198,6 +198,7 @@ class Node implements RunningNode {
   readonly #files: ConnectionFiles;
   readonly #lines: RepeatedLines;
   readonly #rates: ConnectionRates;
+  readonly #protection: ProtectionGuard;
   readonly authorizer: StandardAuthorizer | undefined;
   /** The certificates of the connections that this node opens. */
   #ownTls: readonly ListenerTls[] = [];
@@ -217,6 +218,7 @@ class Node implements RunningNode {
     const { clock } = platform;
     this.#buffers = new ReceiveBuffers({ maxBytes: requestBytesMax(config), clock });
     this.#rates = new ConnectionRates({ config, clock, image: () => this.#broker?.image });
+    this.#protection = new ProtectionGuard(options);
     this.#files = new ConnectionFiles(platform.disk);
     this.#answers = new UnreadAnswers({
       clock,
@@ -303,6 +305,7 @@ class Node implements RunningNode {
     const { config } = this.#options;
     const settings = nodeListeners(config);
     this.#checkAborted();
+    this.#protection.checkRecord();
     await this.#listen(settings.brokers, "broker");
     await this.#listen(settings.controllers, "controller");
     this.#checkAborted();
@@ -329,6 +332,7 @@ class Node implements RunningNode {
       this.#serve(broker, "controller");
       await this.#joinCluster(roles);
     }
+    this.#protection.checkClusterAndRecord(quorum.head);
     broker.fetchMemory.whenShort(() => {
       for (const { acceptor } of this.#acceptors) acceptor.closeUnread(UNREAD_RECORDS_MS_MAX);
     });
@@ -337,32 +341,17 @@ class Node implements RunningNode {
     await this.#loadLogs(quorum);
     this.#checkAborted();
     if (roles.lifecycle?.withdrawCleanStop(platform.random)) await this.#joinCluster(roles);
-    broker.groups.start(
-      partitionCount(quorum.head, GROUP_METADATA_TOPIC, config.get("offsets.topic.num.partitions")),
-    );
-    broker.transactions.start(
-      partitionCount(
-        quorum.head,
-        TRANSACTION_STATE_TOPIC,
-        config.get("transaction.state.log.num.partitions"),
-      ),
-    );
-    broker.shareCoordinator.start(
-      partitionCount(
-        quorum.head,
-        SHARE_GROUP_STATE_TOPIC,
-        config.get("share.coordinator.state.topic.num.partitions"),
-      ),
-    );
-    broker.shareGroups.pruneRegularly();
+    startCoordinators(broker, config, quorum.head);
     quorum.onMetadata((image, delta) => broker.onMetadata(image, delta));
     if (broker.tiering !== undefined) await broker.tiering.ownership?.start();
     this.#phase = "unfencing";
     await roles.lifecycle?.unfence();
     await broker.replicas.settled();
     this.#checkAborted();
-    this.#serve(broker, "broker");
+    this.#serve(broker, "broker", (listener) => !usesSasl(listener));
     if (roles.isOnlyController) this.#serve(broker, "controller");
+    if (this.#options.beforeLogins !== undefined) await this.#options.beforeLogins(this);
+    this.#serve(broker, "broker", usesSasl);
     broker.backup?.start();
     this.#phase = "serving";
   }
@@ -403,9 +392,10 @@ class Node implements RunningNode {
     this.#checkAborted();
   }
 
-  #serve(broker: Broker, kind: ListenerKind): void {
+  #serve(broker: Broker, kind: ListenerKind, isChosen?: (listener: OpenListener) => boolean): void {
     for (const { acceptor, listener } of this.#acceptors) {
-      if (listener.kind === kind) acceptor.serve(this.#dispatcherFor(broker, listener));
+      if (listener.kind !== kind || isChosen?.(listener) === false) continue;
+      acceptor.serve(this.#dispatcherFor(broker, listener));
     }
   }
 
@@ -556,6 +546,7 @@ class Node implements RunningNode {
       ...(others === undefined ? {} : { others }),
       ...brokerQuestions(platform, config, security),
       replicas: () => this.#broker?.replicas.partitions() ?? [],
+      checkMetadata: (image) => this.#protection.checkStoredMetadata(image),
       watchBroker: brokerWatchOf({ platform, config, security }),
       logManager: this.#logManager,
       brokerListeners: advertised.map((listener) => this.#endpoint(listener)),
@@ -722,12 +713,6 @@ const LOCAL_HOST = "localhost";
 function requestBytesMax(config: BrokerConfig): number {
   const configured = config.get("queued.max.request.bytes");
   return configured > 0 ? configured : REQUEST_BYTES_MAX;
-}
-
-/** The partitions of an internal topic, or those that it is created with. */
-function partitionCount(image: MetadataImage, topic: string, configured: number): number {
-  const { length } = image.topic(topic)?.partitions ?? [];
-  return length > 0 ? length : configured;
 }
 
 /** How empty directories are formatted; `undefined` for one of several nodes without the id of their cluster. */

@@ -29,6 +29,7 @@ export interface BrokerProcessOptions {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly clusterId: string | undefined;
+  readonly isUnprotected: boolean;
   readonly replaceRoute: (route: Route) => Route;
   /** Called when the broker ends by itself. */
   readonly onDeath: (error: Error) => void;
@@ -74,6 +75,7 @@ export class BrokerProcess {
       },
       config,
       logger,
+      protectionOverride: this.#options.isUnprotected ? "once" : undefined,
       replaceRoute: this.#options.replaceRoute,
       onFatal: (error) => this.#died(life, error),
       ...(clusterId === undefined ? {} : { clusterId }),

@@ -50,6 +50,8 @@ export const testBrokerOptions = declareOptions({
   disk: oneOf("memory", "directory").or("memory"),
   /** The directory, which is kept afterwards. Default: a temporary one. */
   path: text(),
+  /** Opens secured data in `path` without its TLS, logins or authorizer. Default false. */
+  unprotected: flag().or(false),
   /**
    * `real` is the machine's clock. With `virtual` tests do not wait: time jumps to the next event when everything else is
    * done. While a loop works on a record time passes at most 50 times as fast as real time, so the loop may use a database
@@ -318,6 +320,7 @@ export class TestBroker implements AsyncDisposable {
         }),
         logger: machines.length === 1 ? logger : logger.child({ node: machine.host }),
         clusterId,
+        isUnprotected: options.unprotected,
         replaceRoute: (route) => (isBroker ? answers.inFrontOf(route) : route),
         onStart: () => {
           this.#mayDie = false;

@@ -28,6 +28,7 @@ export interface TestProcessOptions {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly clusterId: string | undefined;
+  readonly isUnprotected: boolean;
   readonly replaceRoute: (route: Route) => Route;
   readonly onStart: () => void;
   readonly onDeath: (error: Error) => void;

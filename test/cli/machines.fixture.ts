@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
 import type { Platform } from "../../src/platform/platform.ts";
-import { startNode, type RunningNode } from "../../src/server/node.ts";
+import { startNode, type NodeOptions, type RunningNode } from "../../src/server/node.ts";
 import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
 import { SimProcessClock } from "../../src/simulator/sim-clock.ts";
 import { SimDisk } from "../../src/simulator/sim-disk.ts";
@@ -38,6 +38,9 @@ export class Machines implements Disposable {
   readonly #processes = new Map<number, SimProcess>();
   /** The variable `CLUSTER_ID` of nodes that start. */
   clusterId: string | undefined = CLUSTER_ID;
+  /** Stands for `--unprotected` or `--reset-protection` of nodes that start. */
+  protectionOverride: NodeOptions["protectionOverride"];
+  beforeLogins: NodeOptions["beforeLogins"];
   #started = 0;
 
   /** The settings of a node; `more` replace the usual ones. */
@@ -68,6 +71,8 @@ export class Machines implements Disposable {
       platform: this.platformOf(id),
       config,
       logger: silentLogger,
+      beforeLogins: this.beforeLogins,
+      protectionOverride: this.protectionOverride,
       ...(this.clusterId === undefined ? {} : { clusterId: this.clusterId }),
       onFatal: (error) => void this.failures.set(id, error),
     });

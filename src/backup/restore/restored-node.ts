@@ -23,6 +23,7 @@ import {
   restoredTopics,
   type NewCluster,
 } from "./restored-metadata.ts";
+import { inheritProtection } from "../../controller/protection-file.ts";
 
 /** Broker epochs are offsets, so the log continues above the one in the snapshot. */
 const SNAPSHOT_ID = { offset: RESTORED_BROKER_EPOCH + 1, epoch: 1 };
@@ -143,6 +144,7 @@ export async function writeNode(node: RestoreNode, source: NodeSource): Promise<
       directory.createCheckpoints();
       directory.isLoaded = true;
     }
+    inheritProtection(platform.disk, manager.metadataDirectory.path, plan.image);
     await writeLogs(manager, config, source);
     if (quorum !== undefined) {
       const kraftVersion = quorum.kind === "static" ? 0 : 1;

@@ -4,6 +4,7 @@ import { readPropertiesText } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { otherPropertyNames } from "./other-property-names.ts";
 import { canonicalName, flagFor, isSecret, knownNames } from "./properties.ts";
+import { withPresentPaths } from "../secure/moved-folder.ts";
 
 /** A name with more edits is not a misspelt one: files can contain properties of other programs. */
 const EDITS_MAX = 2;
@@ -17,7 +18,8 @@ export function readClientProperties(file: string): Map<string, string> {
   const properties = new Map<string, string>();
   let hasKnown = false;
   let unknown: string | undefined;
-  for (const { name, value, line } of propertiesIn(readPropertiesText(file))) {
+  const text = withPresentPaths(file, readPropertiesText(file));
+  for (const { name, value, line } of propertiesIn(text)) {
     properties.set(canonicalName(name), valueOf(name, value, `line ${line} of ${file}`));
     if (known.has(name) || flagFor(name) !== undefined) {
       hasKnown = true;

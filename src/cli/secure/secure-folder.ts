@@ -1,4 +1,4 @@
-import { X509Certificate } from "node:crypto";
+import { X509Certificate, type KeyObject } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import type { Credential } from "../../security/certificates.ts";
@@ -27,7 +27,7 @@ export class SecureFolder {
   /** The folder of these settings, if `moldau secure` made it. */
   static with(settings: string | undefined): SecureFolder | undefined {
     if (settings === undefined || basename(settings) !== SETTINGS) return undefined;
-    const folder = new SecureFolder(dirname(settings));
+    const folder = new SecureFolder(dirname(resolve(settings)));
     return existsSync(join(folder.path, AUTHORITY_KEY)) ? folder : undefined;
   }
 
@@ -72,6 +72,24 @@ export class SecureFolder {
 
   create(): void {
     mkdirSync(this.path, { recursive: true, mode: PRIVATE_FOLDER });
+    this.hideFromGit();
+  }
+
+  /** Keeps keys and passwords out of `git add -A`. */
+  hideFromGit(): void {
+    if (!existsSync(join(this.path, ".gitignore"))) this.write(".gitignore", "*\n");
+  }
+
+  /** Whether one folder is a copy of the other. */
+  sharesAuthorityWith(other: SecureFolder): boolean {
+    const publicKey = ({ authority }: SecureFolder): KeyObject =>
+      new X509Certificate(readFileSync(authority)).publicKey;
+    try {
+      return publicKey(this).equals(publicKey(other));
+    } catch {
+      // The code that uses a certificate reports that it cannot be read.
+      return false;
+    }
   }
 
   readAuthority(): Credential | undefined {

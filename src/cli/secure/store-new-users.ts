@@ -1,9 +1,12 @@
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { describeUserScramCredentials } from "../../client/admin/scram-users.ts";
+import type { ScramAlteration } from "../../client/admin/scram-users.ts";
 import { Cluster } from "../../client/cluster/cluster.ts";
 import { nodeListeners, quorumVotersOf } from "../../config/listeners.ts";
-import type { HostedNode } from "../../host/hosted-node.ts";
+import { tieringConfigOf } from "../../config/tiering/tiering-config.ts";
+import { scramKey } from "../../metadata/image.ts";
+import { scramMechanisms } from "../../security/sasl/scram-mechanisms.ts";
+import type { RunningNode } from "../../server/node.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { alterCredentials } from "../resources/scram-credentials.ts";
 import { MECHANISM, passwordOf } from "./client-files.ts";
@@ -11,46 +14,69 @@ import type { SecureFolder } from "./secure-folder.ts";
 
 const ITERATIONS = 8192;
 const TIMEOUT_MS = 60_000;
+/** How long a node waits for the one that stores the users, which may be down. */
+const WAIT_MS_MAX = 10_000;
+const CHECK_MS = 10;
 
-/**
- * Stores the users of `moldau secure` that the cluster does not know yet. They need the node's own certificate, because
- * no user can log in before.
- */
-export async function storeNewUsers(
+/** Returns the step of a start after which the node knows the users of `moldau secure`. */
+export function prepareUsers(
   platform: Platform,
   folder: SecureFolder,
-  { node, config }: HostedNode,
+): (node: RunningNode) => Promise<void> {
+  const { clock } = platform;
+  // The node that stores the users deletes their list, so the others read it before they start.
+  const { newUsers } = folder;
+  return async (node) => {
+    const { config } = node.state;
+    const { interBroker } = nodeListeners(config);
+    const listener = node.listeners.find(({ name }) => name === interBroker);
+    const [first] = quorumVotersOf(config);
+    if (listener?.protocol !== "SSL" || first === undefined) return;
+    // If the data folder is new, the clients keep their passwords.
+    const wanted = node.broker.image.scram.size === 0 ? usersIn(folder) : newUsers;
+    const credentials = wanted.flatMap((user) => {
+      const password = passwordOf(folder, user);
+      if (password === undefined) return [];
+      return [{ user, mechanism: MECHANISM, iterations: ITERATIONS, password } as const];
+    });
+    if (first.id === node.nodeId && credentials.length > 0) {
+      await storeCredentials(platform, folder, listener.port, credentials);
+      // A read-only copy leaves the list for the cluster that owns the folder.
+      if (tieringConfigOf(config)?.isReadOnly !== true)
+        rmSync(join(folder.path, "new-users"), { force: true });
+    }
+    const keys = credentials.map(({ user }) => scramKey(scramMechanisms[MECHANISM].type, user));
+    const endMs = clock.monotonicMs() + WAIT_MS_MAX;
+    while (
+      keys.some((key) => !node.broker.metadata.image.scram.has(key)) &&
+      clock.monotonicMs() < endMs
+    ) {
+      await new Promise<void>((resolve) => clock.setTimer(CHECK_MS, resolve));
+    }
+  };
+}
+
+/** Connects with the node's own certificate, because no user can log in yet. */
+async function storeCredentials(
+  platform: Platform,
+  folder: SecureFolder,
+  port: number,
+  credentials: readonly ScramAlteration[],
 ): Promise<void> {
-  // One node of a cluster is enough.
-  if (quorumVotersOf(config)[0]?.id !== node.nodeId) return;
-  const { interBroker } = nodeListeners(config);
-  const listener = node.listeners.find(({ name }) => name === interBroker);
-  if (listener === undefined || listener.protocol !== "SSL") return;
   const identity = readFileSync(folder.node, "utf8");
   const cluster = await Cluster.connect(
     {
       platform,
-      bootstrap: [`127.0.0.1:${listener.port}`],
+      bootstrap: [`127.0.0.1:${port}`],
       clientId: "moldau-secure",
       tls: { ca: readFileSync(folder.authority, "utf8"), cert: identity, key: identity },
     },
     { timeoutMs: TIMEOUT_MS },
   );
   try {
-    const known = await describeUserScramCredentials(cluster, null);
-    // The data folder is new: the clients keep their passwords.
-    const wanted = known.length === 0 ? usersIn(folder) : folder.newUsers;
-    const credentials = wanted.flatMap((user) => {
-      const password = passwordOf(folder, user);
-      if (password === undefined) return [];
-      return [{ user, mechanism: MECHANISM, iterations: ITERATIONS, password } as const];
-    });
-    if (credentials.length > 0) {
-      for (const { error } of await alterCredentials(cluster, credentials)) {
-        if (error !== undefined) throw error;
-      }
+    for (const { error } of await alterCredentials(cluster, credentials)) {
+      if (error !== undefined) throw error;
     }
-    rmSync(join(folder.path, "new-users"), { force: true });
   } finally {
     cluster.close();
   }

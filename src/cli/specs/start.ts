@@ -31,6 +31,17 @@ const nodeOptions = {
     about: "keep older records and a backup in s3://bucket/prefix, or in a folder",
   }),
   set: texts({ short: "s", takes: "name=value", about: "a setting, by its name in Kafka" }),
+  "secure-folder": text({
+    takes: "folder",
+    about: "the files of moldau secure (default: the folder DATA-secure beside the data)",
+    completes: "files",
+  }),
+  unprotected: flag({
+    about: "open secured data without its TLS, logins or ACLs, for this start only",
+  }),
+  "reset-protection": flag({
+    about: "accept settings with less protection than the data had, from now on",
+  }),
   "ready-file": text({ takes: "path", about: "write a JSON file once the broker is ready" }),
   "log-level": text({
     takes: "level",

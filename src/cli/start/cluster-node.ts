@@ -1,6 +1,6 @@
 import { parseCommandLine } from "../command-line/parse.ts";
 import { FiguresSource } from "../../host/console/insight/figures-source.ts";
-import { SecureFolder } from "../secure/secure-folder.ts";
+import { namedFolder, protectionOverrideOf } from "../secure/secured-start.ts";
 import { readOptions } from "../specs/option.ts";
 import { start } from "../specs/start.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
@@ -36,7 +36,13 @@ export async function runClusterNode(
   });
   const configuration = readNodeConfiguration(terminal, args[0], options);
   const logger = makeLogger(terminal, options, false, configuration.environment.logLevels);
-  const own = { configuration, logger, signal: ending.abort, secured: SecureFolder.with(args[0]) };
+  const own = {
+    configuration,
+    logger,
+    signal: ending.abort,
+    secured: namedFolder(options),
+    protectionOverride: protectionOverrideOf(terminal, options),
+  };
   const { monitor } = options;
   const started = await startOwnNode(terminal, { ...own, monitor }).catch((thrown: unknown) => {
     const { code, message, remedy } = problemOf(thrown);

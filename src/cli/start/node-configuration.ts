@@ -2,7 +2,11 @@ import { resolve } from "node:path";
 import { listenerSetting } from "../../config/broker-config.ts";
 import { brokerSettingsByName } from "../../config/settings/broker-settings.ts";
 import { ConfigError, problemText } from "../../config/config-error.ts";
-import { readEnvironment, type EnvironmentConfig } from "../../config/environment.ts";
+import {
+  DERIVED_LISTENERS,
+  readEnvironment,
+  type EnvironmentConfig,
+} from "../../config/environment.ts";
 import type { LoadedConfig } from "../../config/load-broker-config.ts";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { isQuoted, parseProperties } from "../../config/properties.ts";
@@ -14,9 +18,16 @@ import { readPropertiesText } from "../files/read-file.ts";
 import { valueSourcesOf } from "../files/value-sources.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import { withPresentPaths } from "../secure/moved-folder.ts";
+import { SecureFolder } from "../secure/secure-folder.ts";
 
 /** Default data folder. */
 export const DATA_FOLDER = "moldau-data";
+
+interface SettingsFile {
+  readonly name: string;
+  readonly text: string;
+}
 
 export interface NodeConfiguration {
   readonly loaded: LoadedConfig;
@@ -24,20 +35,24 @@ export interface NodeConfiguration {
 }
 
 /**
- * Reads the configuration of a node from a `server.properties`, then `KAFKA_*` variables, then flags; later ones take
- * precedence. Throws a {@link Problem} that lists all mistakes.
+ * Reads the configuration of a node from the secure folder, a `server.properties`, `KAFKA_*`
+ * variables and flags; later ones take precedence. Throws a {@link Problem} with all mistakes.
  */
 export function readNodeConfiguration(
   terminal: Terminal,
-  file: string | undefined,
-  options: Partial<Pick<Options<typeof start>, "data" | "port" | "advertised" | "tier" | "set">>,
+  given: string | SettingsFile | undefined,
+  options: Partial<
+    Pick<Options<typeof start>, "data" | "port" | "advertised" | "tier" | "set" | "secure-folder">
+  >,
   dataFolder = options.data,
 ): NodeConfiguration {
   const environment = readEnvironment(terminal.env);
+  const file = typeof given === "string" ? readSettingsFile(given) : given;
   const port = options.port;
   const advertised = options.advertised;
   const tier = tierOf(options.tier ?? (terminal.env["MOLDAU_TIER"]?.trim() || undefined));
-  const { set = [] } = options;
+  const { set = [], "secure-folder": secure } = options;
+  const base = secure === undefined ? undefined : new SecureFolder(secure).settings;
   for (const entry of set) {
     if (!entry.includes("=")) throw usageProblem(`--set takes name=value, not "${entry}"`);
   }
@@ -46,7 +61,8 @@ export function readNodeConfiguration(
       sources: valueSourcesOf(terminal),
       dataDirectory: resolve(DATA_FOLDER),
       environment,
-      ...(file === undefined ? {} : { file: { name: file, text: serverProperties(file) } }),
+      baseFile: base === undefined ? undefined : readSettingsFile(base),
+      ...(file === undefined ? {} : { file }),
       flags: {
         set,
         ...(tier === undefined ? {} : { tier }),
@@ -59,6 +75,18 @@ export function readNodeConfiguration(
   } catch (thrown) {
     throw thrown instanceof ConfigError ? configProblem(thrown) : thrown;
   }
+}
+
+/** The unchecked settings of a file and of the `KAFKA_*` variables. */
+export function givenSettings(
+  { env }: Terminal,
+  file: SettingsFile | undefined,
+): Map<string, string> {
+  const { texts, origins } = readEnvironment(env).layer;
+  return new Map([
+    ...parseProperties(file?.text ?? ""),
+    ...[...texts].filter(([name]) => origins?.get(name) !== DERIVED_LISTENERS),
+  ]);
 }
 
 /** Quotes stay at the start, where the check of the setting finds them. */
@@ -74,13 +102,13 @@ function configProblem(error: ConfigError): Problem {
   });
 }
 
-/** The text of a `server.properties`; throws a problem for a file without any setting of a broker. */
-function serverProperties(file: string): string {
-  const text = readPropertiesText(file);
+/** Reads a `server.properties`; throws a problem for a file without any setting of a broker. */
+export function readSettingsFile(file: string): SettingsFile {
+  const text = withPresentPaths(file, readPropertiesText(file));
   const names = [...parseProperties(text).keys()];
   const isSetting = (name: string): boolean =>
     name === TIER || brokerSettingsByName.has(name) || listenerSetting(name) !== undefined;
-  if (names.length === 0 || names.some(isSetting)) return text;
+  if (names.length === 0 || names.some(isSetting)) return { name: file, text };
   throw usageProblem(
     `${file} has no settings of a broker; it begins with "${names[0]}"`,
     "give a server.properties with lines such as log.dirs=/data",

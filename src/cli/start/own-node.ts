@@ -1,6 +1,7 @@
 import { hostNode, type HostedNode } from "../../host/hosted-node.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { RunningNode } from "../../server/node.ts";
+import type { ProtectionOverride } from "../../server/security/protection-guard.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { NodeFacts } from "./banner.ts";
@@ -17,6 +18,7 @@ export interface OwnNodeOptions {
   readonly signal: AbortSignal;
   /** The files of `moldau secure`, if the node has its settings from there. */
   readonly secured: SecureFolder | undefined;
+  readonly protectionOverride: ProtectionOverride | undefined;
 }
 
 export interface OwnNode {
@@ -49,25 +51,22 @@ export async function startOwnNode(
 
 async function startWithUsers(
   platform: Terminal["platform"],
-  { configuration, logger, signal, secured }: OwnNodeOptions,
+  { configuration, logger, signal, secured, protectionOverride }: OwnNodeOptions,
   onOpen: (node: RunningNode) => void,
 ): Promise<HostedNode | undefined> {
   const { config } = configuration.loaded;
   const { clusterId } = configuration.environment;
   const ofCluster = clusterId === undefined ? {} : { clusterId };
-  const hosted = await hostNode({ platform, config, logger, signal, onOpen, ...ofCluster }).catch(
-    (thrown: unknown) => {
-      if (signal.aborted) return undefined;
-      throw startProblem(thrown, config, platform);
-    },
-  );
-  if (hosted === undefined || secured === undefined) return hosted;
   try {
-    const { storeNewUsers } = await import("../secure/store-new-users.ts");
-    await storeNewUsers(platform, secured, hosted);
-    return hosted;
-  } catch (thrown) {
-    await hosted.close();
-    throw thrown;
+    secured?.hideFromGit();
+  } catch {
+    // An older folder lacks the file, and may be mounted read-only.
   }
+  const beforeLogins =
+    secured && (await import("../secure/store-new-users.ts")).prepareUsers(platform, secured);
+  const options = { platform, config, logger, signal, onOpen, beforeLogins, protectionOverride };
+  return hostNode({ ...options, ...ofCluster }).catch((thrown: unknown) => {
+    if (signal.aborted) return undefined;
+    throw startProblem(thrown, config, platform);
+  });
 }

@@ -85,6 +85,8 @@ const known: Readonly<Record<string, Known>> = {
   BACKUP_NOT_WHOLE: { code: "MLD1040" },
   BACKUP_COPY_REFUSED: { code: "MLD1041" },
   BACKUP_OVERTAKEN: { code: "MLD1042" },
+  PROTECTION_LOST: { code: "MLD1026" },
+  NODE_FOLDERS_FOREIGN: { code: "MLD1027" },
   ALREADY_FORMATTED: { code: "MLD1011" },
   DISK_FULL: { code: "MLD1007", remedy: "free some space, or choose another --data" },
   DISK_DENIED: { code: "MLD1005", remedy: "choose another --data, or change the permissions" },

@@ -73,3 +73,26 @@ test("a damaged list of nodes is refused", () => {
     assert.throws(() => brokersIn(disk, folder), { message: "/data/cluster.json is damaged" });
   }
 });
+
+test("folders that an earlier cluster has left beside the data are named for deletion", () => {
+  const platform = machine();
+  const other = "FSqnQkbhR3OxmvhrJc561Q";
+  const left = ["/data-node-2", "/data-node-3"];
+  for (const [index, path] of [folder, ...left].entries()) {
+    platform.disk.makeDirectory(path);
+    const clusterId = path === folder ? CLUSTER_ID : other;
+    writeMetaProperties(
+      platform.disk,
+      path,
+      { clusterId, nodeId: index + 1, directoryId: other },
+      0,
+    );
+  }
+  assert.throws(() => openClusterFolder(platform, folder, 3, undefined), {
+    code: "NODE_FOLDERS_FOREIGN",
+    remedy: /delete.*data-node-2 .data-node-3$/,
+  });
+  assert.equal(brokersIn(platform.disk, folder), undefined);
+  for (const path of left) platform.disk.removeTree(path);
+  assert.equal(openClusterFolder(platform, folder, 3, undefined).nodes.length, 3);
+});

@@ -67,8 +67,29 @@ export function openClusterFolder(
       { code: "TOO_FEW_BROKERS", remedy: `start it with --brokers ${nodes.length}` },
     );
   }
+  refuseForeignFolders(disk, folder, { clusterId: known.clusterId, nodes: started });
   write(disk, folder, { clusterId: known.clusterId, brokers, nodes });
   return { clusterId: known.clusterId, nodes: started };
+}
+
+/** The folders beside the data folder remain if a user deletes only that one to begin again. */
+function refuseForeignFolders(
+  disk: Disk,
+  folder: string,
+  { clusterId, nodes }: ClusterFolder,
+): void {
+  const foreign = nodes
+    .filter((node) => node.folder.startsWith("../"))
+    .map((node) => join(folder, node.folder))
+    .filter((path) => (readMetaProperties(disk, path)?.clusterId ?? clusterId) !== clusterId);
+  if (foreign.length === 0) return;
+  throw new MoldauError(
+    `the folders for more brokers beside ${folder} have the data of another cluster`,
+    {
+      code: "NODE_FOLDERS_FOREIGN",
+      remedy: `move them away, or delete them if you no longer need that cluster: ${foreign.join(" ")}`,
+    },
+  );
 }
 
 /** Writes down the nodes of a new cluster, also in place of those of another. */

@@ -10,6 +10,7 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { restore } from "../../specs/node.ts";
 import { commandOf } from "../../start/banner.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
+import { isProtected, protectionInMetadata } from "../../../metadata/protection.ts";
 
 const PROGRESS_INTERVAL_MS = 5000;
 
@@ -142,9 +143,9 @@ function listConsequences(
     ({ name, value }) =>
       `Kept ${name}=${value} as a dynamic default of all brokers, which overrides server.properties.`,
   );
-  if (plan.image.acls.size + plan.image.scram.size > 0)
+  if (isProtected(protectionInMetadata(plan.image)))
     lines.push(
-      "This cluster has users or ACLs. Start it with its security settings, as in: moldau start FOLDER-secure/server.properties --data DIR. Without them the node refuses to start (MLD1026).",
+      "This cluster has TLS, logins or ACLs. Start it with its security settings: your server.properties, or --secure-folder with the folder of moldau secure. Without them the node refuses to start (MLD1026).",
     );
   if (isLate) lines.push("The other machines already run, and this node joins them.");
   if (takesOver)

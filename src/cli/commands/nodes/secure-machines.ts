@@ -14,6 +14,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { plannedChanges } from "../../secure/planned-changes.ts";
 import { reportDryRun } from "../../terminal/dry-run.ts";
+import { updatePaths } from "../../secure/moved-folder.ts";
 
 /** `moldau secure --nodes`: everything for a cluster of several machines, in a folder for each. */
 export async function secureMachines(
@@ -49,6 +50,7 @@ export async function secureMachines(
   const all = known.length > 0 ? [] : [...new Set([ADMIN, ...users])];
   if (isDryRun) return reportDryRun(terminal, plannedChanges(folder, known.length === 0, all));
   folder.create();
+  updatePaths(folder);
   const nowMs = terminal.platform.clock.nowMs();
   const authority = await renewAuthority(folder, nowMs);
   const issued = { authority, nowMs, days: NODE_DAYS };

@@ -22,6 +22,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { plannedChanges } from "../../secure/planned-changes.ts";
 import { reportDryRun } from "../../terminal/dry-run.ts";
+import { updatePaths } from "../../secure/moved-folder.ts";
 
 const PORT = 9092;
 const RIGHTS = [
@@ -58,6 +59,7 @@ export async function run(
   );
   if (options["dry-run"]) return reportDryRun(terminal, plannedChanges(folder, isNew, added));
   folder.create();
+  updatePaths(folder);
   const nowMs = terminal.platform.clock.nowMs();
   const authority = await renewAuthority(folder, nowMs);
   const names = [...new Set([...hosts, ...folder.namesOfNode(), ...LOCAL_NAMES, hostname()])];

@@ -181,6 +181,7 @@ function plansOf(
 ): ProcessPlan[] {
   const env = { ...terminal.env, CLUSTER_ID: clusterId };
   const forPeople = terminal.stdout.isTTY === true;
+  const secureFolder = options["secure-folder"];
   const monitor = monitorAddress(options.monitor, terminal.env);
   return nodes.map((node, index): ProcessPlan => {
     const set = [
@@ -195,6 +196,9 @@ function plansOf(
       ...(file === undefined ? [] : [file]),
       ...set.flatMap((setting) => ["--set", setting]),
       ...(options.tier === undefined ? [] : [`--tier=${options.tier}`]),
+      ...(secureFolder === undefined ? [] : [`--secure-folder=${secureFolder}`]),
+      ...(options.unprotected ? ["--unprotected"] : []),
+      ...(options["reset-protection"] ? ["--reset-protection"] : []),
       "--monitor",
       monitorFlagOfNode(monitor, index),
       "--log-format",

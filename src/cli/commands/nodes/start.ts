@@ -12,7 +12,7 @@ import type { Logger } from "../../../logging/logger.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { dev, start } from "../../specs/start.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { DATA_FOLDER, readNodeConfiguration } from "../../start/node-configuration.ts";
+import { protectionOverrideOf, readSecuredConfiguration } from "../../secure/secured-start.ts";
 import { checkConsoleOptions } from "../../console/start-console.ts";
 import { SecureFolder } from "../../secure/secure-folder.ts";
 import { usageProblem } from "../../terminal/problem.ts";
@@ -56,31 +56,35 @@ const DEV_SETTINGS = ["group.initial.rebalance.delay.ms=0"];
 
 async function startAndServe(
   terminal: Terminal,
-  given: string | undefined,
+  file: string | undefined,
   options: Options<typeof start>,
   temporary: string | undefined,
 ): Promise<ExitCode> {
   checkConsoleOptions(terminal.platform, options);
   const forPeople = terminal.stdout.isTTY === true;
-  const dataFolder = temporary ?? options.data;
-  const secured =
-    given === undefined && temporary === undefined ? securedBy(terminal, dataFolder) : undefined;
-  const file = given ?? secured?.settings;
-  const configuration = readNodeConfiguration(terminal, file, options, dataFolder);
+  const { configuration, secured } = readSecuredConfiguration(terminal, file, options);
   const { loaded, environment } = configuration;
   const clientConfig = secured === undefined ? {} : { clientConfig: adminConfig(secured) };
   const cluster = clusterToStart(terminal.platform.disk, loaded.config, options);
   if (cluster !== undefined) {
     const { startCluster } = await import("./start-cluster.ts");
     const isTemporary = temporary !== undefined;
-    return startCluster(terminal, options, { ...cluster, ...clientConfig, file, isTemporary });
+    const ofNodes = { ...options, "secure-folder": secured?.path };
+    return startCluster(terminal, ofNodes, { ...cluster, ...clientConfig, file, isTemporary });
   }
   const logger = makeLogger(terminal, options, forPeople, environment.logLevels);
   for (const notice of loaded.notices) logger.warn(notice.message, { settings: notice.settings });
   const ending = new Ending(terminal.platform.clock);
   const signal = ending.abort;
   const { monitor } = options;
-  const own = await startOwnNode(terminal, { configuration, logger, monitor, signal, secured });
+  const own = await startOwnNode(terminal, {
+    configuration,
+    logger,
+    monitor,
+    signal,
+    secured,
+    protectionOverride: protectionOverrideOf(terminal, options),
+  });
   if (own === undefined) {
     logger.info("stopped before it was ready");
     return ExitCode.ok;
@@ -133,13 +137,6 @@ function announceAll(
   else announce(facts, logger, isJson);
   const readyFile = options["ready-file"];
   if (readyFile !== undefined) writeReadyFile(readyFile, facts);
-}
-
-/** The files of `moldau secure` for a data folder, unless the environment describes the node. */
-function securedBy({ env }: Terminal, dataFolder: string | undefined): SecureFolder | undefined {
-  if (env["KAFKA_PROCESS_ROLES"] !== undefined || env["KAFKA_LISTENERS"] !== undefined) return;
-  const folder = SecureFolder.of(dataFolder ?? DATA_FOLDER);
-  return folder.exists ? folder : undefined;
 }
 
 /** The client of the first user, as seen from the working directory. */

@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join, sep } from "node:path";
+import { PassThrough } from "node:stream";
+import { after, test } from "node:test";
+import { parseCommandLine } from "../command-line/parse.ts";
+import { readOptions } from "../specs/option.ts";
+import { start } from "../specs/start.ts";
+import { offlinePlatform } from "../terminal/terminal.fixture.ts";
+import { renewAuthority } from "./authority.ts";
+import { SecureFolder } from "./secure-folder.ts";
+import { readSecuredConfiguration } from "./secured-start.ts";
+import { settingsText } from "./settings-text.ts";
+
+const root = fs.mkdtempSync(join(tmpdir(), "moldau-test-")).replaceAll(sep, "/");
+after(() => fs.rmSync(root, { recursive: true }));
+const folder = SecureFolder.of(`${root}/data`);
+folder.create();
+folder.writeNode(await renewAuthority(folder, 0));
+folder.write("server.properties", settingsText(folder, { hosts: [], port: 9092 }));
+for (const name of ["copy", "borrower"])
+  fs.cpSync(folder.path, `${root}/${name}-secure`, { recursive: true });
+fs.rmSync(`${root}/borrower-secure/authority-key.pem`);
+await renewAuthority(SecureFolder.of(`${root}/borrower`), 0);
+fs.writeFileSync(`${root}/dirs`, `log.dirs=${root}/data`);
+fs.writeFileSync(`${root}/listeners`, "listeners=PLAINTEXT://:9092");
+
+/** The keystore of a start. Words in capitals are variables, and `@` is the temporary folder. */
+async function keystoreOf(line: string): Promise<string | undefined> {
+  const words = line.split(" ").map((word) => word.replace("@", root));
+  const variables = words.filter((word) => /^[A-Z_]+=/.test(word));
+  const parsed = await parseCommandLine(["start", ...words.slice(variables.length)]);
+  assert.ok(parsed.kind === "run");
+  const stream = new PassThrough();
+  const env = Object.fromEntries(variables.map((word) => word.split("=")));
+  const terminal = {
+    stdin: stream,
+    stdout: stream,
+    stderr: stream,
+    env,
+    platform: offlinePlatform,
+  };
+  const { configuration } = readSecuredConfiguration(
+    terminal,
+    parsed.args[0],
+    readOptions(start.options, parsed.given),
+  );
+  return configuration.loaded.config.get("ssl.keystore.location")?.replace(`${root}/`, "");
+}
+
+test("a start finds the secure folder of its data, wherever the data is named", async () => {
+  for (const [line, name] of [
+    ["--data @/data", "data"],
+    ["@/dirs", "data"],
+    ["KAFKA_LOG_DIRS=@/copy @/dirs", "copy"],
+    ["--data @/other --set log.dirs=@/data", "data"],
+    ["--data @/other --secure-folder @/data-secure", "data"],
+    ["@/data-secure/server.properties --data @/other", "data"],
+    ["--data @/borrower", "data"],
+    ["MOLDAU_UNPROTECTED=false --data @/data", "data"],
+    ["@/dirs --data @/other", undefined],
+    ["--data @/data --unprotected", undefined],
+    ["MOLDAU_UNPROTECTED=true @/listeners --data @/data", undefined],
+    ["MOLDAU_RESET_PROTECTION=true @/listeners --data @/data", undefined],
+  ] as const) {
+    assert.equal(await keystoreOf(line), name && `${name}-secure/node.pem`, line);
+  }
+});
+
+test("settings that replace the secure ones are refused even before the first start", async () => {
+  for (const line of ["@/listeners", "KAFKA_LISTENERS=PLAINTEXT://:9092"]) {
+    await assert.rejects(keystoreOf(`${line} --data @/data`), {
+      code: "MLD1026",
+      message: /data-secure.server\.properties/,
+      remedy: /--unprotected/,
+    });
+  }
+  await assert.rejects(keystoreOf("--secure-folder @/data"), /has no server\.properties/);
+});

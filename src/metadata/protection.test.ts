@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { lostProtection, type ListenerProtection, type Protection } from "./protection.ts";
+
+/** Parses listeners such as `A:tls+login`; those of controllers come after a slash. */
+function protection(text: string): Protection {
+  const [brokerListeners = [], controllerListeners = []] = text.split("/").map((part) =>
+    Array.from(part.matchAll(/(\w+):\S+/g), ([all, name = ""]): ListenerProtection => ({
+      name,
+      tls: all.includes("tls"),
+      authentication: all.includes("login"),
+    })),
+  );
+  return { authorizer: text.includes("acls"), brokerListeners, controllerListeners };
+}
+
+for (const [before, now, lost] of [
+  ["A:open", "B:open C:open", ""],
+  ["A:open", "A:tls+login acls", ""],
+  ["A:tls+login", "B:tls+login", ""],
+  ["A:tls+login B:open", "A:tls+login B:open", ""],
+  ["A:tls / C:tls", "A:tls", ""],
+  ["A:tls+login", "A:tls", "authentication on listener A"],
+  ["A:tls+login", "A:login", "TLS on listener A"],
+  ["A:tls acls", "A:tls", "the authorizer"],
+  ["A:tls", "A:tls B:open", "TLS on listener B"],
+  ["A:tls B:open", "B:open", "TLS on listener B"],
+  ["A:tls B:open", "A:open B:tls", "TLS on listener A"],
+  ["A:tls / C:tls", "A:tls / C:open", "TLS on listener C"],
+] as const) {
+  test(`the change from "${before}" to "${now}" loses ${lost || "nothing"}`, () => {
+    assert.equal(lostProtection(protection(before), protection(now)).join(), lost);
+  });
+}

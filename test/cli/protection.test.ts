@@ -1,0 +1,153 @@
+/** A node does not start with less protection than its data had. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { writeFileAtomically } from "../../src/platform/disk.ts";
+import { testBroker } from "../../src/testing/test-broker.ts";
+import { Machines, STATIC } from "./machines.fixture.ts";
+import { scratchFolder, type CommandOutcome } from "./moldau.fixture.ts";
+
+const RECORD = "/data/protection.json";
+const REFUSED = { code: "PROTECTION_LOST", remedy: /--unprotected.*--reset-protection/ };
+const ALONE = ["controller.quorum.voters=1@one:9093", "default.replication.factor=1"];
+const AUTHORIZER = [
+  "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users=User:ANONYMOUS",
+];
+
+function logins(host = "one"): string[] {
+  return [
+    `listeners=PLAINTEXT://${host}:9092,CONTROLLER://${host}:9093,SASL_PLAINTEXT://${host}:9094`,
+    "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
+    "sasl.enabled.mechanisms=SCRAM-SHA-512",
+  ];
+}
+
+for (const [name, settings, hasAcl, hasRecord] of [
+  ["logins", logins(), false, true],
+  ["an authorizer", AUTHORIZER, false, true],
+  ["logins that only the metadata shows", logins(), false, false],
+  ["an authorizer that only the ACLs show", AUTHORIZER, true, false],
+] as const) {
+  test(`data with ${name} opens without that only on purpose`, async () => {
+    using machines = new Machines();
+    const node = await machines.start(1, ...ALONE, ...settings);
+    await machines.ok("produce orders a --create");
+    if (hasAcl) await machines.ok("acl create ada read topic:orders");
+    await node.close();
+    for (const override of ["once", "reset"] as const) {
+      if (!hasRecord && override === "once") machines.diskOf(1).remove(RECORD);
+      await assert.rejects(machines.start(1, ...ALONE), REFUSED);
+      if (!hasRecord && override === "once") machines.diskOf(1).remove(RECORD);
+      machines.protectionOverride = override;
+      await (await machines.start(1, ...ALONE)).close();
+      machines.protectionOverride = undefined;
+    }
+    await machines.start(1, ...ALONE);
+    assert.equal(await machines.ok("consume orders -e -o raw"), "a\n");
+  });
+}
+
+test("a damaged record is refused until the protection is reset", async () => {
+  using machines = new Machines();
+  await (await machines.start(1, ...ALONE, ...AUTHORIZER)).close();
+  for (const text of [
+    "",
+    "{}",
+    '{"authorizer":false,"brokerListeners":[{}],"controllerListeners":[]}',
+  ]) {
+    writeFileAtomically(machines.diskOf(1), RECORD, Buffer.from(text));
+    await assert.rejects(machines.start(1, ...ALONE), { remedy: /once with --reset-protection/ });
+  }
+  machines.protectionOverride = "reset";
+  await machines.start(1, ...ALONE, ...AUTHORIZER);
+  machines.protectionOverride = undefined;
+  await assert.rejects(machines.start(1, ...ALONE), REFUSED);
+});
+
+test(
+  "a node of a secured cluster is refused with an empty disk, and without its record",
+  { timeout: 60_000 },
+  async () => {
+    using machines = new Machines();
+    await Promise.all(
+      ["one", "two", "three"].map((host, index) =>
+        machines.start(index + 1, STATIC, ...logins(host)),
+      ),
+    );
+    machines.loseDisks(3);
+    await assert.rejects(machines.start(3, STATIC), REFUSED);
+    await assert.rejects(
+      machines.start(3, STATIC),
+      REFUSED,
+      "a restart must not get past the guard",
+    );
+    await machines.start(3, STATIC, ...logins("three"));
+    machines.kill(1, 2, 3);
+    machines.diskOf(1).remove(RECORD);
+    await assert.rejects(machines.start(1, STATIC), REFUSED);
+  },
+);
+
+for (const isSecured of [true, false]) {
+  test(`restored data with users is ${isSecured ? "secured" : "open"} like the original`, async () => {
+    using machines = new Machines();
+    const bucket = "s3://logs/shop";
+    const open = [
+      ...ALONE,
+      `rsm.config.tier=${bucket}`,
+      "rsm.config.backup.interval.ms=4000",
+      "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+    ];
+    const security = isSecured ? logins() : [];
+    await machines.start(1, ...open, ...security);
+    await machines.ok("user set ada --new-password-file -", { input: "secret" });
+    const node = await machines.start(1, ...open, ...security);
+    await machines.ok("produce orders a --create");
+    await machines.pause(20_000);
+    await node.close();
+    for (const isCopy of [true, false]) {
+      machines.loseDisks(1);
+      const restore = `restore ${bucket} --data /data${isCopy ? " --read-only" : ""}`;
+      const { stderr } = await machines.run(restore, { on: 1 });
+      assert.equal(stderr.includes("--secure-folder"), isSecured, stderr);
+      const settings = [...open, `rsm.config.read.only=${isCopy}`];
+      if (isSecured) await assert.rejects(machines.start(1, ...settings), REFUSED);
+      await machines.start(1, ...settings, ...security);
+      assert.equal(await machines.ok("consume orders -e -o raw"), "a\n");
+    }
+    // Earlier versions restored without a record.
+    machines.loseDisks(2);
+    await machines.ok(`restore ${bucket} --data /data --read-only`, { on: 2 });
+    machines.diskOf(2).remove(RECORD);
+    await assert.rejects(
+      machines.start(2, ...open, "node.id=1", "rsm.config.read.only=true"),
+      REFUSED,
+    );
+  });
+}
+
+test("the test kit opens a secured directory only with unprotected", async (t) => {
+  const scratch = scratchFolder();
+  t.after(() => scratch.remove());
+  const options = { disk: "directory", path: scratch.path } as const;
+  await (await testBroker({ ...options, users: { ada: "secret" } })).close();
+  await assert.rejects(testBroker(options), REFUSED);
+  await using broker = await testBroker({ ...options, unprotected: true });
+  assert.ok(broker.isRunning);
+});
+
+test("a login waits until the start has stored the first users", async () => {
+  using machines = new Machines();
+  const password = { input: "secret" };
+  let early: Promise<CommandOutcome> | undefined;
+  machines.beforeLogins = async () => {
+    early = machines.run(
+      "topic list -b one:9094 --user ada --password-file - --timeout 60s",
+      password,
+    );
+    await machines.pause(2000);
+    await machines.ok("user set ada --new-password-file -", password);
+  };
+  await machines.start(1, ...ALONE, ...logins());
+  assert.partialDeepStrictEqual(await early, { code: 0 });
+});
