@@ -97,8 +97,7 @@ withOwner(
   "only a single broker follows a moved bucket by itself, and does not go back",
   async (world, owner) => {
     await owner.stop();
-    const { objects } = world.objectStore;
-    for (const [url, object] of new Map(objects)) objects.set(url.replace(BUCKET, TYPO), object);
+    world.copyObjects(TYPO);
     world.cluster.incarnations.set(2, OWNER);
     await assert.rejects(world.broker({ url: TYPO }).check(), MISMATCH);
     world.cluster.incarnations.delete(2);
@@ -253,4 +252,11 @@ test("of clusters that claim a failing bucket at the same time, exactly one ever
       assert.equal(winners.size, 1, `seed ${seed}`);
     }, seed);
   }
+});
+
+withOwner("a restore from a copy of the bucket does not count as a replacement", async (world) => {
+  await world.putClaim();
+  world.copyObjects(TYPO);
+  for (const on of ["one", "new"])
+    await assert.rejects(world.broker({ on, url: TYPO }).check(), MISMATCH);
 });

@@ -110,12 +110,13 @@ export class BucketClaim {
     const ownerId = cluster.ownerId();
     if (ownerId === undefined) throw notReady("the topic __remote_log_metadata does not exist yet");
     const known = this.#known;
+    const knownUrl = this.#note?.url ?? known?.firstUse?.url;
     const mayClaim = async (): Promise<boolean> =>
       known === undefined
         ? !(await cluster.lacksTieredRecords())
         : this.#tenure?.binding.generation === known.generation;
     try {
-      const claim = await findOwnClaim({ ...this.#options, ownerId, known, mayClaim });
+      const claim = await findOwnClaim({ ...this.#options, ownerId, known, knownUrl, mayClaim });
       this.#replacement = undefined;
       return claim;
     } catch (error) {

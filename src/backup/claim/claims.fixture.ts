@@ -105,6 +105,11 @@ export class ClaimWorld extends SimWorld {
     });
   }
 
+  copyObjects(to: string): void {
+    const { objects } = this.objectStore;
+    for (const [url, object] of new Map(objects)) objects.set(url.replace(BUCKET, to), object);
+  }
+
   deleteObjects(part: string): void {
     const { objects } = this.objectStore;
     for (const url of objects.keys()) if (url.includes(part)) objects.delete(url);

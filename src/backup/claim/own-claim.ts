@@ -28,6 +28,8 @@ export interface Claimant extends Pick<TaskContext, "store" | "clock" | "logger"
   readonly ownerId: Uuid;
   /** The newest claim that the cluster is known to have had. */
   readonly known: Binding | undefined;
+  /** The address at which the broker or its cluster has used that claim. */
+  readonly knownUrl: string | undefined;
   /** Whether a bucket without any trace of a claim is this cluster's all the same. */
   readonly mayClaim: () => Promise<boolean>;
 }
@@ -115,14 +117,14 @@ async function winsRace({ store, known }: Claimant, claim: ClaimName): Promise<b
   return false;
 }
 
-/** The mistyped address of another cluster's bucket must not stop the producers of this one. */
+/** A wrong address, even that of a restored copy of the bucket, must not stop the producers. */
 async function refusalOfOtherOwner(
-  { store, ownerId, known }: Claimant,
+  { store, ownerId, known, knownUrl = store.url }: Claimant,
   other: ClaimName,
 ): Promise<MoldauError> {
   const state = await describeOwner(store, other);
   const isLater = other.generation > (known?.generation ?? FIRST_GENERATION);
-  if (isLater && (await hasOwned(store, ownerId)))
+  if (isLater && knownUrl === store.url && (await hasOwned(store, ownerId)))
     return new ClusterReplacedError(store.url, state);
   return known === undefined
     ? bucketClaimed(store.url, state)

@@ -5,12 +5,19 @@ import { Timeline } from "../../coordinator/runtime/timeline.ts";
 import { ShareStateMachine, stateKey } from "../../coordinator/share/share-state-machine.ts";
 import type { SharePartitionKey } from "../../coordinator/share/share-state-records.ts";
 import { batchesWithin } from "../../coordinator/share/state-batches.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
 import type { RecordBatchView } from "../../records/record-batch.ts";
 import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
-import type { RestorePlan } from "./restore-plan.ts";
 
 const SKIPPED_SCHEMA_IDS = 100_000;
 const COMMIT_MARKER = 1;
+
+/** The parts of a `RestorePlan` that corrections read. */
+interface SavedEnds {
+  readonly image: MetadataImage;
+  readonly partitions: ReadonlyMap<string, { readonly endOffset: number }>;
+  readonly point: { readonly timeMs: number };
+}
 
 export interface Correction {
   read(batch: RecordBatchView): void;
@@ -19,7 +26,7 @@ export interface Correction {
 
 export function correctionOf(
   topic: string,
-  plan: RestorePlan,
+  plan: SavedEnds,
   generations: number,
 ): Correction | undefined {
   if (topic === "_schemas") return skipSchemaIds(generations);
@@ -46,7 +53,7 @@ function skipSchemaIds(generations: number): Correction {
 }
 
 /** A group beyond the end of a partition would skip new records. */
-function limitOffsets({ image, partitions }: RestorePlan): Correction {
+function limitOffsets({ image, partitions }: SavedEnds): Correction {
   type Commits = Map<
     string,
     { readonly position: number; readonly lowered: StoredRecord | undefined }
@@ -85,7 +92,7 @@ function limitOffsets({ image, partitions }: RestorePlan): Correction {
 }
 
 /** A share group would take new records for delivered ones if they got offsets that it has acknowledged. */
-function limitShareOffsets({ partitions, point }: RestorePlan): Correction {
+function limitShareOffsets({ partitions, point }: SavedEnds): Correction {
   const timeline = new Timeline();
   timeline.tracking = false;
   const machine = new ShareStateMachine({ timeline });

@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { loadNodeConfig } from "../../config/node-config.ts";
+import { MoldauError } from "../../core/errors.ts";
+import { silentLogger } from "../../logging/logger.ts";
+import { pause } from "../../simulator/eventually.fixture.ts";
+import { SimWorld } from "../../simulator/sim-platform.ts";
+import { sleep } from "./sleep.ts";
+import { TaskGroup } from "./task-group.ts";
+
+const FAILURE = new MoldauError("no answer", { code: "TEST" });
+const set = ["remote.log.manager.task.retry.jitter=0"];
+const { config } = loadNodeConfig({ dataDirectory: "data", flags: { set } });
+
+function arrange() {
+  const { clock, random } = new SimWorld({ seed: 1 });
+  const lines: string[] = [];
+  const log = (line: string): void => void lines.push(line);
+  const group = new TaskGroup(
+    { clock, random, config, logger: { ...silentLogger, warn: log, info: log } },
+    "copying",
+  );
+  const startMs = clock.monotonicMs();
+  return {
+    group,
+    clock,
+    lines,
+    elapsedMs: () => clock.monotonicMs() - startMs,
+    pass: (ms: number) => clock.wait(pause(clock, ms)),
+  };
+}
+
+test("a failing task backs off up to its limit, even if it is woken", async () => {
+  const { group, elapsedMs, pass } = arrange();
+  const runs: number[] = [];
+  const task = group.start(
+    "a",
+    async () => {
+      runs.push(elapsedMs());
+      throw FAILURE;
+    },
+    3000,
+  );
+  await pass(100);
+  task.wake();
+  await pass(7000);
+  assert.deepEqual(runs, [0, 500, 1500, 3500, 6500]);
+  assert.deepEqual([group.errors, group.failure], [5, FAILURE]);
+  task.stop();
+  assert.deepEqual([group.failing, task.failure], [0, undefined]);
+});
+
+test("failures are logged once a minute, and their end when all tasks work again", async () => {
+  const { group, lines, pass } = arrange();
+  const failing = new Set(["a", "b"]);
+  for (const name of failing)
+    group.start(name, async () => (failing.has(name) ? Promise.reject(FAILURE) : 1000), 1000);
+  await pass(70_000);
+  assert.match(lines.join("\n"), /^copying fails for \w, .*\ncopying fails for \w and 1 more, .*$/);
+  for (const [name, added] of [
+    ["a", []],
+    ["b", ["copying works again"]],
+  ] as const) {
+    failing.delete(name);
+    await pass(2000);
+    assert.deepEqual(lines.slice(2), added);
+  }
+});
+
+test("a task that is woken during a run runs once more, and a stop is no failure", async () => {
+  const { group, clock, elapsedMs, pass } = arrange();
+  const runs: number[] = [];
+  const task = group.start("a", async (signal) => {
+    runs.push(elapsedMs());
+    await sleep(clock, 100, signal);
+    return 1000;
+  });
+  for (const pauseMs of [50, 450]) {
+    await pass(pauseMs);
+    task.wake();
+  }
+  await pass(1150);
+  task.stop();
+  await pass(5000);
+  assert.deepEqual([runs, group.errors], [[0, 100, 500, 1600], 0]);
+});
