@@ -88,3 +88,20 @@ test("closing answers all waiting fetches and leaves no timer", async () => {
   assert.equal(memory.isClosed, true);
   assert.equal(await clock.run(), "idle");
 });
+
+test("fetches stop below a sixteenth of free memory, and continue from an eighth", async () => {
+  const { clock, memory, finished, park } = start();
+  memory.hold(60 * MEBIBYTE);
+  assert.equal(memory.allowanceBytes, MEBIBYTE);
+  memory.hold(1);
+  assert.deepEqual([memory.allowanceBytes, memory.isClosed], [0, false]);
+  park("waiting");
+  memory.release(4 * MEBIBYTE);
+  await clock.advance(2000);
+  assert.deepEqual(finished, []);
+  memory.release(1);
+  await clock.advance(0);
+  assert.deepEqual(finished, ["waiting"]);
+  memory.close();
+  assert.equal(memory.isClosed, true);
+});

@@ -95,3 +95,15 @@ test("a follower with ClusterAction needs no permission for topics, and its sess
   });
   assert.deepEqual([mayRead, session!.isFollower, rack], [undefined, true, undefined]);
 });
+
+test("a session that is closed stops watching its idle partitions", async () => {
+  const scene = await FetchScene.open();
+  const atEnd = { partitions: [{ fetchOffset: 4 }] };
+  const { sessionId = 0 } = (await scene.respond({ ...atEnd, sessionEpoch: INITIAL_EPOCH }))
+    .response;
+  await scene.respond({ sessionId, sessionEpoch: 1, partitions: [] });
+  const { active } = (await scene.plan({ sessionId, sessionEpoch: 2, partitions: [] })).session!;
+  assert.deepEqual([active.hasIdle, active.size], [true, 0]);
+  scene.sessions.remove(sessionId);
+  assert.deepEqual([active.hasIdle, active.size, active.requestedMs], [false, 1, -Infinity]);
+});

@@ -172,3 +172,65 @@ test("a consumer does not evict a follower in use, however old and small its ses
   use(sessions, follower, EVICTION_MS + 1);
   assert.equal(sessions.create(true, partitionsOf(9), EVICTION_MS + 1), undefined);
 });
+
+test("a follower evicts consumers before followers, and small sessions before large ones", () => {
+  const sessions = sessionsWith(4);
+  const [startMs, nowMs] = [1000, 1001 + EVICTION_MS];
+  const kinds = [
+    [2, true],
+    [4, false],
+    [1, true],
+    [3, false],
+  ] as const;
+  const old = kinds.map(([size, isFollower]) =>
+    sessions.create(true, partitionsOf(size), startMs, { isFollower })!,
+  );
+  for (const session of old) use(sessions, session, nowMs);
+  for (const sizesLeft of [[2, 4, 1], [2, 1], [2], []]) {
+    sessions.create(true, partitionsOf(9), nowMs, { isFollower: true });
+    const left = old.filter((session) => isKnown(sessions, session));
+    assert.deepEqual(
+      left.map(({ partitions }) => partitions.size),
+      sizesLeft,
+    );
+  }
+});
+
+test("a session in use is evicted only if it is both older than two minutes and smaller", () => {
+  for (const [ageMs, size, isEvicted] of [
+    [EVICTION_MS, 3, false],
+    [EVICTION_MS + 1, 2, false],
+    [EVICTION_MS + 1, 3, true],
+  ] as const) {
+    const sessions = sessionsWith(1);
+    use(sessions, create(sessions, 2, 1000), 1000 + ageMs);
+    const created = sessions.create(true, partitionsOf(size), 1000 + ageMs + EVICTION_MS);
+    assert.equal(created !== undefined, isEvicted);
+  }
+});
+
+test("a very large session evicts as many others as it needs, and no more", () => {
+  const sessions = sessionsWith(10);
+  const small = [1, 2, 3].map((size) => create(sessions, size, 0));
+  create(sessions, SESSION_PARTITIONS_MAX - 3, EVICTION_MS + 1);
+  assert.deepEqual(
+    small.map((session) => isKnown(sessions, session)),
+    [false, false, true],
+  );
+  assert.equal(sessions.partitionCount, SESSION_PARTITIONS_MAX);
+});
+
+test("a partition that joins a session is read last, and a forgotten one is not read", () => {
+  const sessions = sessionsWith(1);
+  const session = create(sessions, 3, 0);
+  sessions.update(
+    session,
+    partitionsOf(4),
+    [0, 9].map((index) => fetchPartitionKey("t", index)),
+    0,
+  );
+  assert.deepEqual(
+    session.active.list().map(({ partition }) => partition),
+    [1, 2, 3],
+  );
+});

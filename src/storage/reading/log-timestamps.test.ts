@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { test } from "node:test";
+import { crc32 } from "node:zlib";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { BatchBuilder, buildBatch, type BatchOptions } from "../../records/build.ts";
 import { compressionCodecs } from "../../records/compression.ts";
 import { STEP_BYTES_MAX } from "../../records/validate.ts";
-import { openManager, logConfig, temporaryFolder, TOPIC_ID } from "../storage.fixture.ts";
+import { CACHED_MS } from "../../simulator/sim-disk.ts";
+import { SimWorld } from "../../simulator/sim-platform.ts";
+import { batchOf, openManager, logConfig, temporaryFolder, TOPIC_ID } from "../storage.fixture.ts";
 import { findInBatch } from "./log-timestamps.ts";
 import { ReadingScene } from "./reading-scene.fixture.ts";
 
@@ -62,27 +65,55 @@ test('a failed search by time has an error, and not the answer "no record"', asy
   assert.deepEqual(gone, { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, found: undefined });
 });
 
-test("other events are handled during a search over many segments", async (t) => {
-  const folder = temporaryFolder(t);
-  const config = logConfig({ segmentBytes: 200, retentionMs: -1 });
-  const count = 200;
-  let manager = openManager(t, folder);
-  await manager.loadLogs(() => config);
-  const log = manager.createLog(place, { topicId: TOPIC_ID, config });
-  for (let i = 0; i < count; i++) {
-    const value = Buffer.alloc(100);
-    log.appendAsLeader(buildBatch([{ timestamp: START_MS + i, key: null, value }]), 0, client);
+for (const search of ["a time", "the greatest timestamp"]) {
+  test(`after a restart, a search for ${search} in many segments blocks nothing`, async (t) => {
+    const world = new SimWorld({ seed: 1 });
+    const diskDelays = { syncMs: [1, 1], readMs: [1, 1], blocks: true } as const;
+    const { platform, life } = world.host("one", { diskDelays }).start();
+    const config = logConfig({ segmentBytes: 100, retentionMs: -1 });
+    const first = openManager(t, "/data", { platform });
+    await world.clock.wait(first.loadLogs(() => config));
+    const written = first.createLog(place, { topicId: TOPIC_ID, config });
+    for (let offset = 0; offset < 80; offset++) {
+      written.appendAsLeader(batchOf(1, { timestamp: START_MS + (offset % 71) }), 0, client);
+    }
+    await world.clock.wait(first.close());
+    const second = openManager(t, "/data", { platform });
+    await world.clock.wait(second.loadLogs(() => config));
+    await world.clock.advance(CACHED_MS + 1000);
+    const log = second.logOf(place)!;
+    const [blocks, pauses] = [t.mock.method(life, "block"), t.mock.method(platform.clock, "defer")];
+    const lookup = search === "a time" ? log.offsetForTimestamp(START_MS + 70) : log.maxTimestamp();
+    assert.equal((await world.clock.wait(Promise.resolve(lookup))).found?.offset, 70);
+    assert.deepEqual([blocks.mock.callCount(), pauses.mock.callCount()], [0, 2]);
+    const earliest = Promise.resolve(log.offsetForTimestamp(START_MS));
+    assert.equal((await world.clock.wait(earliest)).found?.offset, 0);
+  });
+}
+
+test("a record in the format from before Kafka 0.11 is found, without a leader epoch", async () => {
+  // Offset, size, checksum, format 1, attributes, timestamp, and neither key nor value.
+  const bytes = Buffer.alloc(34).fill(0xff, 26);
+  bytes.writeBigInt64BE(7n, 0);
+  bytes.writeInt32BE(22, 8);
+  bytes[16] = 1;
+  bytes.writeBigInt64BE(50n, 18);
+  bytes.writeUInt32BE(crc32(bytes.subarray(16)), 12);
+  assert.deepEqual(await findInBatch(inMemory, bytes, 50, 0), {
+    offset: 7,
+    timestamp: 50,
+    leaderEpoch: -1,
+  });
+});
+
+test("the indexes spare a search the earlier batches of a long segment", async (t) => {
+  const scene = new ReadingScene(t);
+  for (let baseOffset = 0; baseOffset < 30; baseOffset++) {
+    scene.appendBatch(batchOf(1, { baseOffset, timestamp: baseOffset, valueBytes: 70_000 }));
   }
-  assert.equal(log.segments.length, count);
-  await manager.close();
-  manager = openManager(t, folder);
-  await manager.loadLogs(() => config);
-  const again = manager.logOf(place)!;
-  const search = again.offsetForTimestamp(START_MS + 150);
-  assert.ok(search instanceof Promise);
-  assert.equal((await search).found?.offset, 150);
-  assert.equal((await again.maxTimestamp()).found?.offset, count - 1);
-  assert.equal((await again.offsetForTimestamp(START_MS)).found?.offset, 0);
+  const reads = scene.countReads();
+  assert.equal((await scene.log.offsetForTimestamp(28)).found?.offset, 28);
+  assert.ok(reads() <= 3, `${reads()} reads`);
 });
 
 /** A compressed batch with a record for each pair. A large one begins with a large value. */
