@@ -7,23 +7,23 @@ import { askLogExtents, type AskedBroker } from "./log-extents.ts";
 
 const asked = { topic: "orders", topicId: "id", partition: 0, leaderEpoch: 1 };
 const diverging = (endOffset: number, errorCode: number = ErrorCode.NONE) => [
-  { partitionIndex: 0, errorCode, divergingEpoch: { endOffset } },
+  { partitionIndex: 0, errorCode, highWatermark: 2, divergingEpoch: { epoch: 0, endOffset } },
 ];
 
 // The log has the offsets 2 to 8. test/replication/crashes.test.ts asks whole brokers.
 // prettier-ignore
-const rows: readonly [string, failing: number | undefined, fetched: readonly object[], lastEpoch: number | undefined][] = [
-  ["an epoch that ends with the log is the last", undefined, diverging(9), 0],
-  ["an epoch that ends before the log is not", undefined, diverging(8), 1],
-  ["an epoch that ends at 0 is not", undefined, diverging(0), 1],
-  ["an epoch beyond the log is at least the last", undefined, diverging(-1, ErrorCode.OFFSET_OUT_OF_RANGE), 0],
+const rows: readonly [string, failing: number | undefined, fetched: readonly object[], epochStarts: Record<number, number> | undefined][] = [
+  ["an epoch that ends with the log is the last", undefined, diverging(9), { 0: 2 }],
+  ["an epoch that ends before the log is not", undefined, diverging(8), { 0: 2, 1: 8 }],
+  ["an epoch that ends at 0 is not", undefined, diverging(0), { 1: 2 }],
+  ["an epoch beyond the log is at least the last", undefined, diverging(-1, ErrorCode.OFFSET_OUT_OF_RANGE), { 0: 2 }],
   ["a refused fetch leaves the log unknown", undefined, diverging(9, ErrorCode.FENCED_LEADER_EPOCH), undefined],
   ["a fetch without a diverging epoch leaves it unknown", undefined, diverging(-1), undefined],
   ["a fetch without the partition leaves it unknown", undefined, [], undefined],
   ["a refused start offset leaves it unknown", -2, diverging(9), undefined],
   ["a refused end offset leaves it unknown", -1, diverging(9), undefined],
 ];
-for (const [behaviour, failing, fetched, lastEpoch] of rows) {
+for (const [behaviour, failing, fetched, epochStarts] of rows) {
   test(`the extent of a log: ${behaviour}`, async () => {
     const answer = (body: FetchRequest | ListOffsetsRequest): object => {
       if ("maxWaitMs" in body) return { responses: [{ topicId: "id", partitions: fetched }] };
@@ -35,8 +35,11 @@ for (const [behaviour, failing, fetched, lastEpoch] of rows) {
     const request = (_address: unknown, _call: unknown, body: FetchRequest) =>
       Promise.resolve(answer(body));
     const broker = { connections: { request } } as unknown as AskedBroker;
-    const expected =
-      lastEpoch === undefined ? undefined : { startOffset: 2, endOffset: 9, lastEpoch };
+    const epochs = Object.entries(epochStarts ?? {}).map(([epoch, startOffset]) => {
+      return { epoch: Number(epoch), startOffset };
+    });
+    const offsets = { startOffset: 2, endOffset: 9, highWatermark: 2 };
+    const expected = epochStarts && { ...offsets, lastEpoch: epochs.at(-1)!.epoch, epochs };
     assert.deepEqual((await askLogExtents(broker, [asked])).get(asked), expected);
   });
 }

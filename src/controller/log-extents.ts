@@ -12,7 +12,7 @@ import { metadataRequest, metadataResponse } from "../protocol/messages/metadata
 import type { BrokerAddress } from "../wire/address.ts";
 import { apiCall } from "../wire/api-call.ts";
 import { WireError } from "../wire/wire-error.ts";
-import type { LogExtent } from "./rules/unclean-recovery.ts";
+import type { LogExtent } from "./rules/log-comparison.ts";
 
 const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
 const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
@@ -37,13 +37,21 @@ export interface AskedBroker {
   readonly address: BrokerAddress;
 }
 
-/** The search for the epoch of a log's last record, which is from `low` to `high`. */
+/**
+ * The search for the epochs of a log. It first bisects the range from `low` to `high` for the epoch
+ * of the last record, and then walks back to the log start, with one request for each epoch.
+ */
 interface Search extends AskedPartition {
   readonly asked: AskedPartition;
   readonly startOffset: number;
   readonly endOffset: number;
   low: number;
   high: number;
+  highWatermark: number;
+  /** The epochs that the walk has found, the latest first. */
+  readonly epochs: LogExtent["epochs"][number][];
+  /** The epoch before those, and its end. */
+  earlier?: { readonly epoch: number; readonly endOffset: number };
 }
 
 /**
@@ -62,18 +70,48 @@ export async function askLogExtents(
     if (start === undefined || end === undefined) return [];
     const [startOffset, endOffset] = [start.offset, end.offset];
     const emptyEpoch = endOffset === 0 ? -1 : start.leaderEpoch;
-    const [low, high] = startOffset < endOffset ? [0, asked.leaderEpoch] : [emptyEpoch, emptyEpoch];
-    return [{ ...asked, asked, startOffset, endOffset, low, high }];
+    // A range of two epochs takes at least one fetch, whose answer has the high watermark.
+    const [low, high] =
+      startOffset < endOffset ? [0, Math.max(1, asked.leaderEpoch)] : [emptyEpoch, emptyEpoch];
+    return [
+      {
+        ...asked,
+        asked,
+        startOffset,
+        endOffset,
+        low,
+        high,
+        highWatermark: startOffset,
+        epochs: [],
+      },
+    ];
   });
   const extents = new Map<AskedPartition, LogExtent>();
   for (;;) {
-    for (const { asked, startOffset, endOffset, low, high } of searches) {
-      if (low === high) extents.set(asked, { startOffset, endOffset, lastEpoch: low });
-    }
-    searches = searches.filter(({ low, high }) => low < high);
+    for (const search of searches.filter(isComplete)) extents.set(search.asked, extentOf(search));
+    searches = searches.filter((search) => !isComplete(search));
     if (searches.length === 0) return extents;
-    searches = await halve(broker, searches, extents.size > 0);
+    searches = await advance(broker, searches, extents.size > 0);
   }
+}
+
+/** The epoch whose start the walk looks for, and its end. */
+function walkedEpoch({ earlier, low, endOffset }: Search): NonNullable<Search["earlier"]> {
+  return earlier ?? { epoch: low, endOffset };
+}
+
+function isComplete(search: Search): boolean {
+  const { epoch, endOffset } = walkedEpoch(search);
+  return search.low === search.high && (epoch <= 0 || endOffset <= search.startOffset);
+}
+
+function extentOf(search: Search): LogExtent {
+  const { startOffset, endOffset, highWatermark, low } = search;
+  const first = walkedEpoch(search);
+  const epochs = search.epochs.toReversed();
+  // No request can ask for the end of the epoch before 0.
+  if (first.epoch === 0 && first.endOffset > startOffset) epochs.unshift({ epoch: 0, startOffset });
+  return { startOffset, endOffset, highWatermark, lastEpoch: low, epochs };
 }
 
 /**
@@ -133,7 +171,7 @@ async function listOffsets(
  * One step of each search; returns those that go on. A fetch beyond the end of a log is answered with the offset at which
  * the fetch's epoch ends there (KIP-595), or with OFFSET_OUT_OF_RANGE if the log has only older epochs.
  */
-async function halve(
+async function advance(
   { connections, address }: AskedBroker,
   searches: Search[],
   hasAnswers: boolean,
@@ -146,7 +184,8 @@ async function halve(
         partition: search.partition,
         currentLeaderEpoch: search.leaderEpoch,
         fetchOffset: search.endOffset + 1,
-        lastFetchedEpoch: middleOf(search),
+        lastFetchedEpoch:
+          search.low < search.high ? middleOf(search) : walkedEpoch(search).epoch - 1,
         partitionMaxBytes: 0,
       })),
     }),
@@ -164,13 +203,29 @@ async function halve(
   if (!hasAnswers) checkRights([...answers.values()]);
   return searches.filter((search) => {
     const answer = answers.get(keyOf(search.topicId, search.partition));
-    if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) search.high = middleOf(search);
-    else if (answer?.errorCode !== ErrorCode.NONE || answer.divergingEpoch.endOffset < 0)
-      return false;
+    const isBisecting = search.low < search.high;
+    if (isBisecting && answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+      search.high = middleOf(search);
+      return true;
+    }
+    if (answer?.errorCode !== ErrorCode.NONE || answer.divergingEpoch.endOffset < 0) return false;
+    search.highWatermark = answer.highWatermark;
+    if (!isBisecting) walkBack(search, answer.divergingEpoch);
     else if (answer.divergingEpoch.endOffset < search.endOffset) search.low = middleOf(search) + 1;
     else search.high = middleOf(search);
     return true;
   });
+}
+
+function walkBack(search: Search, earlier: NonNullable<Search["earlier"]>): void {
+  const { epoch, endOffset } = walkedEpoch(search);
+  if (earlier.endOffset < endOffset) {
+    search.epochs.push({ epoch, startOffset: Math.max(search.startOffset, earlier.endOffset) });
+    search.earlier = earlier;
+  } else {
+    // All epochs below the first one of a log end where that one begins.
+    search.earlier = { epoch: -1, endOffset };
+  }
 }
 
 function checkRights(answers: readonly { readonly errorCode: number }[]): void {

@@ -18,7 +18,9 @@ const reported: ReportedLog = {
   leaderEpoch: 6,
   startOffset: 0,
   endOffset: 30,
+  highWatermark: 0,
   lastEpoch: 4,
+  epochs: [{ epoch: 4, startOffset: 0 }],
 };
 const elected = (id: number): string =>
   `orders-0 isr=[${id}] leader=${id} recovering=1 lastKnownElr=[]`;
@@ -43,9 +45,7 @@ class Run {
       await pause(this.clock, 10);
       const endOffset = this.ends[id];
       if (endOffset === undefined) throw new WireError("CONNECTION_FAILED", "refused");
-      return new Map(
-        partitions.map((asked) => [asked, { startOffset: 0, endOffset, lastEpoch: 4 }]),
-      );
+      return new Map(partitions.map((asked) => [asked, { ...reported, endOffset }]));
     },
     submit: (decide) => {
       this.looks++;

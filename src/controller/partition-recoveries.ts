@@ -12,13 +12,8 @@ import { WireError } from "../wire/wire-error.ts";
 import { recoverPartitions } from "./decisions/recover-partitions.ts";
 import type { AskedPartition } from "./log-extents.ts";
 import { isActive, type ControllerState, type Decide, type Decision } from "./rules/decision.ts";
-import {
-  latestStart,
-  needsRecovery,
-  type Findings,
-  type FindingsOf,
-  type LogExtent,
-} from "./rules/unclean-recovery.ts";
+import { latestStart, type LogExtent } from "./rules/log-comparison.ts";
+import { needsRecovery, type Findings, type FindingsOf } from "./rules/unclean-recovery.ts";
 
 /** Between two looks at partitions that wait. The first is short: a broker soon has the metadata that it lacked. */
 const PAUSE_MS_MIN = 50;
@@ -306,7 +301,7 @@ function describeLogs(logs: Findings["logs"], leader: number): string {
   const ends = Array.from(logs, ([id, { endOffset, lastEpoch }]) => {
     return `broker ${id} ends at offset ${endOffset} in epoch ${lastEpoch}`;
   });
-  const start = latestStart(logs);
+  const start = latestStart(logs.values());
   if (start > (logs.get(leader)?.startOffset ?? start)) {
     ends.push(`the leader has records below offset ${start} that another replica had deleted`);
   }

@@ -26,6 +26,8 @@ export const CANNOT_ASK_REMEDY =
   "Let the controllers connect to the brokers' inter.broker.listener.name, and give them that " +
   "setting, its certificate or login, and the permission to read all topics.";
 
+const epochStart = struct("EpochStart", { epoch: int32("0+"), startOffset: int64("0+") });
+
 const reportedLog = struct("ReportedLog", {
   topicId: uuid("0+"),
   partition: int32("0+"),
@@ -33,7 +35,9 @@ const reportedLog = struct("ReportedLog", {
   leaderEpoch: int32("0+"),
   startOffset: int64("0+"),
   endOffset: int64("0+"),
+  highWatermark: int64("0+"),
   lastEpoch: int32("0+"),
+  epochs: array("0+", epochStart),
 });
 export type ReportedLog = ValueOf<typeof reportedLog>;
 

@@ -252,6 +252,55 @@ for (const hasFirewall of [false, true]) {
     ));
 }
 
+/** Broker 1 fails with a record of a later epoch, in place of those that the others then commit. */
+async function commitOlderRecords(orders: Orders): Promise<void> {
+  const { cluster } = orders;
+  const { network } = cluster.world;
+  const leads = (id: number) =>
+    cluster.until(`broker ${id} leads`, () => orders.leader?.state.leader === id);
+  await orders.prefer(2);
+  await leads(2);
+  await write(orders, 2);
+  for (const id of [1, 3]) network.block(cluster.hostOf(2), cluster.hostOf(id));
+  network.block(cluster.hostOf(1), cluster.hostOf(2));
+  for (let i = 2; i < RECORDS; i++) orders.append();
+  await orders.prefer(1);
+  await leads(1);
+  orders.append();
+  cluster.kill(orders.node(1));
+  await leads(2);
+  network.clearLinks();
+  await cluster.until("the older records are committed", () =>
+    [2, 3].every((id) => orders.replicaOn(id)!.log.highWatermark === RECORDS),
+  );
+}
+
+for (const hasFirewall of [false, true]) {
+  for (const witness of ["the last leader's log", "a follower's high watermark"]) {
+    test(`${witness} saves committed records from a failed leader's later epoch${hasFirewall ? " behind a firewall" : ""}`, () => {
+      const losesDisk = witness === "a follower's high watermark";
+      const set = [`replica.high.watermark.checkpoint.interval.ms=${losesDisk ? 500 : 600_000}`];
+      return Orders.run({ set }, async (orders) => {
+        const { cluster } = orders;
+        await commitOlderRecords(orders);
+        const committed = contentOf(orders.leader!.log);
+        for (const id of [3, 2]) {
+          await cluster.pause(3000);
+          cluster.kill(orders.node(id));
+        }
+        if (losesDisk) diskOf(cluster, 2).erase();
+        for (const id of hasFirewall ? BROKERS : [])
+          cluster.world.network.refuse("node-9", cluster.hostOf(id), [9092]);
+        await Promise.all(BROKERS.map((id) => orders.start(id)));
+        const { log } = await orders.areEqual();
+        assert.match(cluster.warnings.join(), /broker 1 ends at offset 3/);
+        assert.equal(log.logEndOffset, RECORDS);
+        assert.deepEqual(contentOf(log), committed);
+      });
+    });
+  }
+}
+
 test("any replica tells where its log ends and in which epoch, but only in the leader epoch that it knows", () =>
   Orders.run({}, async (orders) => {
     const { platform } = orders.cluster.world.host("asker").start();
@@ -271,7 +320,7 @@ test("any replica tells where its log ends and in which epoch, but only in the l
       const address = { host: orders.cluster.hostOf(id), port: 9092 };
       return [...(await askLogExtents({ connections, address }, asked)).values()];
     };
-    let expected = { startOffset: 0, endOffset: 0, lastEpoch: -1 };
+    const epochs: { epoch: number; startOffset: number }[] = [];
     for (const [leader, records] of [
       [1, 0],
       [1, 1],
@@ -286,9 +335,11 @@ test("any replica tells where its log ends and in which epoch, but only in the l
         BROKERS.every((id) => orders.replicaOn(id)!.state.leader === leader),
       );
       await write(orders, records);
-      const { leaderEpoch, log } = orders.leader!;
-      if (records > 0)
-        expected = { ...expected, endOffset: log.logEndOffset, lastEpoch: leaderEpoch };
+      const { leaderEpoch, log } = await orders.areEqual();
+      const { logEndOffset: endOffset, highWatermark } = log;
+      if (records > 0) epochs.push({ epoch: leaderEpoch, startOffset: endOffset - records });
+      const lastEpoch = epochs.at(-1)?.epoch ?? -1;
+      const expected = { startOffset: 0, endOffset, highWatermark, lastEpoch, epochs };
       for (const id of BROKERS) assert.deepEqual(await ask(id), [expected]);
     }
     assert.deepEqual(await ask(1, 1), []);

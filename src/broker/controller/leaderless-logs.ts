@@ -10,10 +10,20 @@ export function describeLeaderlessLogs(replicas: Iterable<Partition>): ReportedL
     const { topicId, partition, leaderEpoch, state, log } = replica;
     if (state.leader !== NO_LEADER || replica.checkReplica(leaderEpoch) !== ErrorCode.NONE)
       continue;
-    const { logStartOffset: startOffset, logEndOffset: endOffset } = log;
+    const { logStartOffset: startOffset, logEndOffset: endOffset, highWatermark } = log;
     const lastEpoch =
       endOffset === 0 ? -1 : (log.epochOf(Math.max(startOffset, endOffset - 1)) ?? -1);
-    logs.push({ topicId, partition, leaderEpoch, startOffset, endOffset, lastEpoch });
+    const epochs = startOffset < endOffset ? log.leaderEpochs.between(startOffset, endOffset) : [];
+    logs.push({
+      topicId,
+      partition,
+      leaderEpoch,
+      startOffset,
+      endOffset,
+      highWatermark,
+      lastEpoch,
+      epochs,
+    });
   }
   return logs;
 }

@@ -106,9 +106,8 @@ for (const [elr, after] of [
     assert.equal(reassign(machine, null), "NONE");
     machine.heartbeat(3);
     assert.equal(stateOf(machine), after);
-    const logs = new Map(
-      [1, 2, 3].map((id) => [id, { startOffset: 0, endOffset: id === 2 ? 9 : 5, lastEpoch: 0 }]),
-    );
+    const log = { startOffset: 0, highWatermark: 0, lastEpoch: 0, epochs: [] };
+    const logs = new Map([1, 2, 3].map((id) => [id, { ...log, endOffset: id === 2 ? 9 : 5 }]));
     machine.apply(recoverPartitions(machine.state, () => ({ logs, waitedMs: 0 })));
     assert.equal(stateOf(machine), "1,2,3 isr 2 leader 2");
   });

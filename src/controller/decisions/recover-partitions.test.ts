@@ -4,13 +4,15 @@ import type { PartitionImage } from "../../metadata/image.ts";
 import { describeRecord, stateWith, type Cluster } from "../cluster-state.fixture.ts";
 import { directoryOf } from "../machine.fixture.ts";
 import { electionRulesOf } from "../rules/election-rules.ts";
-import type { LogExtent } from "../rules/unclean-recovery.ts";
+import type { LogExtent } from "../rules/log-comparison.ts";
 import { recoverPartition, recoverPartitions } from "./recover-partitions.ts";
 
 const log = (lastEpoch: number, endOffset: number, startOffset = 0): LogExtent => ({
   lastEpoch,
   endOffset,
   startOffset,
+  highWatermark: startOffset,
+  epochs: startOffset < endOffset ? [{ epoch: lastEpoch, startOffset }] : [],
 });
 const EMPTY = log(-1, 0);
 const SHORT = log(4, 10);

@@ -2,23 +2,21 @@
  * Unclean recovery (KIP-966): the choice of a leader when no replica is known to have all committed records. The other
  * replicas cut their logs to the leader's, so every record that the leader lacks leaves the partition.
  */
-import { largest } from "../../core/lists.ts";
 import type { PartitionImage, TopicImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { isActive, type ControllerState } from "./decision.ts";
 import { isAcceptableLeader, isDirectoryOnline, type ElectionRules } from "./election-rules.ts";
+import { lacksCommittedRecords, mostComplete, type LogExtent } from "./log-comparison.ts";
 import { isUnproven } from "./partition-change.ts";
 
 /** How long a topic that allows unclean elections waits for the answers of active brokers. */
 const ANSWER_WAIT_MS = 15_000;
 
-/** Where the log of a replica begins and ends. */
-export interface LogExtent {
-  readonly startOffset: number;
-  readonly endOffset: number;
-  /** The leader epoch of its last record, or of its start if all were deleted; -1 if it has none. */
-  readonly lastEpoch: number;
-}
+/**
+ * The recovery of a quorum skips this many leader epochs, because logs may have later ones than its
+ * metadata. If an epoch were used twice, replicas could differ unnoticed.
+ */
+export const SKIPPED_LEADER_EPOCHS = 100_000;
 
 /** What the controller has found out about a partition since it has no leader. */
 export interface Findings {
@@ -55,7 +53,7 @@ export function needsRecovery({ image }: ControllerState, partition: PartitionIm
  */
 export function recoveredLeader(state: ControllerState, recovery: Recovery): number | undefined {
   const { partition, logs, waitedMs, rules, isForced } = recovery;
-  const best = mostComplete(partition, logs);
+  const best = bestReplica(recovery);
   const missing = partition.replicas.filter((id) => !logs.has(id));
   if (missing.length === 0) return best;
   if (!isForced && !rules.allowUnclean) return undefined;
@@ -65,40 +63,28 @@ export function recoveredLeader(state: ControllerState, recovery: Recovery): num
   return hasRecords ? best : (likeliest(partition, unanswered) ?? best);
 }
 
-/**
- * The replica with the greatest epoch, and then the greatest offset: a longer log of an older epoch ends with records
- * that were never committed. A log that ends before another one starts has only records that were deleted, and would
- * give their offsets to new ones.
- */
-function mostComplete(partition: PartitionImage, logs: Findings["logs"]): number | undefined {
-  const start = latestStart(logs);
-  const candidates = partition.replicas.flatMap((id) => {
+function bestReplica(recovery: Recovery): number | undefined {
+  const { partition, logs } = recovery;
+  const answers = partition.replicas.flatMap((id) => {
     const log = logs.get(id);
-    return log === undefined || log.endOffset < start ? [] : [{ id, ...log }];
+    return log === undefined ? [] : [{ ...log, id }];
   });
-  // An emptied log has the epoch in which it led, even if its successor has committed older records.
-  const hasLeaderRecords = candidates.some(
-    (log) => hasLedLast(partition, log.id) && log.endOffset > start,
+  const lastLeader = answers.find(
+    (log) => hasLedLast(partition, log.id) && !isDoubtfulLeader(recovery, log),
   );
-  const ranked = candidates
-    .filter((log) => !hasLeaderRecords || log.startOffset < log.endOffset)
-    .sort(
-      (a, b) =>
-        b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset || b.startOffset - a.startOffset,
-    );
-  // If all records of the best log were deleted elsewhere, its election would bring them back.
-  const emptied = ranked.find(
-    (log) => log.startOffset === ranked[0]!.endOffset && log.startOffset === log.endOffset,
-  );
-  return (emptied ?? ranked[0])?.id;
+  return mostComplete(answers, lastLeader)?.id;
 }
 
-/** The offset below which at least one replica has deleted all records. */
-export function latestStart(logs: Findings["logs"]): number {
-  return largest(
-    Array.from(logs.values(), ({ startOffset }) => startOffset),
-    0,
-  );
+/** Whether the replica that the metadata name as the last leader may have had a successor. */
+function isDoubtfulLeader({ partition, logs, rules }: Recovery, named: LogExtent): boolean {
+  const later = [...logs.values()].filter(({ lastEpoch }) => lastEpoch > named.lastEpoch);
+  // The metadata of a recovered quorum may be older than the logs that were written before it.
+  const predatesQuorum = ({ lastEpoch }: LogExtent): boolean =>
+    partition.leaderEpoch - lastEpoch > SKIPPED_LEADER_EPOCHS / 2;
+  if (later.some(predatesQuorum)) return true;
+  // After an uncleanly cancelled reassignment, the first replica stands in for the in-sync ones.
+  const mayStandIn = rules.allowUnclean && isUnproven(partition);
+  return mayStandIn && later.some((log) => lacksCommittedRecords(named, log));
 }
 
 function hasLedLast({ lastKnownElr, isr }: PartitionImage, brokerId: number): boolean {

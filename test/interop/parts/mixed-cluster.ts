@@ -173,12 +173,20 @@ class MixedCluster {
           asked,
         );
         for (const one of asked) {
-          const expected = { startOffset: 0, endOffset: 0, lastEpoch: -1 };
+          const epochs: { epoch: number; startOffset: number }[] = [];
+          const expected = { startOffset: 0, endOffset: 0, lastEpoch: -1, epochs };
           for (const batch of batchesIn(this.logOf(id, `${topic}-${one.partition}`))) {
+            if (batch.partitionLeaderEpoch !== expected.lastEpoch)
+              epochs.push({ epoch: batch.partitionLeaderEpoch, startOffset: expected.endOffset });
             expected.endOffset = batch.nextOffset;
             expected.lastEpoch = batch.partitionLeaderEpoch;
           }
-          assert.deepEqual(extents.get(one), expected);
+          const { highWatermark, ...extent } = extents.get(one)!;
+          assert.deepEqual(extent, expected);
+          assert.ok(
+            highWatermark > 0 && highWatermark <= extent.endOffset,
+            "the high watermark must be within the log",
+          );
         }
       }
     } finally {
