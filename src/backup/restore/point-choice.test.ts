@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { InputOf } from "../../protocol/schema.ts";
+import { HeldCalls } from "../../simulator/held-calls.fixture.ts";
 import { ClaimWorld, OWNER } from "../claim/claims.fixture.ts";
 import { encodeObject } from "../format/framing.ts";
 import { pointKey } from "../format/keys.ts";
@@ -74,3 +75,14 @@ for (const [name, { wanted, newest, claim }, expected] of ROWS) {
     }),
   );
 }
+
+test("a point that arrives during the choice is taken without a question", () =>
+  ClaimWorld.run(async ({ store }) => {
+    const calls = new HeldCalls();
+    const listing = calls.hold("list", { afterEffect: true });
+    const choosing = choosePoint(calls.bucket(store), undefined);
+    await listing.reached;
+    await store.put(key(1), encodeObject(pointSchema, { areTransactionsWhole: true }));
+    listing.release();
+    assert.equal((await choosing).needsChoice, false);
+  }));

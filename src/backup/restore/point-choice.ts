@@ -54,7 +54,7 @@ export async function choosePoint(
   if (point === undefined) throw noSuchPoint(store.url, points, wanted);
   const isOfUndoneRestore = claim !== undefined && claim.clusterId !== point.clusterId;
   const hasRival =
-    point.key !== newestKey ||
+    point.key < newestKey ||
     isOfUndoneRestore ||
     points.some(({ hasLostRecords }) => hasLostRecords);
   return { point, points, needsChoice: wanted === undefined && point.key !== origin && hasRival };

@@ -42,10 +42,10 @@ export async function chooseTarget(
     if (late === undefined) throw stillWriting(store.url, owner);
     return late;
   }
-  if (late !== undefined && point === undefined && nodes.some(isBroker))
+  if (late !== undefined && nodes.some(isBroker))
     throw restoreRefused(
       `the cluster ${late.claim.clusterId} was restored with this broker, has run without it, and is stopped now`,
-      "To join it, start its other nodes, and run this restore again. To replace it, restore all machines with --point.",
+      "To join it, start its other nodes, and run this restore again. To replace it, first restore a broker that has run.",
     );
   const plan = await planRestore(store, point);
   if (owner !== undefined && point === undefined) refuseDoubtfulPoint(plan);

@@ -202,11 +202,13 @@ test("only a machine of the same restore joins late, and it deletes none of the 
     );
     assert.doesNotMatch(tiered.cluster.world.host("node-2").disk.files().join(), /quorum-state/);
     destroy(tiered);
-    await assert.rejects(restoreNode(tiered, 3, { brokerIds }), /has run without it/);
-    const again = await restoreNode(tiered, 3, { brokerIds, point: plan.point.name });
+    const repeated = { brokerIds, point: plan.point.name };
+    for (const options of [{ brokerIds }, repeated])
+      await assert.rejects(restoreNode(tiered, 3, options), /has run without it/);
+    const again = await restoreNode(tiered, 1, repeated);
     assert.deepEqual(
       [again.claim.generation, again.plan.surplus.map(({ topic }) => topic)],
       [3, ["new"]],
     );
-    assert.equal((await restoreNode(tiered, 1, { brokerIds })).takesOver, false);
+    assert.equal((await restoreNode(tiered, 3, { brokerIds })).takesOver, false);
   }));

@@ -95,7 +95,7 @@ function backupHealth(reports: readonly Report[]): HealthCheck {
       title: "The backup is out of date",
       why: `Records should be in the backup within ${ageText(intervalMs)}, but ${state}.`,
       remedy:
-        stale > 0
+        stale > 0 && failing(reports, "claim").length === 0
           ? `The newest point is behind in ${countText(stale, "partition")}. Give each partition a leader that runs Moldau.`
           : "Look for the cause in the logs of the brokers.",
     }),
