@@ -30,6 +30,7 @@ export async function startMachine(set: readonly string[]) {
     config,
     logger: createLogger({ level: "info", format: "text", sink, nowMs: () => time.nowMs() }),
     clusterId: undefined,
+    isUnprotected: false,
     replaceRoute: (route) => route,
     onStart: () => undefined,
     onDeath: (error) => sink(error.message),
