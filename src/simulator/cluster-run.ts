@@ -68,7 +68,7 @@ export class ClusterRun {
     const features = this.#plan.hasEligibleReplicas ? [] : ["eligible.leader.replicas.version"];
     await this.#clients.begin({ withoutFeatures: features });
     const nemesis = new ClusterNemesis(scene, this.#plan, this.#clients.hosts);
-    const acting = this.#clients.run();
+    const acting = this.#clients.run(nemesis.outages);
     await Promise.all([nemesis.run(), new LinkNemesis(scene, this.#plan).run()]);
     await acting;
     void scene.sleep(END_MS_MAX).then(() => {

@@ -50,6 +50,8 @@ export class NodeUnderTest {
   readonly host: SimHost;
   /** When it last lost its disk, and where the logs on that disk ended. */
   lostDisk: { readonly atMs: number; readonly logEnds: ReadonlyMap<string, number> } | undefined;
+  /** Settings, `name=value`, that replace the usual ones from the next start on. */
+  readonly overrides = new Set<string>();
   readonly #options: NodeUnderTestOptions;
   #node: RunningNode | undefined;
   #state: NodeState = "down";
@@ -129,7 +131,8 @@ export class NodeUnderTest {
 
   /** Starts the node. Returns false when it did not start, for which a fault must be the reason. */
   async start(): Promise<boolean> {
-    const { settings, history, logger, excuses } = this.#options;
+    const { history, logger, excuses } = this.#options;
+    const settings = [...this.#options.settings, ...this.overrides];
     const incarnation = ++this.#incarnation;
     this.#state = "starting";
     excuses.nodeStarts(this.address.host);

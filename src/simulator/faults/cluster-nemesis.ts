@@ -51,6 +51,10 @@ export class ClusterNemesis {
     this.#clocks = new ClockSteps(scene);
   }
 
+  get outages(): Outages {
+    return this.#outages;
+  }
+
   /** Brings faults until the scene is over. Resolves when all of them have ended. */
   async run(): Promise<void> {
     const kinds = [...this.#plan.clusterFaults].flatMap(([kind, weight]) =>

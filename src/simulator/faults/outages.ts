@@ -68,6 +68,16 @@ export class Outages {
     await Promise.all(comingBack);
   }
 
+  /** Restarts a node, unless it is down or its end could lose records. Returns whether it did. */
+  async restart(node: NodeUnderTest, kind: "clean" | "kill"): Promise<boolean> {
+    if (!node.isUp || !this.#allows(kind)) return false;
+    if (kind === "clean") await node.stop();
+    else node.kill();
+    await this.#scene.sleep(REBOOT_MS_MIN);
+    this.start(node);
+    return true;
+  }
+
   /** Ends all nodes at the same moment. They return in any order, and one of them may have a new disk. */
   async crashAll(): Promise<void> {
     const random = this.#random;

@@ -1,6 +1,7 @@
 import { SimRandom } from "../sim-random.ts";
 import { planIncidents, type Incident } from "./incident-plan.ts";
 import { planLinkFaults, type LinkFaultKind } from "./link-plan.ts";
+import { withOperator } from "./operator-plan.ts";
 import { planOf, type SeedPlan } from "./seed-plan.ts";
 import { shareSettings } from "./share-settings.ts";
 import { planStreamProgram, type StreamProgramPlan } from "./stream-program-plan.ts";
@@ -176,7 +177,7 @@ export function planTieredClusterOf(seed: number, nodeCount: number): ClusterPla
   const random = new SimRandom(seed, "tiered cluster");
   const clusterFaults = new Map(plan.clusterFaults);
   if (random.chance(0.6)) clusterFaults.set("lost disk", 1 + clusterFaults.size);
-  const tiered = {
+  const tiered = withOperator({
     ...plan,
     brokerSettings: [...plan.brokerSettings, ...tieringSettings(random)],
     clients: {
@@ -191,7 +192,7 @@ export function planTieredClusterOf(seed: number, nodeCount: number): ClusterPla
     clusterFaults,
     hasLongGaps: false,
     tiering: planTiering(seed),
-  };
+  });
   return nodeCount === 1 ? forOnlyNode(tiered) : tiered;
 }
 

@@ -1,5 +1,6 @@
 import type { BucketConditions } from "../sim-object-store.ts";
 import { SimRandom } from "../sim-random.ts";
+import type { OperatorPart } from "./operator-plan.ts";
 
 export const BUCKET = "s3://bucket/cluster";
 
@@ -26,7 +27,7 @@ const tieringParts = [
 /** What a seed decides about the bucket of a cluster. */
 export interface TieringPlan {
   readonly faults: readonly TieringFault[];
-  readonly parts: readonly (typeof tieringParts)[number][0][];
+  readonly parts: readonly ((typeof tieringParts)[number][0] | OperatorPart)[];
   /** While the bucket has no fault. */
   readonly conditions: Readonly<Omit<BucketConditions, "delayMsMin" | "faultRate">>;
   /** The share of the run's steps after which the bucket is as the restore finds it. */

@@ -13,18 +13,24 @@ import { firstLostOffset } from "./tiered-offsets.ts";
 
 const LOOK_MS = 500;
 
+/** What the workloads have asked the cluster to delete. */
+interface Deletions {
+  /** The offset below which the records of a topic may be deleted. */
+  deletableTo(topic: string): number;
+  hasForgotten(): boolean;
+}
+
 /** Compares the bucket, `__remote_log_metadata` and the replicas: twice a second, and at each change of a segment's objects. */
 export class BucketObserver {
   readonly journal: SegmentJournal;
   readonly points: StoredPoints;
   readonly #scene: Scene;
-  readonly #deletableTo: (topic: string) => number;
+  readonly #deletions: Deletions;
   #isStopped = false;
 
-  /** `deletableTo` gives the offset below which the records of a topic may be deleted. */
-  constructor(scene: Scene, deletableTo: (topic: string) => number) {
+  constructor(scene: Scene, deletions: Deletions) {
     this.#scene = scene;
-    this.#deletableTo = deletableTo;
+    this.#deletions = deletions;
     this.journal = new SegmentJournal(scene);
     this.points = new StoredPoints(scene.world.objectStore, scene.world.clock);
   }
@@ -36,9 +42,9 @@ export class BucketObserver {
     for (; !this.#isStopped; await scene.sleep(LOOK_MS)) {
       this.#checkSegments();
       this.#checkProducers();
-      await this.#checkPoints().catch((thrown: unknown) =>
-        scene.history.violate("whole-points", messageOf(thrown)),
-      );
+      await this.points
+        .read()
+        .catch((thrown: unknown) => scene.history.violate("whole-points", messageOf(thrown)));
     }
   }
 
@@ -60,6 +66,7 @@ export class BucketObserver {
     if (object === undefined) return;
     if (operation === "get") return world.trace.reached("downloads of tiered objects");
     const segment = this.journal.read().get(object.segment.id);
+    if (operation === "delete" && segment !== undefined && this.#mayBeErased(segment)) return;
     const stateMin = operation === "put" ? SegmentState.COPY_STARTED : SegmentState.DELETE_STARTED;
     if (segment === undefined || segment.state < stateMin) {
       return this.#suspect(
@@ -68,9 +75,11 @@ export class BucketObserver {
       );
     }
     if (operation !== "put") return;
-    const { node } = cluster.brokers.find((one) => one.host.name === host)!;
+    const node = cluster.brokers.find((broker) => broker.host.name === host)?.node;
     const replica = node?.broker.replicas.partitionOf(segment.topic, segment.partition);
     if (replica?.isLeader !== true || replica.isOffline) return;
+    // A restore uploads the segments of a topic before its log has their offsets.
+    if (replica.state.leaderRecovering) return;
     if (replica.lastStableOffset <= segment.endOffset) {
       history.violate(
         "stable-copies",
@@ -80,15 +89,15 @@ export class BucketObserver {
   };
 
   #checkSegments(): void {
-    const { cluster, world } = this.#scene;
+    const { cluster } = this.#scene;
     const byPartition = new Map<string, KnownSegment[]>();
     for (const segment of this.journal.read().values()) {
       const key = partitionKey(segment);
       const segments = byPartition.get(key) ?? [];
       byPartition.set(key, segments);
       segments.push(segment);
-      if (segment.state !== SegmentState.COPY_FINISHED) continue;
-      const lost = segment.urls.find((url) => !world.objectStore.objects.has(url));
+      if (segment.state !== SegmentState.COPY_FINISHED || this.#mayBeErased(segment)) continue;
+      const lost = segment.urls.find((url) => !this.points.has(url));
       if (lost !== undefined) this.#suspect("segment-states", `a finished segment lacks ${lost}`);
     }
     for (const { host, replica } of tieredReplicas(cluster)) {
@@ -96,7 +105,7 @@ export class BucketObserver {
       const lost = firstLostOffset(
         log,
         byPartition.get(partitionKey(replica)) ?? [],
-        this.#deletableTo(topic),
+        this.#deletions.deletableTo(topic),
       );
       if (lost === undefined) continue;
       this.#suspect(
@@ -112,7 +121,7 @@ export class BucketObserver {
     const byEnd = new Map<string, { readonly host: string; readonly producers: string }>();
     for (const { host, replica } of tieredReplicas(cluster)) {
       const { log, topic } = replica;
-      if (this.#deletableTo(topic) > 0) continue;
+      if (this.#deletions.deletableTo(topic) > 0) continue;
       const end = `${log.name} up to offset ${log.logEndOffset} of epoch ${log.epochOf(log.logEndOffset - 1)}`;
       const producers = producersOf(replica);
       const first = byEnd.get(end) ?? { host, producers };
@@ -125,12 +134,9 @@ export class BucketObserver {
     }
   }
 
-  async #checkPoints(): Promise<void> {
-    const { objects } = this.#scene.world.objectStore;
-    for (const { key, urls } of await this.points.read()) {
-      const lost = urls.find((url) => !objects.has(url));
-      if (lost !== undefined) throw new Error(`${key} needs ${lost}, which is not in the bucket`);
-    }
+  /** An erasure deletes the objects of deleted records without a change of their state. */
+  #mayBeErased({ topic, endOffset }: KnownSegment): boolean {
+    return this.#deletions.hasForgotten() && endOffset < this.#deletions.deletableTo(topic);
   }
 
   /** For a finding that an unread event could explain. */

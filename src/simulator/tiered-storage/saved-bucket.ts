@@ -30,6 +30,7 @@ export class SavedBucket {
     const { objects } = this.#scene.world.objectStore;
     objects.clear();
     for (const [url, object] of this.#objects) objects.set(url, object);
+    this.#points.reset();
   }
 
   async #saveAtMoment({ restoredProgress, restoresNextPoint }: TieringPlan): Promise<void> {
@@ -58,6 +59,6 @@ export class SavedBucket {
   #save(): void {
     const { trace, objectStore } = this.#scene.world;
     trace.milestone("bucket saved for the restore");
-    this.#objects = new Map(objectStore.objects);
+    this.#objects = new Map([...objectStore.objects, ...this.#points.lost]);
   }
 }

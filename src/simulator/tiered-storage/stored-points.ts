@@ -1,60 +1,81 @@
+import { pointName, POINTS_PREFIX } from "../../backup/format/keys.ts";
 import {
   listPointKeys,
   readCopy,
   readMetadata,
   readPartitions,
+  topicNames,
 } from "../../backup/format/points.ts";
 import type { PartitionBackup } from "../../backup/format/schemas.ts";
 import {
   dataKeysOf,
-  findNewestPoint,
   keptKeys,
   readStoredPoint,
   type StoredPoint,
 } from "../../backup/points/kept-points.ts";
 import { planRestore } from "../../backup/restore/restore-plan.ts";
 import type { Clock } from "../../platform/clock.ts";
-import { missingError, type ObjectStore } from "../../platform/object-store.ts";
-import { batchesIn } from "../../records/record-batch.ts";
-import { BUCKET } from "../knobs/tiering-plan.ts";
-import type { SimObjectStore } from "../sim-object-store.ts";
+import type { ObjectStore } from "../../platform/object-store.ts";
+import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
 import { OBJECT_KINDS, objectKey } from "../../tiering/objects/object-keys.ts";
+import { BUCKET } from "../knobs/tiering-plan.ts";
+import type { BucketCall, SimObject, SimObjectStore } from "../sim-object-store.ts";
+import { bucketView } from "./bucket-view.ts";
+import { LEDGER_PREFIX, type SavedLog } from "./operator/ledger.ts";
 import { PointCommits } from "./point-commits.ts";
 
+export const POINTS_URL = `${BUCKET}/${POINTS_PREFIX}`;
+
 export interface PointWithObjects extends StoredPoint {
+  readonly name: string;
   /** All objects that a cluster which is restored from it would read. */
-  readonly urls: readonly string[];
+  readonly urls: ReadonlySet<string>;
+  /** The partitions of the operator's topics. */
+  readonly logs: readonly SavedLog[];
 }
 
-/** Reads the recovery points without faults. No virtual time passes, so the bucket does not change meanwhile. */
+/**
+ * Reads the recovery points without faults. No virtual time passes, so the bucket does not change
+ * meanwhile. A point is read again only after one of its objects has changed.
+ */
 export class StoredPoints {
   readonly commits = new PointCommits();
+  /** The objects that the operator has taken out of the bucket. The checkers still read them. */
+  readonly lost = new Map<string, SimObject>();
+  readonly #bucket: SimObjectStore;
   readonly #store: ObjectStore;
   readonly #clock: Clock;
-  readonly #signal = new AbortController().signal;
-  #kept: readonly PointWithObjects[] = [];
+  #unchanged = new Map<string, PointWithObjects>();
+  readonly #changedKeys = new Set<string>();
+  #reading: Promise<readonly PointWithObjects[]> | undefined;
 
   constructor(bucket: SimObjectStore, clock: Clock) {
+    this.#bucket = bucket;
     this.#clock = clock;
-    this.#store = viewOf(bucket);
+    this.#store = bucketView(bucket.objects, this.lost);
+    bucket.listeners.add((call) => this.#noteCall(call));
   }
 
-  /** The newest point, and then those that it keeps. Rejects if one of them cannot be read. */
-  async read(): Promise<readonly PointWithObjects[]> {
-    const context = { store: this.#store, clock: this.#clock };
-    const { newest, lastKey } = await findNewestPoint(context, this.#kept[0], this.#signal);
-    if (newest?.key !== lastKey) throw new Error(`${lastKey} cannot be read`);
-    const listed = new Set(await listPointKeys(this.#store));
-    const points: PointWithObjects[] = [];
-    for (const key of newest === undefined ? [] : keptKeys(newest)) {
-      const known = this.#kept.find((point) => point.key === key);
-      const stored = known ?? (await readStoredPoint(context, key));
-      if (stored === undefined || !listed.has(key))
-        throw new Error(`${lastKey} keeps ${key}, which cannot be read`);
-      points.push(known ?? (await this.#withObjects(stored)));
-    }
-    this.#kept = points;
-    return points;
+  /** The newest point, and then those that it keeps. Rejects if one of them is not whole. */
+  read(): Promise<readonly PointWithObjects[]> {
+    return (this.#reading ??= this.#readKept());
+  }
+
+  /** The kept points that users can still choose. */
+  async readOffered(): Promise<PointWithObjects[]> {
+    const points = await this.read();
+    return points.filter((_, index) => points[0]!.point.earlier[index - 1]?.isExpiring !== true);
+  }
+
+  /** Must be called after the objects of the bucket were replaced. */
+  reset(): void {
+    this.#unchanged.clear();
+    this.#reading = undefined;
+  }
+
+  /** Whether an object is in the bucket, or only the operator has removed it. */
+  has(url: string): boolean {
+    return this.#bucket.objects.has(url) || this.lost.has(url);
   }
 
   /** The name of the point that a restore proposes. */
@@ -62,65 +83,90 @@ export class StoredPoints {
     return (await planRestore(this.#store)).point.name;
   }
 
-  async #withObjects(stored: StoredPoint): Promise<PointWithObjects> {
-    const names = new Map<string, string>();
-    for (const record of await readMetadata(this.#store, stored.point)) {
-      if (record.kind === "TopicRecord") names.set(record.value.topicId, record.value.name);
+  #noteCall({ operation, url }: BucketCall): void {
+    if (operation !== "put" && operation !== "delete") return;
+    this.lost.delete(url);
+    if (url.startsWith(POINTS_URL)) this.#reading = undefined;
+    for (const { key, urls } of this.#unchanged.values()) {
+      if (!urls.has(url)) continue;
+      this.#unchanged.delete(key);
+      this.#changedKeys.add(key);
+      this.#reading = undefined;
     }
-    const keys = [stored.key, ...dataKeysOf(stored)];
+  }
+
+  async #readKept(): Promise<PointWithObjects[]> {
+    const [lastKey] = await listPointKeys(this.#store);
+    if (lastKey === undefined) return [];
+    const newest = await this.#readPoint(lastKey);
+    const points = [newest];
+    for (const key of keptKeys(newest).slice(1)) points.push(await this.#readPoint(key));
+    this.#unchanged = new Map(points.map((point) => [point.key, point]));
+    return points;
+  }
+
+  async #readPoint(key: string): Promise<PointWithObjects> {
+    const known = this.#unchanged.get(key);
+    if (known !== undefined) return known;
+    const stored = await readStoredPoint({ store: this.#store, clock: this.#clock }, key);
+    if (stored === undefined) throw new Error(`the kept point ${key} cannot be read`);
+    const point = await this.#withObjects(stored);
+    const missing = [...point.urls].find((url) => !this.has(url));
+    if (missing !== undefined)
+      throw new Error(`${key} needs ${missing}, which is not in the bucket`);
+    return point;
+  }
+
+  async #withObjects(stored: StoredPoint): Promise<PointWithObjects> {
+    const { key, point } = stored;
+    const names = topicNames(await readMetadata(this.#store, point));
+    const keys = [key, ...dataKeysOf(stored)];
     const ends = new Map<string, number>();
-    for await (const saved of readPartitions(this.#store, stored.point)) {
+    const logs: SavedLog[] = [];
+    for await (const saved of readPartitions(this.#store, point)) {
       const { topicId, partition, tiered, copies } = saved;
       const topic = names.get(topicId) ?? "unknown";
-      ends.set(`${topic}-${partition}`, saved.endOffset);
-      await this.#readNewBatches(topic, saved);
-      keys.push(...copies.map(({ pack }) => pack));
-      for (const { id, startOffset } of tiered) {
-        const segment = { topic, topicId, partition, id, startOffset };
-        keys.push(...OBJECT_KINDS.map((kind) => objectKey(segment, kind)));
+      const name = `${topic}-${partition}`;
+      ends.set(name, saved.endOffset);
+      if (topic.startsWith(LEDGER_PREFIX)) logs.push(await this.#readLog(topic, saved));
+      else {
+        // An erasure or a repair has overwritten objects, so all checksums are verified again.
+        const from = this.#changedKeys.has(key) ? 0 : this.commits.readTo(name);
+        for (const batch of await this.#readBatches(topic, saved, from))
+          this.commits.addBatch(name, batch);
       }
+      for (const { pack } of copies) keys.push(pack);
+      for (const { id, startOffset } of tiered)
+        for (const kind of OBJECT_KINDS)
+          keys.push(objectKey({ topic, topicId, partition, id, startOffset }, kind));
     }
-    if (stored.point.areTransactionsWhole) this.commits.addPoint(stored.key, ends);
-    return { ...stored, urls: keys.map((key) => `${BUCKET}/${key}`) };
+    if (point.areTransactionsWhole) this.commits.addPoint(key, ends);
+    const urls = new Set(keys.map((needed) => `${BUCKET}/${needed}`));
+    return { ...stored, name: pointName(point), urls, logs };
   }
 
-  async #readNewBatches(topic: string, saved: PartitionBackup): Promise<void> {
-    const name = `${topic}-${saved.partition}`;
-    const readTo = this.commits.readTo(name);
+  async #readLog(topic: string, saved: PartitionBackup): Promise<SavedLog> {
+    const { topicId, partition, logStartOffset, endOffset } = saved;
+    const records = new Map<number, string>();
+    for (const batch of await this.#readBatches(topic, saved, logStartOffset))
+      for (const { offset, value } of batch.records())
+        if (offset >= logStartOffset && offset < endOffset) records.set(offset, String(value));
+    return { topic, topicId, partition, logStartOffset, endOffset, records };
+  }
+
+  async #readBatches(
+    topic: string,
+    saved: PartitionBackup,
+    fromOffset: number,
+  ): Promise<RecordBatchView[]> {
     const pieces = await Promise.all([
       ...saved.tiered
-        .filter(({ endOffset }) => endOffset >= readTo)
+        .filter(({ endOffset }) => endOffset >= fromOffset)
         .map((segment) => this.#store.get(objectKey({ ...saved, ...segment, topic }, "log"))),
       ...saved.copies
-        .filter(({ nextOffset }) => nextOffset > readTo)
+        .filter(({ nextOffset }) => nextOffset > fromOffset)
         .map((copy) => readCopy(this.#store, copy)),
     ]);
-    for (const piece of pieces)
-      for (const batch of batchesIn(piece)) this.commits.addBatch(name, batch);
+    return pieces.flatMap((piece) => [...batchesIn(piece)]);
   }
-}
-
-function refuseChange(): Promise<void> {
-  return Promise.reject(new Error("a checker does not change the bucket"));
-}
-
-/** Gets objects, and lists folders. */
-function viewOf(bucket: SimObjectStore): ObjectStore {
-  return {
-    url: BUCKET,
-    get: (key, { range: { position, length } = { position: 0, length: Infinity } } = {}) => {
-      const object = bucket.objects.get(`${BUCKET}/${key}`);
-      return object === undefined
-        ? Promise.reject(missingError(`read ${key}`))
-        : Promise.resolve(object.bytes.subarray(position, position + length));
-    },
-    list: (prefix) => {
-      const names = bucket.keys(`${BUCKET}/${prefix.slice(0, -1)}`);
-      const objects = names.map((name) => ({ key: prefix + name, sizeBytes: 0, modifiedMs: 0 }));
-      return Promise.resolve({ objects, folders: [], next: undefined });
-    },
-    put: refuseChange,
-    delete: refuseChange,
-    close: () => undefined,
-  };
 }

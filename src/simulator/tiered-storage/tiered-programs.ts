@@ -2,6 +2,7 @@ import { isComplete } from "../../backup/format/schemas.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { partitionKey, SegmentState } from "../../tiering/catalogue/remote-segment.ts";
+import type { Outages } from "../faults/outages.ts";
 import type { ClusterPlan } from "../knobs/cluster-plan.ts";
 import { tieredTopicConfigs, type TieringPlan } from "../knobs/tiering-plan.ts";
 import { ClientPrograms } from "../workloads/client-programs.ts";
@@ -12,6 +13,7 @@ import { connectOn, type Workload } from "../workloads/workload.ts";
 import { bringBucketFaults } from "./bucket-nemesis.ts";
 import { BucketObserver } from "./bucket-observer.ts";
 import { ExpiringTopics } from "./expiring-topics.ts";
+import { Operator, OPERATOR_HOST } from "./operator/operator.ts";
 import { findOrphan } from "./orphans.ts";
 import { tieredReplicas } from "./replicas.ts";
 import { destroy, restoreCluster, type RestoredCluster } from "./restored-cluster.ts";
@@ -34,6 +36,11 @@ export class TieredPrograms implements Workload {
   readonly #observer: BucketObserver;
   readonly #records: RestoredRecords;
   readonly #saved: SavedBucket;
+  readonly #operator: Operator | undefined;
+  /** The operator may still be busy when the faults have ended. */
+  #operating: Promise<void> | undefined;
+  /** The key of the first point that has all topics. */
+  #firstKey = "";
 
   constructor(scene: Scene, plan: TieredClusterPlan, logger: Logger) {
     this.#scene = scene;
@@ -43,16 +50,22 @@ export class TieredPrograms implements Workload {
     this.#expiring = new ExpiringTopics(scene, {
       switchesOff: plan.tiering.parts.includes("tiering switched off"),
     });
-    this.#observer = new BucketObserver(scene, (topic) => this.#expiring.deletableTo(topic));
+    this.#observer = new BucketObserver(scene, {
+      deletableTo: (topic) => this.#deletableTo(topic),
+      hasForgotten: () => this.#operator?.hasForgotten === true,
+    });
+    if (plan.tiering.parts.includes("operator"))
+      this.#operator = new Operator(scene, plan.tiering, this.#observer.points);
     this.#saved = new SavedBucket(scene, this.#observer.points);
     this.#records = new RestoredRecords(scene, {
-      areClocksRight: !plan.clusterFaults.has("clock step"),
+      areClocksRight:
+        !plan.clusterFaults.has("clock step") && !plan.tiering.parts.includes("clock jump"),
     });
     Object.assign(scene.world.objectStore.conditions, plan.tiering.conditions);
   }
 
   get hosts(): readonly string[] {
-    return this.#programs.hosts;
+    return [...this.#programs.hosts, ...(this.#operator === undefined ? [] : [OPERATOR_HOST])];
   }
 
   async begin(options: { readonly withoutFeatures: readonly string[] }): Promise<void> {
@@ -65,11 +78,16 @@ export class TieredPrograms implements Workload {
     }
     if (this.#plan.parts.includes("unclean election")) await electUncleanly(scene, kafka);
     await kafka.close();
+    await this.#operator?.begin();
     // From here on a restore must succeed at any moment, and have all topics.
     await this.#untilNewPoint();
+    this.#firstKey = (await this.#observer.points.read())[0]?.key ?? "";
   }
 
-  async run(): Promise<void> {
+  async run(outages: Outages): Promise<void> {
+    this.#operating = this.#operator
+      ?.run(outages, this.#logger)
+      .catch((thrown: unknown) => this.#scene.history.violate("simulator", messageOf(thrown)));
     void this.#observer.run();
     this.#saved
       .run(this.#plan)
@@ -85,6 +103,7 @@ export class TieredPrograms implements Workload {
     const scene = this.#scene;
     const [last] = await this.#observer.points.read();
     await this.#expiring.finish();
+    await this.#operating;
     await untilSettled(scene, () => this.#whyNotSettled(last?.key), "settled-bucket");
     const kafka = await connectOn(scene, HOST);
     await this.#expiring.check(kafka, "original");
@@ -99,7 +118,9 @@ export class TieredPrograms implements Workload {
     const { parts } = this.#plan;
     await destroy(scene, scene.cluster.nodes);
     this.#saved.putBack();
-    const first = await this.#restore("restored", this.#saved.incompletePoint);
+    const point = this.#saved.incompletePoint ?? (await this.#choosePoint());
+    await this.#operator?.watch.beginRestore(point);
+    const first = await this.#restore("restored", point);
     const isWhole = first.plan.point.areTransactionsWhole;
     await this.#check(first, isWhole);
     scene.world.trace.reached("restores");
@@ -108,6 +129,21 @@ export class TieredPrograms implements Workload {
     // An attempt that failed must not keep the cluster from its bucket.
     else if (parts.includes("faults of the restore"))
       await this.#untilNewPoint(first.plan.point.generation);
+  }
+
+  #deletableTo(topic: string): number {
+    return this.#operator?.deletableTo(topic) ?? this.#expiring.deletableTo(topic);
+  }
+
+  async #choosePoint(): Promise<string> {
+    const { points } = this.#observer;
+    const earlier = (await points.readOffered())
+      .slice(1)
+      .filter(({ key }) => key >= this.#firstKey);
+    if (!this.#plan.parts.includes("earlier point") || earlier.length === 0)
+      return points.proposed();
+    this.#scene.world.trace.reached("restores of earlier points");
+    return this.#scene.random("earlier point").pick(earlier).name;
   }
 
   /** The restored cluster tiers its new records, at offsets for which the bucket may have others. Then it is destroyed too. */
@@ -136,6 +172,7 @@ export class TieredPrograms implements Workload {
     await this.#records.check(kafka, plan);
     await this.#programs.checkRestored(kafka, { areTransactionsWhole });
     await this.#expiring.check(kafka, "restored");
+    await this.#operator?.checkRestored(kafka, plan);
     await kafka.close();
   }
 
@@ -167,7 +204,7 @@ export class TieredPrograms implements Workload {
       const { log } = replica;
       logStarts.set(partitionKey(replica), log.logStartOffset);
       // The operator repeats a deletion that a crash has left unconfirmed.
-      const offset = Math.min(log.logStartOffset, this.#expiring.deletableTo(replica.topic));
+      const offset = Math.min(log.logStartOffset, this.#deletableTo(replica.topic));
       for (const { node, isUp } of cluster.brokers)
         if (isUp) void node?.broker.tiering?.confirmDeletion(replica, { offset, timeoutMs: 0 });
       const untieredOffset = Math.max(log.tiering.highestOffset + 1, log.logStartOffset);
@@ -197,7 +234,7 @@ export class TieredPrograms implements Workload {
     return findOrphan({
       urls: [...world.objectStore.objects.keys()],
       segments,
-      urlsOfPoints: points.flatMap(({ urls }) => urls),
+      urlsOfPoints: points.flatMap(({ urls }) => [...urls]),
       logStartOf: (partition) => logStarts.get(partitionKey(partition)) ?? Infinity,
     });
   }

@@ -1,4 +1,5 @@
 import { Kafka } from "../../client/kafka.ts";
+import type { Outages } from "../faults/outages.ts";
 import type { Scene } from "./scene.ts";
 
 const CONNECT_TRIES_MAX = 10;
@@ -11,7 +12,7 @@ export interface Workload {
   /** Creates the topics, before the first fault. */
   begin(options: { readonly withoutFeatures: readonly string[] }): Promise<void>;
   /** Works until the scene is over. */
-  run(): Promise<void>;
+  run(outages: Outages): Promise<void>;
   /** After all faults are healed: lets the programs finish, closes them, and checks their results. */
   end(): Promise<void>;
   /** Comes when the cluster has passed all checks, so it may destroy the cluster. */

@@ -1,0 +1,80 @@
+export const LEDGER_PREFIX = "ledger-";
+
+/** A partition as a recovery point has it. */
+export interface SavedLog {
+  readonly topic: string;
+  readonly topicId: string;
+  readonly partition: number;
+  readonly logStartOffset: number;
+  readonly endOffset: number;
+  /** The values by their offsets. */
+  readonly records: ReadonlyMap<number, string>;
+}
+
+interface WrittenRecord {
+  readonly partition: number;
+  readonly value: string;
+  readonly timestamp: number;
+  acknowledged?: { readonly offset: number; readonly atMs: number };
+}
+
+/** A topic of the operator, and all that was written to it. Nobody writes to a restored ledger. */
+export class Ledger {
+  readonly name: string;
+  readonly partitions: number;
+  /** The id of the original topic. A restore gives it another one. */
+  topicId = "";
+  /** A mistake may have deleted the records below this offset. */
+  deletableTo = 0;
+  /** The records by their values. */
+  readonly written = new Map<string, WrittenRecord>();
+
+  constructor(index: number, partitions: number) {
+    this.name = `${LEDGER_PREFIX}${index}`;
+    this.partitions = partitions;
+  }
+
+  /** Begins each value, so that a search of the bucket's bytes finds the records. */
+  get marker(): string {
+    return `record of ${this.name}:`;
+  }
+
+  /** The name under which the topic is restored beside the original. */
+  get copyName(): string {
+    return `${this.name}-old`;
+  }
+
+  hasName(topic: string): boolean {
+    return topic === this.name || topic === this.copyName;
+  }
+
+  add(place: Pick<WrittenRecord, "partition" | "timestamp">): WrittenRecord {
+    const record = { ...place, value: `${this.marker}${this.written.size}` };
+    this.written.set(record.value, record);
+    return record;
+  }
+
+  /** Describes how a saved log differs from the records that were written at its offsets. */
+  findDifference(log: SavedLog): string | undefined {
+    const name = `${log.topic}-${log.partition}`;
+    if (log.logStartOffset > this.deletableTo)
+      return `${name} starts at offset ${log.logStartOffset}, although nobody deleted that far`;
+    for (let offset = log.logStartOffset; offset < log.endOffset; offset++) {
+      const value = log.records.get(offset);
+      const record = this.written.get(value ?? "");
+      if (record?.partition !== log.partition || (record.acknowledged?.offset ?? offset) !== offset)
+        return `${name} has ${value ?? "no record"} at offset ${offset}`;
+    }
+    return undefined;
+  }
+
+  /** Describes a record that was acknowledged before a time, and lies beyond the end of the log. */
+  findUnsaved(log: SavedLog, beforeMs: number): string | undefined {
+    for (const { partition, acknowledged } of this.written.values()) {
+      if (partition !== log.partition || acknowledged === undefined) continue;
+      if (acknowledged.atMs < beforeMs && acknowledged.offset >= log.endOffset)
+        return `${log.topic}-${partition} lacks the acknowledged offset ${acknowledged.offset}`;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,41 @@
+import type { Kafka } from "../../../client/kafka.ts";
+import type { Ledger, SavedLog } from "./ledger.ts";
+
+export interface RestoredRecord {
+  readonly partition: number;
+  readonly offset: number;
+  readonly value: string;
+  readonly timestamp: number;
+}
+
+export async function readTopic(kafka: Kafka, topic: string): Promise<RestoredRecord[]> {
+  const records: RestoredRecord[] = [];
+  const consumer = kafka.consume(topic, { from: "earliest", until: "end" });
+  for await (const { partition, offset, value, timestamp } of consumer)
+    records.push({ partition, offset, value: String(value), timestamp });
+  return records;
+}
+
+/** Describes how a restored topic differs from its logs in the recovery point. */
+export function compareRestored(
+  ledger: Ledger,
+  logs: readonly SavedLog[],
+  restored: readonly RestoredRecord[],
+): string | undefined {
+  const missing = new Set(
+    logs.flatMap(({ partition, records }) =>
+      [...records].map(([offset, value]) => {
+        const timestamp = ledger.written.get(value)?.timestamp ?? -1;
+        return formatRecord({ partition, offset, value, timestamp });
+      }),
+    ),
+  );
+  const surplus = restored.map(formatRecord).find((record) => !missing.delete(record));
+  if (surplus !== undefined) return `must not have the ${surplus}`;
+  const [first] = missing;
+  return first && `lacks the ${first}`;
+}
+
+function formatRecord({ partition, offset, value, timestamp }: RestoredRecord): string {
+  return `${value} of time ${timestamp} at offset ${offset} of partition ${partition}`;
+}
