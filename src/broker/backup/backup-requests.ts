@@ -4,6 +4,7 @@ import { notInBackup } from "../../backup/history/history.ts";
 import { checkHoldName, holdPoint, releaseHold } from "../../backup/history/holds.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { BackupAction, type BackupRequest } from "../../protocol/backup-request.ts";
+import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { TopicRestores } from "../topic-restore/topic-restores.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { Erasure } from "./erasure.ts";
@@ -28,11 +29,20 @@ export class BackupRequests {
 
   serve(request: BackupRequest): Promise<BackupAnswer> {
     const id = `${request.action} ${request.operationId}`;
-    return this.#operations.answer(id, (signal) => this.#run(request, signal));
+    return this.#operations.answer(id, (signal) => this.#run(request, signal).catch((error: unknown) => this.#explain(error)));
   }
 
   close(): void {
     this.#operations.close();
+  }
+
+  /** A broker with a wrong bucket must not tell a user that the backup lacks a topic or a point. */
+  async #explain(error: unknown): Promise<never> {
+    const { metadata, policy } = this.#context;
+    const isNotFound = error instanceof MoldauError && error.code === "BACKUP_NOT_FOUND";
+    if (isNotFound && metadata.image.topic(REMOTE_LOG_METADATA_TOPIC) !== undefined)
+      await policy.checkWritable();
+    throw error;
   }
 
   async #run(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {

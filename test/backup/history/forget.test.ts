@@ -149,3 +149,16 @@ for (const kind of [".metadata", ".part"]) {
       await assertErases(tiered, backup, orders);
     }));
 }
+
+test("a broker with a wrong bucket says so, and not that the backup lacks a topic or a point", () =>
+  withSecret(async (tiered) => {
+    await tiered.stop();
+    await tiered.start(1, ["rsm.config.tier=s3://bucket/other"]);
+    const restore = { topic: "orders", target: "old", point: "", timeMs: -1, withGroups: false };
+    for (const request of [
+      orders,
+      { action: BackupAction.HOLD, points: ["1.1"], holdName: "audit" },
+      { action: BackupAction.PREPARE_RESTORE, restore },
+    ])
+      assert.equal((await forget(tiered, request)).code, "BUCKET_MISMATCH");
+  }));
