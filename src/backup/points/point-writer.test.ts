@@ -4,6 +4,7 @@ import { Machine } from "../../controller/machine.fixture.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { encodeObject } from "../format/framing.ts";
 import { claimKey } from "../format/keys.ts";
+import { listPointKeys } from "../format/points.ts";
 import { claimSchema } from "../format/schemas.ts";
 import { formatEvent } from "../history/events.ts";
 import { BucketScene, ID, keyOf } from "./bucket-scene.fixture.ts";
@@ -52,6 +53,17 @@ test("no point is written after that of another broker, and nothing without the 
     for (const sequence of [2, 99])
       await assert.rejects(write(scene, first, { sequence }), /claimed/);
     assert.equal(scene.keys().length, 3);
+  }));
+
+test("a point whose upload lands late does not displace the point that has replaced it", () =>
+  BucketScene.run(async (scene) => {
+    const attempts: string[] = [];
+    while (attempts.length < 10) {
+      attempts.push((await write(scene, undefined)).key);
+      scene.bucket.objects.clear();
+    }
+    for (const key of attempts) scene.set(key);
+    assert.deepEqual(await listPointKeys(scene.context.store), attempts.toReversed());
   }));
 
 for (const [sequence, isMissing, objects] of [

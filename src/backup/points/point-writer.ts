@@ -23,6 +23,8 @@ import { DataWriter } from "./data-writer.ts";
 import type { PointListing, StoredPoint } from "./kept-points.ts";
 import { nextHistory, type HistoryPlan } from "./next-history.ts";
 
+const ID_TIME_DIGITS = 9;
+
 /** The state of a cluster, whose parts the leaders have brought into the bucket. */
 export interface ClusterCut {
   readonly timeMs: number;
@@ -51,7 +53,7 @@ export async function writePoint(
   cut: ClusterCut,
   signal: AbortSignal,
 ): Promise<StoredPoint> {
-  const { store, clock, random, policy } = context;
+  const { store, clock, policy } = context;
   const { generation, sequence, clusterId, previous, listing } = plan;
   const { timeMs, areTransactionsWhole } = cut;
   const previousKeys =
@@ -84,10 +86,19 @@ export async function writePoint(
   const [lastKey] = await listPointKeys(store, { signal });
   if (lastKey !== listing.lastKey)
     throw new BackupInterruptedError("another broker has made a recovery point meanwhile");
-  const key = pointKey(plan, randomUuid(random));
+  const key = pointKey(plan, newPointId(context));
   await policy.checkWritable();
   await store.put(key, encodeObject(pointSchema, point), { signal });
   return { key, point, parts };
+}
+
+/**
+ * An upload that has failed may still land, after another point has got its number. The id begins
+ * with the time, so that the later point stays the newest: a user may already rely on it.
+ */
+function newPointId({ clock, random }: TaskContext): string {
+  const time = Math.floor(clock.nowMs()).toString(36).padStart(ID_TIME_DIGITS, "0");
+  return time + randomUuid(random).slice(time.length);
 }
 
 /** The entries, with only the partitions of these keys. */
