@@ -4,7 +4,7 @@ import { NOW_MS } from "../../storage/storage.fixture.ts";
 import { TieredScene } from "../../storage/tiered/tiered-scene.fixture.ts";
 import { segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { DAY_MS } from "../history/thinning.ts";
-import { changesBetween, describeCleanup } from "./log-changes.ts";
+import { changesBetween, describeCleanup, withoutSuddenExpiry } from "./log-changes.ts";
 
 const usual = {
   retentionMs: DAY_MS + 1,
@@ -72,3 +72,22 @@ test("expiry is expected up to the first segment that is young enough, and only 
   scene.change({ delete: false, compact: true, retentionMs: 1, retentionBytes: 1 });
   assert.equal(describe(1e12), "-1 -1 3 0");
 });
+
+for (const [what, overdueMs, expectedOffset, expiryOffset] of [
+  ["that expired within the last hour is expected", 3_600_000, 0, 2],
+  ["that is suddenly overdue is not expected", 3_600_001, 0, 0],
+  ["that an earlier point saw coming stays expected", 3_600_001, 1, 2],
+] as const) {
+  test(`the deletion of a segment ${what}`, async () => {
+    const { log } = await TieredScene.filled({});
+    const tiered = [overdueMs, 1, 0].map((ageMs, offset) => ({
+      ...segmentOf(offset, [0]),
+      maxTimestampMs: NOW_MS - usual.retentionMs - ageMs,
+    }));
+    const cleanup = { ...usual, expiryOffset: 2 };
+    assert.deepEqual(
+      withoutSuddenExpiry({ log, tiered }, cleanup, { nowMs: NOW_MS, expectedOffset }),
+      { ...usual, expiryOffset },
+    );
+  });
+}

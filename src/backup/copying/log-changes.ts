@@ -13,6 +13,8 @@ type Cleanup = PartitionBackup["cleanup"];
 type Segments = Pick<LogCut, "log" | "tiered">;
 
 const UNLIMITED = -1;
+/** Retention deletes a segment within minutes after it has expired. */
+const OVERDUE_MS = 3_600_000;
 const LIMITS = ["retentionMs", "retentionBytes", "compactionLagMs"] as const;
 
 /** The cleanup settings of a log, and how far its retention may delete until `untilMs`. */
@@ -27,6 +29,20 @@ export function describeCleanup(cut: Segments, untilMs: number): Cleanup {
     compactionLagMs: limit(config.compact, config.minCompactionLagMs),
     expiryOffset: retentionMs === UNLIMITED ? 0 : firstSegmentSince(cut, untilMs - retentionMs),
   };
+}
+
+/**
+ * Expects no further expiry if a segment is long overdue, although the previous point did not see
+ * that coming. Then a clock or a setting is wrong, and the last point with the segment must stay.
+ */
+export function withoutSuddenExpiry(
+  cut: Segments,
+  cleanup: Cleanup,
+  { nowMs, expectedOffset }: { readonly nowMs: number; readonly expectedOffset: number },
+): Cleanup {
+  if (cleanup.expiryOffset <= expectedOffset) return cleanup;
+  const overdueOffset = firstSegmentSince(cut, nowMs - cleanup.retentionMs - OVERDUE_MS);
+  return overdueOffset > expectedOffset ? { ...cleanup, expiryOffset: expectedOffset } : cleanup;
 }
 
 /** The reasons of the events between two states of a log. `isCompacted` means that it has shrunk. */

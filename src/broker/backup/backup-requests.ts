@@ -29,7 +29,9 @@ export class BackupRequests {
 
   serve(request: BackupRequest): Promise<BackupAnswer> {
     const id = `${request.action} ${request.operationId}`;
-    return this.#operations.answer(id, (signal) => this.#run(request, signal).catch((error: unknown) => this.#explain(error)));
+    return this.#operations.answer(id, (signal) =>
+      this.#run(request, signal).catch((error: unknown) => this.#explain(error)),
+    );
   }
 
   close(): void {

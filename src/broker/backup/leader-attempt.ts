@@ -1,5 +1,9 @@
 import type { LeaderCopies } from "../../backup/copying/leader-copies.ts";
-import { changesBetween, describeCleanup } from "../../backup/copying/log-changes.ts";
+import {
+  changesBetween,
+  describeCleanup,
+  withoutSuddenExpiry,
+} from "../../backup/copying/log-changes.ts";
 import type { CopyTarget } from "../../backup/copying/log-copies.ts";
 import { LogCut } from "../../backup/copying/log-cut.ts";
 import { rollBytes } from "../../backup/copying/roll-size.ts";
@@ -265,6 +269,8 @@ export class LeaderAttempt {
     const { clock, periodMs } = this.#context;
     // If one of the two clocks is ahead, what it expires must not count as expected.
     const nowMs = Math.min(clock.nowMs(), this.#next.timeMs);
+    const cleanup = describeCleanup(cut, nowMs + 2 * periodMs);
+    const expectedOffset = Math.max(logStartOffset, saved?.cleanup.expiryOffset ?? 0);
     const backup = {
       topicId: led.topicId,
       partition: led.partition,
@@ -274,7 +280,7 @@ export class LeaderAttempt {
       leaderEpochs: cut.leaderEpochs.filter(({ startOffset }) => startOffset < endOffset),
       tiered,
       openTransactions,
-      cleanup: describeCleanup(cut, nowMs + 2 * periodMs),
+      cleanup: withoutSuddenExpiry(cut, cleanup, { nowMs, expectedOffset }),
       copies: await copies.update(cut, endOffset, target),
     };
     if (saved !== undefined) sample.changes = changesBetween(saved, backup, copies.isCompacted);

@@ -74,6 +74,22 @@ for (const [name, reason, make] of mistakes) {
     }));
 }
 
+test("records that arrive and expire while the clock is ahead keep their last point", () =>
+  withHistory(
+    { configs: UNTIERED, set: ["log.retention.check.interval.ms=1000000"] },
+    async (tiered, backup) => {
+      shiftClock(tiered, YEAR_MS);
+      await tiered.cluster.pause(6000);
+      await backup.write("written at the true time");
+      await tiered.cluster.pause(6000);
+      // The next check of the retention does the same.
+      tiered.leader().log.advanceLogStartOffset(1);
+      await tiered.cluster.pause(4000);
+      const point = await pointBefore(backup, "records-deleted");
+      assert.equal((await backup.partition(point)).batches.length, 1);
+    },
+  ));
+
 test("a compaction by a cleanup policy that is wrong between two points is noticed once", () =>
   withHistory(
     { configs: UNTIERED, set: ["log.cleaner.backoff.ms=100"] },
