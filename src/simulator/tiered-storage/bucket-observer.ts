@@ -67,6 +67,7 @@ export class BucketObserver {
     if (operation === "get") return world.trace.reached("downloads of tiered objects");
     const segment = this.journal.read().get(object.segment.id);
     if (operation === "delete" && segment !== undefined && this.#mayBeErased(segment)) return;
+    if (this.points.replaceable.has(url)) return;
     const stateMin = operation === "put" ? SegmentState.COPY_STARTED : SegmentState.DELETE_STARTED;
     if (segment === undefined || segment.state < stateMin) {
       return this.#suspect(

@@ -59,6 +59,7 @@ export class SavedBucket {
   #save(): void {
     const { trace, objectStore } = this.#scene.world;
     trace.milestone("bucket saved for the restore");
-    this.#objects = new Map([...objectStore.objects, ...this.#points.lost]);
+    const { lost, replaceable } = this.#points;
+    this.#objects = new Map([...replaceable, ...lost, ...objectStore.objects]);
   }
 }

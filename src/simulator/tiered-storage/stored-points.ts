@@ -42,6 +42,8 @@ export class StoredPoints {
   readonly commits = new PointCommits();
   /** The objects that the operator has taken out of the bucket. The checkers still read them. */
   readonly lost = new Map<string, SimObject>();
+  /** The manifests of the segments that have lost an object. A repair deletes the manifest first. */
+  readonly replaceable = new Map<string, SimObject>();
   readonly #bucket: SimObjectStore;
   readonly #store: ObjectStore;
   readonly #clock: Clock;
@@ -73,9 +75,9 @@ export class StoredPoints {
     this.#reading = undefined;
   }
 
-  /** Whether an object is in the bucket, or only the operator has removed it. */
+  /** Whether an object is in the bucket, or is missing only because of the operator. */
   has(url: string): boolean {
-    return this.#bucket.objects.has(url) || this.lost.has(url);
+    return this.#bucket.objects.has(url) || this.lost.has(url) || this.replaceable.has(url);
   }
 
   /** The name of the point that a restore proposes. */

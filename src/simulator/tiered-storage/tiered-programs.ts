@@ -110,6 +110,7 @@ export class TieredPrograms implements Workload {
     await kafka.close();
     // The last checks move the clocks by days, so that producers expire.
     this.#observer.stop();
+    this.#operator?.expectLastChecks();
     await this.#programs.end();
   }
 

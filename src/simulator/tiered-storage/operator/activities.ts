@@ -20,6 +20,7 @@ export class Activities {
   readonly #context: OperatorContext;
   /** Erasures wait for it, because a lost object that returns would bring erased records back. */
   #damage: Promise<void> = Promise.resolve();
+  #areClocksWrong = false;
 
   constructor(context: OperatorContext) {
     this.#context = context;
@@ -37,7 +38,9 @@ export class Activities {
       this.#runPart("wrong backup retention", (random) => lowerBackupRetention(context, random)),
       this.#runPart("hold", (random) => this.commands.hold(random)),
       this.#runPart("clock jump", async (random) => {
+        this.#areClocksWrong = true;
         await jumpClocks(context, random);
+        this.#areClocksWrong = false;
         await this.#noteMistake();
       }),
       this.#runPart("forgotten points", async (random) => {
@@ -65,7 +68,8 @@ export class Activities {
     await untilRandomStep(scene, random);
     if (chooses("deleted records")) await deleteRecords(context, ledger, random);
     if (chooses("wrong retention")) await setWrongRetention(context, ledger, random);
-    await writeRecords(context, ledger, random);
+    do await writeRecords(context, ledger, random);
+    while (this.#areClocksWrong && random.chance(0.9));
     const isDeleted = chooses("deleted topic");
     if (isDeleted) {
       ledger.deletableTo = Infinity;

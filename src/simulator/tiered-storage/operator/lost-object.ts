@@ -10,6 +10,7 @@ import { LEDGER_PREFIX } from "./ledger.ts";
 import { report, type OperatorContext } from "./operator-context.ts";
 
 const CHECKER = "reported-damage";
+const REPAIR_MS_MAX = 10_000;
 /** Parts of URLs. The client programs must be able to read the segments of their own topics. */
 const KINDS = [`${BUCKET}/${LEDGER_PREFIX}`, ".pack", ".part", ".metadata"];
 
@@ -24,6 +25,7 @@ export async function loseObject(context: OperatorContext, random: SimRandom): P
   const byKind = KINDS.map((kind) => [...kept[0]!.urls].filter((url) => url.includes(kind)));
   const url = random.pick(random.pick(byKind.filter((urls) => urls.length > 0)));
   const object = objects.get(url)!;
+  if (url.includes(LEDGER_PREFIX)) allowRepair(context, url.replace(/[^.]+$/, "rsm-manifest"));
   points.lost.set(url, object);
   objects.delete(url);
   report(scene, "lost objects", url);
@@ -50,6 +52,21 @@ export async function loseObject(context: OperatorContext, random: SimRandom): P
   await untilSettled(scene, whyUnnoticed, CHECKER);
   if (points.lost.delete(url)) objects.set(url, object);
   scene.world.trace.milestone("operator", "the lost object is back");
+}
+
+/** If a fault ends a repair after it has deleted the manifest, the operator brings that back too. */
+function allowRepair({ scene, points }: OperatorContext, manifestUrl: string): void {
+  const { objects, listeners } = scene.world.objectStore;
+  const manifest = objects.get(manifestUrl)!;
+  const bringBack = async (): Promise<void> => {
+    await scene.sleep(REPAIR_MS_MAX);
+    const isNeeded = (await points.read()).some(({ urls }) => urls.has(manifestUrl));
+    if (isNeeded && !objects.has(manifestUrl)) objects.set(manifestUrl, manifest);
+  };
+  points.replaceable.set(manifestUrl, manifest);
+  listeners.add(({ operation, url }) => {
+    if (operation === "delete" && url === manifestUrl) void bringBack();
+  });
 }
 
 async function doesRestoreNotice(store: ObjectStore, point: string): Promise<boolean> {

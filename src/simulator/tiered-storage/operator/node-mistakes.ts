@@ -7,7 +7,7 @@ import { report, type OperatorContext } from "./operator-context.ts";
 
 /** Longer than the retention of the ledgers, and shorter than that of all other topics. */
 const JUMP_MS = 2 * LEDGER_RETENTION_MS;
-const WRONG_MS = [1000, 5000] as const;
+const WRONG_MS = [1000, 6000] as const;
 const WRONG_BUCKET = "s3://bucket/other";
 const LOOK_MS = 200;
 

@@ -85,6 +85,12 @@ export class Operator {
     await kafka.close();
   }
 
+  /** The last checks of the bookkeepers move the clocks by days, which expires the ledgers. */
+  expectLastChecks(): void {
+    if (this.#scene.plan.clients.bookkeepers === 0) return;
+    for (const ledger of this.#ledgers) ledger.deletableTo = Infinity;
+  }
+
   /** A restored cluster must have exactly the ledgers and the records of its point. */
   async checkRestored(kafka: Kafka, { point, image }: RestorePlan): Promise<void> {
     const { history, world } = this.#scene;
