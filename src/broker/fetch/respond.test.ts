@@ -76,7 +76,9 @@ for (const [name, change] of Object.entries(news)) {
     const next = await openSession(scene, { partitions: [AT_END, AT_END] });
     assert.deepEqual(answeredPartitions(await next()), []);
     assert.deepEqual(answeredPartitions(await next(change(scene) ?? {})), [0]);
-    assert.deepEqual(answeredPartitions(await next({ partitions: [AT_END] })), []);
+    // A client ignores the offsets beside a diverging epoch, so it gets them again.
+    const repeated = name === "a diverging epoch" ? [0] : [];
+    assert.deepEqual(answeredPartitions(await next({ partitions: [AT_END] })), repeated);
   });
 }
 
