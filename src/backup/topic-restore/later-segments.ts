@@ -73,11 +73,11 @@ async function listLater(
   catalogue: SegmentCatalogue,
   signal: AbortSignal,
 ): Promise<SegmentCatalogue> {
-  const known = new Set(saved.tiered.map(({ id }) => id));
+  const fromOffset = saved.tiered.at(-1)?.startOffset ?? 0;
   const later = new SegmentCatalogue(catalogue);
   for await (const { key } of listObjects(store, partitionPrefix(catalogue), { signal })) {
     const object = parseObjectKey(key);
-    if (object?.kind !== "rsm-manifest" || known.has(object.segment.id)) continue;
+    if (object?.kind !== "rsm-manifest" || object.segment.startOffset < fromOffset) continue;
     // A superseded copy must not stand in for the segment that has replaced it.
     if (
       isExpired(catalogue, object.segment.id) &&

@@ -33,6 +33,10 @@ export class SavedPoint {
     return saved;
   }
 
+  has(partition: PartitionId): boolean {
+    return this.#partitions.has(partitionKey(partition));
+  }
+
   /** A partition that is in no part of the point is empty. */
   partition({ topicId, partition }: PartitionId): PartitionBackup {
     return (

@@ -133,7 +133,7 @@ function checkNames(
   if (running === undefined && current.topic(target) !== undefined)
     throw refused(
       `topic ${target} exists, and a restore overwrites no topic`,
-      `Restore it under another name, such as --as ${target}-old.`,
+      `Restore it under another name, such as ${target}-old. On the command line, add --as ${target}-old.`,
     );
 }
 

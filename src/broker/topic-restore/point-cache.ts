@@ -1,12 +1,21 @@
+import { newestClaims, readClaim } from "../../backup/format/claims.ts";
 import { unlessLost } from "../../backup/format/framing.ts";
-import { listPointKeys, readPoint } from "../../backup/format/points.ts";
+import { readPoint } from "../../backup/format/points.ts";
+import { readHistory } from "../../backup/history/history.ts";
 import { SavedPoint, type BucketReader } from "../../backup/topic-restore/saved-point.ts";
+
+export interface LatestPoints {
+  /** The cluster's newest point that is not damaged. */
+  readonly newest: SavedPoint | undefined;
+  /** The key of the point from which the cluster was restored. */
+  readonly originKey: string | undefined;
+}
 
 /** Lets all partitions that are filled at the same time share one download of their point. */
 export class PointCache {
   readonly #reader: BucketReader;
   readonly #points = new Map<string, Promise<SavedPoint>>();
-  #listing: Promise<string[]> | undefined;
+  #latest: Promise<LatestPoints> | undefined;
 
   constructor(reader: BucketReader) {
     this.#reader = reader;
@@ -23,14 +32,25 @@ export class PointCache {
     return reading;
   }
 
-  /** Reads the newest point that is not damaged. */
-  async newest(): Promise<SavedPoint | undefined> {
-    this.#listing ??= listPointKeys(this.#reader.store).finally(() => (this.#listing = undefined));
-    for (const key of await this.#listing) {
-      const saved = await unlessLost(this.read(key));
-      if (saved !== undefined) return saved;
+  /** Finds the points from which a lost partition of this cluster can return. */
+  latest(clusterId: string): Promise<LatestPoints> {
+    this.#latest ??= this.#findLatest(clusterId).finally(() => (this.#latest = undefined));
+    return this.#latest;
+  }
+
+  async #findLatest(clusterId: string): Promise<LatestPoints> {
+    const { store } = this.#reader;
+    const [name] = await newestClaims(store);
+    const claim = name && (await readClaim(store, name));
+    const originKey = claim?.restoredFrom ?? undefined;
+    for await (const point of readHistory(store)) {
+      // The cluster that a restore has replaced may have had the same id.
+      if (originKey !== undefined && point.generation !== claim?.generation) break;
+      const newest =
+        point.clusterId === clusterId ? await unlessLost(this.read(point.key)) : undefined;
+      if (newest !== undefined) return { newest, originKey };
     }
-    return undefined;
+    return { newest: undefined, originKey };
   }
 
   clear(): void {

@@ -1,4 +1,5 @@
 /** A leader that was elected with an empty disk continues behind the records in the bucket. */
+import { unlessLost } from "../../backup/format/framing.ts";
 import type { PartitionBackup } from "../../backup/format/schemas.ts";
 import { withLaterSegments, withoutExpired } from "../../backup/topic-restore/later-segments.ts";
 import { emptyPartition } from "../../backup/topic-restore/saved-point.ts";
@@ -21,6 +22,11 @@ const DAMAGE_CODES: ReadonlySet<string> = new Set([
   "STORAGE_FILE_DAMAGED",
 ]);
 
+interface SavedState extends PartitionBackup {
+  /** The cluster was restored from this state, and that restore has discarded all later segments. */
+  readonly isOrigin?: true;
+}
+
 export async function refillPartition(
   context: RestoreContext,
   partition: Partition,
@@ -28,9 +34,11 @@ export async function refillPartition(
 ): Promise<void> {
   const { log, leaderEpoch } = partition;
   await writeRefillMark(context.disk, log);
-  let saved = await readNewestState(context, partition);
-  if (saved !== undefined && log.config.tiered)
-    saved = await adoptSegments(context, partition, saved, signal);
+  const state = await readNewestState(context, partition);
+  const saved =
+    state !== undefined && log.config.tiered
+      ? await adoptSegments(context, partition, state, signal)
+      : state;
   // Controllers that were started from old disks give out leader epochs a second time.
   if (
     saved !== undefined &&
@@ -50,13 +58,14 @@ export async function refillPartition(
 async function readNewestState(
   { points, policy, clusterId, clock, logger }: RestoreContext,
   partition: Partition,
-): Promise<PartitionBackup | undefined> {
+): Promise<SavedState | undefined> {
   try {
     await policy.checkWritable();
-    const newest = await points.newest();
-    return newest?.point.clusterId === clusterId
-      ? newest.partition(partition)
-      : emptyPartition(partition.topicId, partition.partition);
+    const { newest, originKey } = await points.latest(clusterId);
+    if (newest?.has(partition) === true) return newest.partition(partition);
+    const origin = originKey === undefined ? undefined : await unlessLost(points.read(originKey));
+    if (origin?.has(partition) === true) return { ...origin.partition(partition), isOrigin: true };
+    return emptyPartition(partition.topicId, partition.partition);
   } catch (error) {
     const { log, electedAtMs } = partition;
     const keepsWaiting =
@@ -72,15 +81,17 @@ async function readNewestState(
 async function adoptSegments(
   context: RestoreContext,
   partition: Partition,
-  atPoint: PartitionBackup,
+  atPoint: SavedState,
   signal: AbortSignal,
 ): Promise<PartitionBackup> {
   const catalogue = await loadCatalogue(context, partition, signal);
-  const extended = await unlessDamaged(
-    context,
-    partition,
-    withLaterSegments(context.store, atPoint, catalogue, signal),
-  );
+  const extended = atPoint.isOrigin
+    ? atPoint
+    : await unlessDamaged(
+        context,
+        partition,
+        withLaterSegments(context.store, atPoint, catalogue, signal),
+      );
   const saved = withoutExpired(extended ?? atPoint, catalogue);
   const owner = {
     topic: partition.topic,

@@ -4,13 +4,17 @@ import { followRecipe } from "../../docs/recipes.fixture.ts";
 import { untilHealth } from "../../tiering/health.fixture.ts";
 import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
+import { destroy, restoreNode } from "../restore/lost-cluster.fixture.ts";
 import { withOperator } from "./operator.fixture.ts";
 
 async function loseFolder(tiered: TieredCluster): Promise<void> {
-  const { folder } = tiered.leader().log;
   await tiered.stop();
+  removeFolder(tiered);
+}
+
+function removeFolder(tiered: TieredCluster): void {
   const host = tiered.cluster.world.host("node-1");
-  host.start().platform.disk.removeTree(folder);
+  host.start().platform.disk.removeTree("/data/orders-0");
   host.kill();
 }
 
@@ -48,17 +52,18 @@ test("partitions whose replicas have all lost their disks continue behind the bu
 
 test("a refill continues after a crash, and its alert outlasts a restart", () =>
   withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
-    for (const value of ["a".repeat(9000), "b".repeat(900), "c"]) {
+    for (const value of ["a".repeat(9000), "b"]) {
       await backup.write(value);
       await backup.next();
     }
     const records = await operator.records();
     await loseFolder(tiered);
     const { copies } = await backup.partition(await backup.newest());
-    const heal = tiered.bucket.plan({ operation: "get", key: copies[2]!.pack, times: Infinity });
+    const heal = tiered.bucket.plan({ operation: "get", key: copies[1]!.pack, times: Infinity });
     await tiered.start();
     await untilHealth(tiered, "backup", /orders-0 is unavailable until it is filled/);
-    assert.equal(tiered.leader().log.logEndOffset, 2);
+    await tiered.logged("warnings", /restoring from the bucket fails for orders-0/);
+    assert.equal(tiered.leader().log.logEndOffset, 1);
     assert.match((await backup.next()).stale[0]?.reason ?? "", /being filled/);
     tiered.cluster.losePower(tiered.node());
     heal();
@@ -113,4 +118,18 @@ test("records that a leader has lost from its log are copied back as the manual 
       ),
     );
     assert.deepEqual(await operator.values(), ["kept", "new", "lost"]);
+  }));
+
+test("a log that is lost right after a restore gets the records of that point, and no later ones", () =>
+  withOperator({}, async (operator, tiered, backup) => {
+    await backup.write("wanted");
+    const { sequence } = await backup.next();
+    await tiered.writeSegments(1);
+    await tiered.offloaded();
+    await backup.next();
+    destroy(tiered);
+    await restoreNode(tiered, 1, { point: `1.${sequence}` });
+    removeFolder(tiered);
+    await tiered.start();
+    assert.deepEqual(await operator.values(), ["wanted"]);
   }));

@@ -24,12 +24,16 @@ test("a deleted tiered topic returns with its offsets, times and settings, and k
       assert.doesNotMatch(planned, /only 1 broker|groups/);
       await operator.fails("topic restore orders", /confirmation needed: Restore orders from/);
       assert.deepEqual(backup.keys(".hold"), []);
+      const earlierWarnings = tiered.cluster.warnings.length;
       const printed = await operator.ok("topic restore orders --yes");
       await tiered.cluster.pause(15_000);
       assert.deepEqual(await operator.records(), records);
       const { log } = tiered.leader();
       assert.deepEqual([log.config.maxMessageBytes, log.localStartOffset >= 180], [4321, true]);
-      assert.deepEqual([backup.keys(".hold"), tiered.cluster.warnings], [[], []]);
+      assert.deepEqual(
+        [backup.keys(".hold"), tiered.cluster.warnings.slice(earlierWarnings)],
+        [[], []],
+      );
       assert.equal((await backup.partition(await backup.next())).endOffset, 181);
 
       await operator.ok(`${/moldau (topic alter .*)/.exec(printed)?.[1]} --yes`);

@@ -16,7 +16,6 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference } from "../change-plan.ts";
-import { timeText } from "./undo-note.ts";
 
 const BAR_WIDTH = 24;
 const CLEAR_LINE = "\r\u001b[K";
@@ -69,7 +68,7 @@ function differencesOf(
   const settings = new Map(plan.settings.map(({ name, value }) => [name, value]));
   return [
     difference("point", null, plan.point),
-    difference("time", null, timeText(plan.timeMs)),
+    difference("time", null, new Date(plan.timeMs).toISOString()),
     difference("partitions", null, plan.partitions),
     difference("replicas", null, plan.replicas),
     difference("offsets", null, plan.offsets),

@@ -37,10 +37,6 @@ function undoText(name: string, saved: DeletedTopic | undefined, nowMs: number):
   const until =
     remainingMs === 0
       ? "For the next few minutes"
-      : `Until ${timeText(nowMs + Math.min(remainingMs, CENTURY_MS))}`;
-  return `${until} you can bring ${name} back as it was at ${timeText(timeMs)}: moldau topic restore ${name}`;
-}
-
-export function timeText(timeMs: number): string {
-  return new Date(timeMs).toISOString().replace(/\.\d+Z$/, "Z");
+      : `Until ${new Date(nowMs + Math.min(remainingMs, CENTURY_MS)).toISOString()}`;
+  return `${until} you can bring ${name} back as it was at ${new Date(timeMs).toISOString()}: moldau topic restore ${name}`;
 }

@@ -53,7 +53,7 @@ export function RecoveryPoints({
             {points.map((point) => (
               <tr key={point.name}>
                 <td>{point.name}</td>
-                <td>{format.dateAndTime(point.timeMs)}</td>
+                <td style={{ whiteSpace: "nowrap" }}>{format.dateAndTime(point.timeMs)}</td>
                 <td>
                   <span class={`badge ${TONES[point.state]}`}>{point.state}</span>
                 </td>

@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { requestBackup } from "../../../src/client/admin/backup.ts";
+import { BackupAction } from "../../../src/protocol/backup-request.ts";
+import { fillOrders, WITH_BUCKET } from "../../console/tiered-topic.fixture.ts";
+import { violationsInBothThemes } from "./accessibility.fixture.ts";
+import { cluster, hurry, open, useConsole } from "./cluster.fixture.ts";
+import { page, PHONE, useBrowser } from "./windows.fixture.ts";
+
+useBrowser();
+useConsole({
+  ...WITH_BUCKET,
+  settings: { ...WITH_BUCKET.settings, "rsm.config.backup.interval.ms": 10_000 },
+});
+
+test("the backup page shows the points and a deleted topic, which its button restores", async () => {
+  const { kafka } = cluster;
+  const makePoint = (): Promise<unknown> =>
+    hurry(requestBackup(kafka.cluster, { action: BackupAction.MAKE_POINT }));
+  for (const name of ["orders", "taken"]) await kafka.admin.createTopic({ name, partitions: 1 });
+  await hurry(fillOrders(cluster));
+  await makePoint();
+  await kafka.admin.deleteTopic("orders");
+  await makePoint();
+
+  await open("#/");
+  await page.getByRole("link", { name: "Backup", exact: true }).click();
+  await page.getByRole("cell", { name: "topic deleted: orders" }).waitFor();
+  assert.equal(
+    await page
+      .getByRole("img", { name: /on a time line/ })
+      .locator(".tall")
+      .count(),
+    1,
+  );
+  await hurry(page.getByText("no damage found").waitFor());
+  assert.deepEqual(await violationsInBothThemes(page), []);
+  await page.setViewportSize(PHONE);
+  assert.equal(await page.evaluate("document.documentElement.scrollWidth"), PHONE.width);
+
+  await page.getByRole("button", { name: "Restore orders" }).click();
+  const dialog = page.getByRole("dialog");
+  const restoreAs = async (name: string, answer: RegExp): Promise<void> => {
+    await dialog.getByLabel("Name of the restored topic").fill(name);
+    await dialog.getByRole("button", { name: "Restore" }).click();
+    await hurry(dialog.getByText(answer).waitFor());
+  };
+  await restoreAs("taken", /a restore overwrites no topic/);
+  await restoreAs("orders", /moldau topic alter orders --unset retention.ms/);
+  const [end] = await hurry(
+    kafka.admin.listOffsets([{ topic: "orders", partition: 0, at: "latest" }]),
+  );
+  assert.equal(end?.value?.offset, 18);
+});
