@@ -17,10 +17,10 @@ const PERIOD_MS = 4000;
 const WEEK_POINTS = 55;
 const SEGMENTS_PER_POINT = 20;
 const MEASURED_POINTS = 10;
-/** Segments then leave both the topic and the history as fast as they come. */
-const WARM_UP_POINTS = 2 * WEEK_POINTS + 10;
 
 const keepsHistory = process.argv[2] === "history";
+/** Deletions cause listings for a while, so both runs have deleted segments for equally long. */
+const warmUpPoints = (keepsHistory ? 2 : 1) * WEEK_POINTS + 10;
 const set = [
   `rsm.config.backup.interval.ms=${2 * PERIOD_MS}`,
   `rsm.config.backup.retention.ms=${keepsHistory ? WEEK_POINTS * PERIOD_MS : 0}`,
@@ -59,7 +59,7 @@ await withBackup({ set }, async (tiered, backup) => {
   const topics = [{ name: "load", numPartitions: PARTITIONS, replicationFactor: 1 }];
   await tiered.send(createTopicsRequest, createTopicsResponse, { topics });
   await backup.next();
-  await passPoints(tiered, backup, WARM_UP_POINTS);
+  await passPoints(tiered, backup, warmUpPoints);
   const before = { ...counts };
   await passPoints(tiered, backup, MEASURED_POINTS);
   const requests = (["put", "get", "list", "delete"] as const).map(
