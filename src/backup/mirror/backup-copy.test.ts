@@ -49,9 +49,9 @@ test("a copy takes claims and holds but no heartbeats, and later only what is ne
     );
     await from.addPoint();
     await from.remove(HOLDS_PREFIX);
-    counts.put = 0;
+    counts.put = counts.delete = 0;
     await copyBackup({ from, to });
-    assert.deepEqual([counts.put, to.keys(HOLDS_PREFIX)], [8, []]);
+    assert.deepEqual([counts.put, counts.delete, to.keys(HOLDS_PREFIX)], [8, 1, []]);
     await assertWhole(to, "1.3", "1.2", "1.1");
   }));
 

@@ -162,3 +162,10 @@ test("a damaged segment is counted once, and read again only after five minutes"
   log.tiering.highestOffset = 1;
   assert.deepEqual([await copy(), steps], [false, ["add"]]);
 });
+
+test("a segment waits for the copy lag", async () => {
+  const { clock, copy } = await setUp({ remoteCopyLagMs: 5000, remoteCopyLagBytes: -1 });
+  assert.equal(await copy(), false);
+  await clock.advance(5000);
+  assert.equal(await copy(), true);
+});

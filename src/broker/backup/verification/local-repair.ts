@@ -42,7 +42,7 @@ export async function repairItem(
   }
 }
 
-export function findReplica(
+function findReplica(
   { metadata, replicas }: BackupContext,
   { topicId, partition }: PartitionId,
 ): Partition | undefined {

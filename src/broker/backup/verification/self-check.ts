@@ -15,7 +15,7 @@ import { sleep } from "../../../tiering/tasks/sleep.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../../metadata/internal-topics.ts";
 import type { BrokerTiering } from "../../tiering/broker-tiering.ts";
 import type { BackupContext } from "../backup-context.ts";
-import { findReplica, repairItem } from "./local-repair.ts";
+import { repairItem } from "./local-repair.ts";
 import { LostSegments } from "./lost-segments.ts";
 import { pausePeriods, retryPeriods, RoutineScope } from "./routine-scope.ts";
 
@@ -110,10 +110,15 @@ export class SelfCheck {
     return pauseMs;
   }
 
-  /** Deleted topics have no replicas, so every broker checks their segments. */
-  readonly #isOwn = (id: PartitionId): boolean =>
-    findReplica(this.#context, id) !== undefined ||
-    this.#context.metadata.image.topicById(id.topicId) === undefined;
+  /**
+   * Goes by the assignment, because a replica may not be open yet in the first round. Deleted
+   * topics have no replicas, so every broker checks their segments.
+   */
+  readonly #isOwn = ({ topicId, partition }: PartitionId): boolean => {
+    const { metadata, brokerId } = this.#context;
+    const state = metadata.image.topicById(topicId)?.partitions[partition];
+    return state === undefined || state.replicas.includes(brokerId);
+  };
 
   /** Verifies all points, repairs what it can, and reads the repaired objects back. */
   async #investigate(earlier: Verification, signal: AbortSignal): Promise<void> {
