@@ -23,6 +23,25 @@ export function needsSmallerForm(name: string): boolean {
   return name === "MESSAGE_TOO_LARGE" || name === "RECORD_LIST_TOO_LARGE";
 }
 
+/** The position of the record that a dead letter stands for. */
+export interface DeadLetterOrigin {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/**
+ * Adapts a letter without a key to a compacted topic, which refuses it with INVALID_RECORD. The
+ * new key replaces no other letter, and an empty value keeps the letter from being a tombstone.
+ */
+export function withOriginAsKey<Letter extends { readonly value?: unknown }>(
+  letter: Letter,
+  { topic, partition, offset }: DeadLetterOrigin,
+): Letter {
+  const key = Buffer.from(`${topic}-${partition}@${offset}`);
+  return { ...letter, key, value: letter.value ?? Buffer.alloc(0) };
+}
+
 /** The warning for a dead letter that was written without one of its parts. */
 export function omissionWarning(omitted: "origin" | "content"): string {
   const result =

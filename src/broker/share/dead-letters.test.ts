@@ -323,6 +323,28 @@ node.test(
   },
 );
 
+for (const isCopied of [true, false]) {
+  node.test(
+    `a compacted topic gets all letters ${isCopied ? "with" : "without"} copies`,
+    async (t) => {
+      const first = await addJobs(batchOf("small", noise(9000)));
+      const configs = {
+        [ENABLE]: "true",
+        "max.message.bytes": "2000",
+        "cleanup.policy": "compact",
+      };
+      const { topic, write } = await newQueue(t, { isCopied, configs });
+      await write(first, first + 1);
+      assert.deepEqual(
+        stored(topic)
+          .flat()
+          .map(({ key, value }) => `${String(key)}=${String(value)}`),
+        [isCopied ? "key 0=small" : `jobs-3@${first}=`, `jobs-3@${first + 1}=`],
+      );
+    },
+  );
+}
+
 node.test("a topic that is too small for the headers gets no empty letters", async (t) => {
   const configs = { [ENABLE]: "true", "max.message.bytes": "100" };
   const { topic, warnings, write } = await newQueue(t, { configs });

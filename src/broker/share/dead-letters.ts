@@ -17,6 +17,8 @@ import {
   DEAD_LETTER_FORMS,
   needsSmallerForm,
   omissionWarning,
+  withOriginAsKey,
+  type DeadLetterOrigin,
   type DeadLetterForm,
 } from "../../records/dead-letter-forms.ts";
 import { CompressionError } from "../../records/errors.ts";
@@ -64,6 +66,7 @@ const PRODUCE_MS = 5000;
 const BUCKET_WAIT_MS = 5000;
 const NOT_DOWNLOADED = problem("the bucket does not deliver the record", true);
 const TOO_LARGE = problem("max.message.bytes of their topic is too small for any of them", false);
+const INVALID = problem("their topic refuses them with INVALID_RECORD", true);
 /** Half of the default of `max.message.bytes`. */
 const BATCH_BYTES = 512 * 1024;
 const REQUEST_OVERHEAD_BYTES = 1024;
@@ -97,7 +100,7 @@ export class DeadLetters {
         left = left.slice(problem);
         continue;
       }
-      if (problem === TOO_LARGE && countMax > 1) {
+      if ((problem === TOO_LARGE || problem === INVALID) && countMax > 1) {
         countMax = Math.ceil(countMax / 2);
         continue;
       }
@@ -157,22 +160,26 @@ export class DeadLetters {
     if (records.length > 1)
       return (await this.#produce(target, buildBatch(records))) ?? records.length;
     const origin = { groupId, topic: source.topic, partition: source.partition };
-    return (await this.#writeAlone(target, first, { ...origin, offset: letters[0]?.offset })) ?? 1;
+    return (
+      (await this.#writeAlone(target, first, { ...origin, offset: letters[0]?.offset ?? -1 })) ?? 1
+    );
   }
 
   /** Writes a letter in the first form that its topic takes. */
   async #writeAlone(
     target: Target,
     record: NewRecord,
-    origin: LogFields,
+    origin: LogFields & DeadLetterOrigin,
   ): Promise<Problem | undefined> {
     const hasContent = record.key !== null || record.value !== null;
     for (const { compression, omits } of DEAD_LETTER_FORMS) {
       if (omits !== undefined && !hasContent) break;
-      const failure = await this.#produce(
-        target,
-        buildBatch([without(record, omits)], { compression }),
-      );
+      const letter = without(record, omits);
+      let failure = await this.#produce(target, buildBatch([letter], { compression }));
+      if (failure === INVALID && letter.key === null) {
+        const keyed = withOriginAsKey(letter, origin);
+        failure = await this.#produce(target, buildBatch([keyed], { compression }));
+      }
       if (failure === TOO_LARGE) continue;
       if (failure === undefined && omits !== undefined)
         this.#options.logger.warn(omissionWarning(omits), origin);
@@ -198,6 +205,7 @@ export class DeadLetters {
       });
       const answer = responses[0]?.partitionResponses[0];
       if (answer?.errorCode === ErrorCode.NONE) return undefined;
+      if (answer?.errorCode === ErrorCode.INVALID_RECORD) return INVALID;
       const error = errorName(answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
       return needsSmallerForm(error) ? TOO_LARGE : problem(`${name}: ${error}`, true);
     } catch (error) {

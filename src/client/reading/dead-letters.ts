@@ -3,6 +3,8 @@ import {
   DEAD_LETTER_FORMS,
   needsSmallerForm,
   omissionWarning,
+  withOriginAsKey,
+  type DeadLetterOrigin,
   type DeadLetterForm,
 } from "../../records/dead-letter-forms.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -48,7 +50,7 @@ export class DeadLetterTopic {
   async sendRecord(record: ConsumerRecord, facts: Readonly<Record<string, string>>): Promise<void> {
     let refusal: unknown;
     for (const { compression, omits } of DEAD_LETTER_FORMS) {
-      refusal = await this.#write(compression, buildLetter(record, facts, omits));
+      refusal = await this.#write(compression, buildLetter(record, facts, omits), record);
       if (refusal !== undefined) continue;
       if (omits === undefined) return;
       const { topic, partition, offset } = record;
@@ -67,6 +69,7 @@ export class DeadLetterTopic {
   async #write(
     compression: DeadLetterForm["compression"],
     letter: RawRecord,
+    origin: DeadLetterOrigin,
   ): Promise<KafkaError | undefined> {
     if (this.#isClosed) throw clientError("CLOSED", "the consumer is closed");
     const producer =
@@ -78,6 +81,8 @@ export class DeadLetterTopic {
       return undefined;
     } catch (thrown) {
       if (isKafkaError(thrown) && needsSmallerForm(thrown.code)) return thrown;
+      if (isKafkaError(thrown) && thrown.code === "INVALID_RECORD" && letter.key === null)
+        return this.#write(compression, withOriginAsKey(letter, origin), origin);
       // A producer that was refused its id stays unusable, even after the user is allowed to write.
       if (this.#producers.get(compression) === producer) this.#producers.delete(compression);
       void producer.close().catch(() => undefined);
