@@ -110,7 +110,7 @@ function withoutController({
       severity: "error",
       title: "No active controller answers",
       why: `Without a controller no broker is fenced, no leader is elected and no topic is changed.${configured}`,
-      remedy: `A majority of the controllers must run and reach each other.${next}`,
+      remedy: `A majority of the controllers must run and reach each other. If one of them has an empty disk, all of them must run.${next}`,
     },
     ...silent.map((node): HealthProblem => ({
       severity: "error",
