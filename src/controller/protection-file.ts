@@ -15,20 +15,25 @@ const FILE = "protection.json";
 export function readProtection(disk: Disk, directory: string): Protection | undefined {
   const path = `${directory}/${FILE}`;
   if (disk.status(path) === undefined) return undefined;
-  const text = disk.readFile(path).toString();
+  return parseProtection(disk.readFile(path).toString(), path);
+}
+
+function parseProtection(text: string, source: string): Protection {
   try {
-    const { authorizer, brokerListeners, controllerListeners } = JSON.parse(text);
-    if (
-      typeof authorizer === "boolean" &&
-      brokerListeners.every(isListener) &&
-      controllerListeners.every(isListener)
-    ) {
-      return { authorizer, brokerListeners, controllerListeners };
-    }
+    const protection: Protection = JSON.parse(text);
+    const {
+      authorizer,
+      brokerListeners,
+      controllerListeners,
+      unadvertisedListeners = [],
+    } = protection;
+    const lists = [brokerListeners, controllerListeners, unadvertisedListeners];
+    if (typeof authorizer === "boolean" && lists.every((list) => list.every(isListener)))
+      return protection;
   } catch {
     // Invalid JSON is refused below, like any other invalid content.
   }
-  throw new MoldauError(`${path} is damaged, so it is unknown how the data was protected`, {
+  throw new MoldauError(`${source} is damaged, so it is unknown how the data was protected`, {
     code: "PROTECTION_LOST",
     remedy: "Check the security settings of the node, and start it once with --reset-protection.",
   });
@@ -45,9 +50,22 @@ export function writeProtection(disk: Disk, directory: string, protection: Prote
   writeFileAtomically(disk, `${directory}/${FILE}`, Buffer.from(text));
 }
 
-/** Passes the protection of a cluster on to a directory that is restored from its metadata. */
-export function inheritProtection(disk: Disk, directory: string, image: MetadataImage): void {
-  const protection = protectionInMetadata(image);
+interface SavedCluster {
+  readonly image: MetadataImage;
+  readonly point: { readonly protection: string };
+}
+
+/** The protection that a recovery point records, or else the one that its metadata proves. */
+export function savedProtection({ image, point }: SavedCluster): Protection {
+  if (point.protection === "") return protectionInMetadata(image);
+  // A restored cluster has a new quorum, which may be on a single machine.
+  return { ...parseProtection(point.protection, "the recovery point"), controllerListeners: [] };
+}
+
+/** Passes the protection of a cluster on to a directory that is restored from its backup. */
+export function inheritProtection(disk: Disk, directory: string, saved: SavedCluster): void {
+  const protection = savedProtection(saved);
   // Without the file, the users of an open cluster would count as a sign of logins.
-  if (isProtected(protection) || image.scram.size > 0) writeProtection(disk, directory, protection);
+  if (isProtected(protection) || protection.ignoresAcls === true || saved.image.scram.size > 0)
+    writeProtection(disk, directory, protection);
 }

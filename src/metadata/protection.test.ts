@@ -9,6 +9,7 @@ function protection(text: string): Protection {
       name,
       tls: all.includes("tls"),
       authentication: all.includes("login"),
+      isLocal: all.includes("local"),
     })),
   );
   return { authorizer: text.includes("acls"), brokerListeners, controllerListeners };
@@ -27,6 +28,13 @@ for (const [before, now, lost] of [
   ["A:tls B:open", "B:open", "TLS on listener B"],
   ["A:tls B:open", "A:open B:tls", "TLS on listener A"],
   ["A:tls / C:tls", "A:tls / C:open", "TLS on listener C"],
+  ["A:tls+local B:local", "A:tls B:local", ""],
+  ["A:local", "A:open", ""],
+  [
+    "A:tls B:local",
+    "A:tls B:open",
+    "TLS on listener B (which only this machine could reach before)",
+  ],
 ] as const) {
   test(`the change from "${before}" to "${now}" loses ${lost || "nothing"}`, () => {
     assert.equal(lostProtection(protection(before), protection(now)).join(), lost);

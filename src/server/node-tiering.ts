@@ -14,6 +14,7 @@ import { META_PROPERTIES_FILE } from "../storage/directories/meta-properties.ts"
 import { storageSettingsOf } from "../storage/storage-settings.ts";
 import type { NodeRoles } from "./node-roles.ts";
 import type { NodeSecurity } from "./security/node-security.ts";
+import type { ProtectionGuard } from "./security/protection-guard.ts";
 
 /** The most that a slow bucket adds to the first start of a node. */
 const CLUSTER_ID_MS_MAX = 10_000;
@@ -61,6 +62,7 @@ export function tieringMakerOf(
 export function backupMakerOf(
   { platform, config, logger }: NodeBasics,
   security: NodeSecurity,
+  guard: ProtectionGuard,
 ): BrokerOptions["makeBackup"] {
   return (broker) => {
     const { nodeId, clusterId, metadata, replicas, transactions, topicCreator, tiering } = broker;
@@ -79,6 +81,7 @@ export function backupMakerOf(
       claim: tiering.ownership.claim,
       controller: broker.controller,
       groups: broker.groups,
+      protection: () => guard.recorded,
       fillListener: broker.fillListener,
       logger: logger.child({ module: "backup" }),
       security: security.brokers,

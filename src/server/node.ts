@@ -354,6 +354,9 @@ class Node implements RunningNode {
     this.#serve(broker, "broker", usesSasl);
     broker.backup?.start();
     this.#phase = "serving";
+    this.#protection.watchAcls(quorum, (error) => {
+      if (this.#closing === undefined) this.#fail(error);
+    });
   }
 
   /** Opens the logs of the partitions that the metadata assign to this node. */
@@ -592,7 +595,7 @@ class Node implements RunningNode {
         refusedCertificates: (proposed) => refusedCertificates(platform, proposed),
       },
       makeTiering: tiering?.tieringMakerOf(this.#options, { quorum, incarnationId, security }),
-      makeBackup: tiering?.backupMakerOf(this.#options, security),
+      makeBackup: tiering?.backupMakerOf(this.#options, security, this.#protection),
       makeGroupCoordinator: (broker) =>
         new GroupCoordinator({
           clock: platform.clock,

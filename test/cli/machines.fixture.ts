@@ -40,6 +40,7 @@ export class Machines implements Disposable {
   clusterId: string | undefined = CLUSTER_ID;
   /** Stands for `--unprotected` or `--reset-protection` of nodes that start. */
   protectionOverride: NodeOptions["protectionOverride"];
+  readonly warnings: string[] = [];
   beforeLogins: NodeOptions["beforeLogins"];
   #started = 0;
 
@@ -70,7 +71,7 @@ export class Machines implements Disposable {
     const node = await startNode({
       platform: this.platformOf(id),
       config,
-      logger: silentLogger,
+      logger: { ...silentLogger, warn: (message) => void this.warnings.push(message) },
       beforeLogins: this.beforeLogins,
       protectionOverride: this.protectionOverride,
       ...(this.clusterId === undefined ? {} : { clusterId: this.clusterId }),

@@ -126,6 +126,95 @@ for (const isSecured of [true, false]) {
   });
 }
 
+test("an open listener that is not advertised is refused, unless it may be older than the record", async () => {
+  using machines = new Machines();
+  const extra = [
+    ...ALONE,
+    ...logins().map((line) =>
+      line.replace(/^listeners=/, "$&EXTRA://one:9095,").replace("map=", "$&EXTRA:PLAINTEXT,"),
+    ),
+    "advertised.listeners=PLAINTEXT://one:9092,SASL_PLAINTEXT://one:9094",
+  ];
+  await (await machines.start(1, ...ALONE, ...logins())).close();
+  await assert.rejects(machines.start(1, ...extra), /authentication on listener EXTRA/);
+  machines.diskOf(1).remove(RECORD);
+  await machines.start(1, ...extra);
+  await machines.start(1, ...extra);
+});
+
+for (const override of [undefined, "once"] as const) {
+  test(`a broker that was ${override ? "opened once" : "refused"} lets no other open broker in`, async () => {
+    using machines = new Machines();
+    const open = [...ALONE, "process.roles=broker"];
+    await machines.start(1, ...ALONE, ...logins());
+    machines.protectionOverride = override;
+    const second = machines.start(2, ...open);
+    await (override ? second : assert.rejects(second, REFUSED));
+    machines.protectionOverride = undefined;
+    await assert.rejects(machines.start(3, ...open), REFUSED);
+  });
+}
+
+test("a node without an authorizer warns of the first ACL, and starts again only on purpose", async () => {
+  using machines = new Machines();
+  const lacking = [
+    ...ALONE,
+    ...logins("two"),
+    "process.roles=broker",
+    "listeners=PLAINTEXT://two:9092,SASL_PLAINTEXT://two:9094",
+  ];
+  await machines.start(1, ...ALONE, ...logins(), ...AUTHORIZER);
+  const node = await machines.start(2, ...lacking);
+  await machines.ok("acl create ada read topic:orders --bootstrap-controller one:9093");
+  await node.close();
+  assert.match(machines.warnings.join(), /has no authorizer and ignores them/);
+  await assert.rejects(machines.start(2, ...lacking), /lack the authorizer/);
+  for (const override of ["reset", undefined, undefined] as const) {
+    machines.protectionOverride = override;
+    await (await machines.start(2, ...lacking)).close();
+  }
+});
+
+test("a dedicated controller needs the authorizer of its cluster, and its logins to become a broker", async () => {
+  using machines = new Machines();
+  await Promise.all(
+    ["one", "two"].map((host, index) =>
+      machines.start(index + 1, STATIC, ...logins(host), ...AUTHORIZER),
+    ),
+  );
+  await machines.ok("acl create ada read topic:orders");
+  await machines.start(3, STATIC, "process.roles=controller");
+  await machines.pause(5000);
+  assert.match(String(machines.failures.get(3)), /lack the authorizer/);
+  await machines.start(3, STATIC, "process.roles=controller", ...AUTHORIZER);
+  await assert.rejects(machines.start(3, STATIC, ...AUTHORIZER), /lack authentication/);
+});
+
+for (const override of ["once", "reset"] as const) {
+  test(`a restore follows the record of data that was opened with "${override}"`, async () => {
+    using machines = new Machines();
+    const open = [
+      ...ALONE,
+      "rsm.config.tier=s3://logs/shop",
+      "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+    ];
+    const security = [...logins(), ...AUTHORIZER];
+    await (await machines.start(1, ...open, ...security)).close();
+    machines.protectionOverride = override;
+    const node = await machines.start(1, ...open);
+    machines.protectionOverride = undefined;
+    await machines.ok("produce orders a --create");
+    await machines.ok("backup now");
+    await node.close();
+    machines.loseDisks(1);
+    await machines.ok("restore s3://logs/shop --data /data", { on: 1 });
+    if (override === "once")
+      await assert.rejects(machines.start(1, ...open), /lack authentication.*the authorizer/);
+    await machines.start(1, ...open, ...(override === "once" ? security : []));
+    assert.equal(await machines.ok("consume orders -e -o raw"), "a\n");
+  });
+}
+
 test("the test kit opens a secured directory only with unprotected", async (t) => {
   const scratch = scratchFolder();
   t.after(() => scratch.remove());

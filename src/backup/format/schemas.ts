@@ -107,6 +107,8 @@ export const pointSchema = message("RecoveryPoint", traits(2), {
     tag: 8,
     taggedVersions: "0+",
   }),
+  /** The `protection.json` of the broker that wrote the point; empty if it has none. */
+  protection: string("0+", { tag: 16, taggedVersions: "0+" }),
 });
 export type RecoveryPoint = ValueOf<typeof pointSchema>;
 

@@ -1,4 +1,5 @@
 import { recordsOfImage } from "../../metadata/image-writer.ts";
+import type { Protection } from "../../metadata/protection.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { encodeClusterRecord } from "../../metadata/record-codec.ts";
 import { randomUuid } from "../../platform/random.ts";
@@ -41,6 +42,7 @@ export interface ClusterCut {
 export interface PointPlan extends PointNumber, Pick<HistoryPlan, "claim"> {
   readonly clusterId: string;
   readonly logDefaults: LogDefaults;
+  readonly protection?: Protection | undefined;
   readonly listing: PointListing;
   /** The newest point, if it is of this generation. */
   readonly previous: StoredPoint | undefined;
@@ -78,6 +80,7 @@ export async function writePoint(
     stale,
     forgottenTopicIds: [],
     logDefaults: plan.logDefaults,
+    protection: plan.protection === undefined ? "" : JSON.stringify(plan.protection),
     metadataOffset: cut.image.provenance.offset,
     metadataKey: await writer.write("metadata", metadataSchema, { records }, signal),
     contentsKey: await writer.write("contents", contentsSchema, { parts }, signal),

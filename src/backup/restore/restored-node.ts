@@ -144,7 +144,7 @@ export async function writeNode(node: RestoreNode, source: NodeSource): Promise<
       directory.createCheckpoints();
       directory.isLoaded = true;
     }
-    inheritProtection(platform.disk, manager.metadataDirectory.path, plan.image);
+    inheritProtection(platform.disk, manager.metadataDirectory.path, plan);
     await writeLogs(manager, config, source);
     if (quorum !== undefined) {
       const kraftVersion = quorum.kind === "static" ? 0 : 1;

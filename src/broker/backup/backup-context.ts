@@ -1,6 +1,7 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { TransactionCoordinator } from "../../coordinator/transaction/transaction-coordinator.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
+import type { Protection } from "../../metadata/protection.ts";
 import { restoreOrderOf } from "../../metadata/restore-order.ts";
 import type { TopicIdPartition } from "../../tiering/catalogue/remote-segment.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
@@ -12,6 +13,8 @@ import type { ReplicaManager } from "../partition/replica-manager.ts";
 export interface BackupContext extends TaskContext {
   readonly clusterId: string;
   readonly config: BrokerConfig;
+  /** The protection that the node has recorded, which a restore passes on. */
+  readonly protection?: (() => Protection | undefined) | undefined;
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
   readonly transactions: TransactionCoordinator;

@@ -41,6 +41,7 @@ export interface BrokerBackupOptions
   readonly tiering: BrokerTiering;
   readonly claim: BucketClaim;
   readonly topicCreator: TopicCreator;
+  readonly protection?: BackupContext["protection"];
 }
 
 /** Every broker knows the points of the whole cluster. A figure is `undefined` until it has seen such a point. */
@@ -86,6 +87,7 @@ export class BrokerBackup {
       ...tiering.context,
       clusterId,
       config: options.config,
+      protection: options.protection,
       metadata,
       replicas,
       transactions,

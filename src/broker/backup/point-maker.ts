@@ -94,6 +94,7 @@ export class PointMaker {
       sequence: sequence + 1,
       clusterId,
       logDefaults: logDefaultsOf(this.#context.config),
+      protection: this.#context.protection?.(),
       listing,
       previous: isBase ? newest : undefined,
       missingKeys: [...this.#missingKeys, ...this.#options.damagedKeys()],

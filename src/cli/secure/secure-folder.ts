@@ -1,5 +1,12 @@
 import { X509Certificate, type KeyObject } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import type { Credential } from "../../security/certificates.ts";
 
@@ -19,9 +26,12 @@ const NEW_USERS = "new-users";
 export class SecureFolder {
   readonly path: string;
 
-  /** The folder beside a data folder. */
+  /** The folder beside a data folder, or beside the target of a symbolic link. */
   static of(dataFolder: string): SecureFolder {
-    return new SecureFolder(`${resolve(dataFolder)}-secure`);
+    const beside = new SecureFolder(`${resolve(dataFolder)}-secure`);
+    if (beside.exists || !existsSync(dataFolder)) return beside;
+    const besideTarget = new SecureFolder(`${realpathSync(dataFolder)}-secure`);
+    return besideTarget.exists ? besideTarget : beside;
   }
 
   /** The folder of these settings, if `moldau secure` made it. */

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join, sep } from "node:path";
 import { PassThrough } from "node:stream";
 import { after, test } from "node:test";
+import type { LoadedConfig } from "../../config/load-broker-config.ts";
 import { parseCommandLine } from "../command-line/parse.ts";
 import { readOptions } from "../specs/option.ts";
 import { start } from "../specs/start.ts";
@@ -13,7 +14,7 @@ import { SecureFolder } from "./secure-folder.ts";
 import { readSecuredConfiguration } from "./secured-start.ts";
 import { settingsText } from "./settings-text.ts";
 
-const root = fs.mkdtempSync(join(tmpdir(), "moldau-test-")).replaceAll(sep, "/");
+const root = fs.mkdtempSync(join(fs.realpathSync(tmpdir()), "moldau-test-")).replaceAll(sep, "/");
 after(() => fs.rmSync(root, { recursive: true }));
 const folder = SecureFolder.of(`${root}/data`);
 folder.create();
@@ -23,11 +24,13 @@ for (const name of ["copy", "borrower"])
   fs.cpSync(folder.path, `${root}/${name}-secure`, { recursive: true });
 fs.rmSync(`${root}/borrower-secure/authority-key.pem`);
 await renewAuthority(SecureFolder.of(`${root}/borrower`), 0);
+fs.mkdirSync(`${root}/data`);
+fs.symlinkSync(`${root}/data`, `${root}/link`, "junction");
 fs.writeFileSync(`${root}/dirs`, `log.dirs=${root}/data`);
 fs.writeFileSync(`${root}/listeners`, "listeners=PLAINTEXT://:9092");
 
-/** The keystore of a start. Words in capitals are variables, and `@` is the temporary folder. */
-async function keystoreOf(line: string): Promise<string | undefined> {
+/** The settings of a start. Words in capitals are variables, and `@` is the temporary folder. */
+async function load(line: string): Promise<LoadedConfig> {
   const words = line.split(" ").map((word) => word.replace("@", root));
   const variables = words.filter((word) => /^[A-Z_]+=/.test(word));
   const parsed = await parseCommandLine(["start", ...words.slice(variables.length)]);
@@ -46,12 +49,17 @@ async function keystoreOf(line: string): Promise<string | undefined> {
     parsed.args[0],
     readOptions(start.options, parsed.given),
   );
-  return configuration.loaded.config.get("ssl.keystore.location")?.replace(`${root}/`, "");
+  return configuration.loaded;
+}
+
+async function keystoreOf(line: string): Promise<string | undefined> {
+  return (await load(line)).config.get("ssl.keystore.location")?.replace(`${root}/`, "");
 }
 
 test("a start finds the secure folder of its data, wherever the data is named", async () => {
   for (const [line, name] of [
     ["--data @/data", "data"],
+    ["--data @/link", "data"],
     ["@/dirs", "data"],
     ["KAFKA_LOG_DIRS=@/copy @/dirs", "copy"],
     ["--data @/other --set log.dirs=@/data", "data"],
@@ -69,7 +77,11 @@ test("a start finds the secure folder of its data, wherever the data is named", 
 });
 
 test("settings that replace the secure ones are refused even before the first start", async () => {
-  for (const line of ["@/listeners", "KAFKA_LISTENERS=PLAINTEXT://:9092"]) {
+  for (const line of [
+    "@/listeners",
+    "KAFKA_LISTENERS=PLAINTEXT://:9092",
+    "@/listeners --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  ]) {
     await assert.rejects(keystoreOf(`${line} --data @/data`), {
       code: "MLD1026",
       message: /data-secure.server\.properties/,
@@ -77,4 +89,11 @@ test("settings that replace the secure ones are refused even before the first st
     });
   }
   await assert.rejects(keystoreOf("--secure-folder @/data"), /has no server\.properties/);
+});
+
+test("settings that replace the secure ones with less protection get a warning", async () => {
+  const { notices } = await load(
+    "KAFKA_LISTENERS=SSL://:9092 --data @/data --set ssl.keystore.location=@/data-secure/node.pem",
+  );
+  assert.match(notices.at(-1)!.message, /has no authentication and no authorizer/);
 });

@@ -1,6 +1,6 @@
 /** Decides which files of `moldau secure` apply to the start of a node. */
 import { resolve } from "node:path";
-import { isProtected } from "../../metadata/protection.ts";
+import type { Protection } from "../../metadata/protection.ts";
 import {
   configuredProtection,
   type ProtectionOverride,
@@ -65,21 +65,45 @@ export function readSecuredConfiguration(
     .find(({ exists }) => exists);
   const result = over(isWholeNode ? undefined : beside);
   // The node itself cannot know of a "moldau secure" that ran after its last start.
-  if (
-    beside === undefined ||
-    override !== undefined ||
-    isProtected(configuredProtection(result.configuration.loaded.config))
-  )
-    return result;
+  if (beside === undefined || override !== undefined) return result;
+  const { loaded } = result.configuration;
+  const missing = missingMeasures(configuredProtection(loaded.config));
+  if (missing.length === 0) return result;
   const settings = SecureFolder.shown(beside.settings);
+  // Settings with their own TLS or logins may use only the certificates of the folder.
+  if (!missing.includes("TLS") || !missing.includes("authentication")) {
+    if (!isWholeNode) return result;
+    const message = `your listeners or process.roles replace the settings in ${settings}, so this node has no ${missing.join(" and no ")}`;
+    const notices = [
+      ...loaded.notices,
+      { kind: "without-effect" as const, message, settings: ["listeners", "process.roles"] },
+    ];
+    return {
+      ...result,
+      configuration: { ...result.configuration, loaded: { ...loaded, notices } },
+    };
+  }
   throw new Problem(
     "MLD1026",
-    `the data is secured by ${settings}, but the settings of this start have no TLS, authentication or authorizer`,
+    `the data is secured by ${settings}, but the listeners of this start have neither TLS nor authentication`,
     {
       remedy:
         "leave out your own listeners and process.roles, or move them into that file; to open the data on purpose, add --unprotected (MOLDAU_UNPROTECTED=true)",
     },
   );
+}
+
+function missingMeasures({
+  authorizer,
+  brokerListeners,
+  controllerListeners,
+}: Protection): string[] {
+  const listeners = brokerListeners.length > 0 ? brokerListeners : controllerListeners;
+  return [
+    ...(listeners.some(({ tls }) => tls) ? [] : ["TLS"]),
+    ...(listeners.some(({ authentication }) => authentication) ? [] : ["authentication"]),
+    ...(authorizer ? [] : ["authorizer"]),
+  ];
 }
 
 /** The folder of `--secure-folder`. */

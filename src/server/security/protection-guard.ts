@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { metadataLogDirOf } from "../../config/config-checks.ts";
-import { nodeListeners, type Listener } from "../../config/listeners.ts";
+import { LOCAL_HOSTS, nodeListeners, type Listener } from "../../config/listeners.ts";
 import { authorizerSettingsOf } from "../../config/security/authorizer-settings.ts";
 import { usesSasl, usesTls } from "../../config/security/listener-security.ts";
 import { readProtection, writeProtection } from "../../controller/protection-file.ts";
+import type { QuorumMember } from "../../controller/quorum-member.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
@@ -15,13 +16,14 @@ import {
   type ListenerProtection,
   type Protection,
 } from "../../metadata/protection.ts";
+import type { Clock } from "../../platform/clock.ts";
 import { DiskError, type Disk } from "../../platform/disk.ts";
 
 /** Allows less protection than the data had: for one start, or from now on. */
 export type ProtectionOverride = "once" | "reset";
 
 interface GuardOptions {
-  readonly platform: { readonly disk: Disk };
+  readonly platform: { readonly disk: Disk; readonly clock: Clock };
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly protectionOverride?: ProtectionOverride | undefined;
@@ -29,17 +31,21 @@ interface GuardOptions {
 
 /** The protection that a node with these settings gives. */
 export function configuredProtection(config: BrokerConfig): Protection {
-  const { advertised, controllers } = nodeListeners(config);
+  const { advertised, brokers, controllers } = nodeListeners(config);
+  const isAdvertised = (listener: Listener): boolean =>
+    advertised.some(({ name }) => name === listener.name);
   const describe = (listener: Listener): ListenerProtection => ({
     name: listener.name,
     tls: usesTls(listener),
     authentication:
       usesSasl(listener) ||
       (usesTls(listener) && config.getFor(listener.name, "ssl.client.auth") === "required"),
+    isLocal: LOCAL_HOSTS.has(listener.host) || listener.host.startsWith("127."),
   });
   return {
     authorizer: authorizerSettingsOf(config) !== undefined,
-    brokerListeners: advertised.map(describe),
+    brokerListeners: brokers.filter(isAdvertised).map(describe),
+    unadvertisedListeners: brokers.filter((listener) => !isAdvertised(listener)).map(describe),
     controllerListeners: controllers.map(describe),
   };
 }
@@ -61,6 +67,11 @@ export class ProtectionGuard {
     this.#configured = configuredProtection(options.config);
   }
 
+  /** The protection that the data must have. A start that opens it once leaves this unchanged. */
+  get recorded(): Protection | undefined {
+    return this.#recorded;
+  }
+
   /** Runs before the node opens a port. */
   checkRecord(): void {
     if (this.#options.protectionOverride === "reset") return;
@@ -76,18 +87,48 @@ export class ProtectionGuard {
 
   /** Runs after the node has joined its cluster, from which a node with an empty disk learns. */
   checkClusterAndRecord(image: MetadataImage): void {
-    const { config, logger, protectionOverride } = this.#options;
-    if (!this.#isChecked) {
+    const { config, protectionOverride } = this.#options;
+    // The record of a dedicated controller says nothing about the listeners of a broker.
+    if (!this.#isChecked || this.#recorded?.brokerListeners.length === 0) {
       const others = [...image.brokers.values()].filter(({ id }) => id !== config.nodeId);
-      this.#check(protectionInMetadata(image, others));
+      const cluster = protectionInMetadata(image, others);
+      const { authorizer, controllerListeners } = this.#recorded ?? cluster;
+      this.#check({ ...cluster, authorizer, controllerListeners });
     }
-    if (image.acls.size > 0 && !this.#configured.authorizer) {
-      logger.warn("the cluster has ACLs, but this node has no authorizer and ignores them");
-    }
+    const wasAccepted = this.#recorded?.ignoresAcls === true;
+    const ignoresAcls = !this.#configured.authorizer && (wasAccepted || image.acls.size > 0);
+    if (ignoresAcls && !wasAccepted && this.#recorded?.authorizer !== true)
+      this.#check({ ...(this.#recorded ?? this.#configured), authorizer: true });
     const isWeaker =
       this.#recorded !== undefined && lostProtection(this.#recorded, this.#configured).length > 0;
     if (protectionOverride === "reset" || (!isWeaker && isProtected(this.#configured)))
-      this.#record(this.#configured);
+      this.#record({ ...this.#configured, ignoresAcls });
+  }
+
+  /**
+   * Follows the ACLs on a node without an authorizer. A dedicated controller starts before it has
+   * the metadata, so it is checked when it has caught up. Later ACLs only cause a warning, because
+   * the first ACL during a rolling restart must not stop the remaining nodes.
+   */
+  watchAcls(quorum: QuorumMember, onRefusal: (error: Error) => void): void {
+    if (this.#configured.authorizer) return;
+    const { logger, platform } = this.#options;
+    let hadAcls = false;
+    quorum.onMetadata(({ acls }) => {
+      if (acls.size > 0 && !hadAcls)
+        logger.warn(
+          "the cluster has ACLs, but this node has no authorizer and ignores them; set authorizer.class.name and restart it",
+        );
+      hadAcls = acls.size > 0;
+    });
+    if (this.#configured.brokerListeners.length > 0) return;
+    quorum.onCaughtUp(() => {
+      try {
+        this.checkClusterAndRecord(quorum.image);
+      } catch (error) {
+        platform.clock.defer(() => onRefusal(error as Error));
+      }
+    });
   }
 
   #check(before: Protection): void {

@@ -10,7 +10,8 @@ import type { Options } from "../../specs/command-spec.ts";
 import type { restore } from "../../specs/node.ts";
 import { commandOf } from "../../start/banner.ts";
 import { write, type Terminal } from "../../terminal/terminal.ts";
-import { isProtected, protectionInMetadata } from "../../../metadata/protection.ts";
+import { savedProtection } from "../../../controller/protection-file.ts";
+import { isProtected } from "../../../metadata/protection.ts";
 
 const PROGRESS_INTERVAL_MS = 5000;
 
@@ -143,7 +144,7 @@ function listConsequences(
     ({ name, value }) =>
       `Kept ${name}=${value} as a dynamic default of all brokers, which overrides server.properties.`,
   );
-  if (isProtected(protectionInMetadata(plan.image)))
+  if (isProtected(savedProtection(plan)))
     lines.push(
       "This cluster has TLS, logins or ACLs. Start it with its security settings: your server.properties, or --secure-folder with the folder of moldau secure. Without them the node refuses to start (MLD1026).",
     );
