@@ -3,78 +3,37 @@
  * folder, a service that is killed, a broker that is elsewhere, and requests of other sites.
  */
 import assert from "node:assert/strict";
-import { spawn, type ChildProcess } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
-import * as http from "node:http";
 import * as net from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { fileURLToPath, pathToFileURL } from "node:url";
 import type { View } from "../../../examples/stream-store/shop-window.ts";
-import type { Order } from "../../../examples/stream-store/topics.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { moldauOnMachine, startBroker, type Ready } from "../cli/process.fixture.ts";
+import {
+  WAIT_MS,
+  act,
+  interrupt,
+  isEven,
+  oneBroker,
+  open,
+  ordersOf,
+  request,
+  running,
+  tierFirstOrders,
+  tieredOrdersOf,
+  type SeenOrder,
+  type Show,
+  viewWhen,
+} from "./show.fixture.ts";
 
-const root = fileURLToPath(new URL("../../..", import.meta.url));
-const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
-const program = join(root, "examples", "stream-store", "run.ts");
-const WAIT_MS = 90_000;
 const TRACEPARENT = /^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/;
 
-const oneBroker = ["--port", "0", "--brokers", "1"] as const;
-
-interface Show {
-  readonly process: ChildProcess;
-  readonly address: string;
-  readonly bootstrap: string;
-  readonly output: () => string;
-  readonly problems: () => string;
-}
-
 const scratch = scratchFolder();
-const running = new Set<Show>();
 let show: Show;
-
-async function open(args: readonly string[]): Promise<Show> {
-  const child = spawn(process.execPath, ["--import", hooks, program, ...args], {
-    stdio: ["ignore", "pipe", "pipe"],
-    // A group of its own, as a terminal makes one.
-    detached: true,
-  });
-  let output = "";
-  let problems = "";
-  child.stderr.on("data", (bytes: Buffer) => (problems += bytes.toString()));
-  const [, address = "", bootstrap = ""] = await new Promise<readonly string[]>(
-    (resolve, reject) => {
-      child.stdout.on("data", (bytes: Buffer) => {
-        output += bytes.toString();
-        const match = /The shop is open: (\S+) +\(broker at ([^;]+);/.exec(output);
-        if (match !== null) resolve(match);
-      });
-      child.on("exit", (code) => reject(new Error(`it ended with ${code}: ${output}${problems}`)));
-    },
-  );
-  const opened = {
-    process: child,
-    address,
-    bootstrap,
-    output: () => output,
-    problems: () => problems,
-  };
-  running.add(opened);
-  return opened;
-}
-
-/** As Ctrl-C in a terminal: to every process of the group at once. */
-async function interrupt(of: Show): Promise<number | null> {
-  const ended = new Promise<number | null>((resolve) => of.process.once("exit", resolve));
-  process.kill(-(of.process.pid ?? 0), "SIGINT");
-  running.delete(of);
-  return ended;
-}
 
 /** A port that another program uses. */
 async function takePort(): Promise<{ readonly port: number; readonly close: () => void }> {
@@ -92,66 +51,6 @@ after(async () => {
   for (const one of running) await interrupt(one);
   scratch.remove();
 });
-
-function request(
-  of: Show,
-  path: string,
-  options: {
-    readonly method?: string;
-    readonly headers?: http.OutgoingHttpHeaders;
-    readonly body?: unknown;
-  } = {},
-): Promise<{ readonly status: number; readonly text: string }> {
-  const { method = "GET", headers = {}, body } = options;
-  return new Promise((resolve, reject) => {
-    const sent = http.request(`${of.address}${path}`, { method, headers }, (response) => {
-      let text = "";
-      response.on("data", (bytes: Buffer) => (text += bytes.toString()));
-      response.on("end", () => resolve({ status: response.statusCode ?? 0, text }));
-    });
-    sent.on("error", reject);
-    sent.end(body === undefined ? undefined : JSON.stringify(body));
-  });
-}
-
-async function act(of: Show, action: object): Promise<void> {
-  const { status } = await request(of, "/api/actions", { method: "POST", body: action });
-  assert.equal(status, 202);
-}
-
-/** The page's view once it meets the condition. Like a page, it asks again while the shop is away. */
-async function viewWhen(of: Show, about: string, holds: (view: View) => boolean): Promise<View> {
-  const limit = AbortSignal.timeout(WAIT_MS);
-  const follow = async (): Promise<View> => {
-    let last = "";
-    try {
-      for await (const event of eventsOf(of, limit)) {
-        if (!event.startsWith("event: view")) continue;
-        last = event.slice(event.indexOf("data: ") + 6);
-        const view = JSON.parse(last) as View;
-        if (holds(view)) return view;
-      }
-    } catch (thrown) {
-      if (!(thrown instanceof TypeError) && !limit.aborted) throw thrown;
-    }
-    return assert.fail(`${of.problems()} ${last}`);
-  };
-  return eventually(nodeClock, about, follow, { withinMs: WAIT_MS });
-}
-
-async function* eventsOf(of: Show, signal: AbortSignal): AsyncGenerator<string, void, undefined> {
-  const response = await fetch(`${of.address}/api/events`, { signal });
-  let text = "";
-  for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
-    text += chunk;
-    const events = text.split("\n\n");
-    text = events.pop() ?? "";
-    yield* events;
-  }
-}
-
-const isEven = ({ check: { placed, paid, shipped, counted } }: View): boolean =>
-  placed > 0 && placed === paid && paid === shipped && shipped === counted;
 
 test("an order goes to a partition of its region, and what follows it carries its trace", async () => {
   await act(show, { kind: "traffic", perSecond: 0 });
@@ -403,43 +302,6 @@ test("with a broker elsewhere and a port that is taken it opens all the same", a
   assert.equal(await interrupt(elsewhere), 0);
   assert.equal(elsewhere.problems(), "");
 });
-
-interface SeenOrder {
-  readonly partition: number;
-  readonly offset: number;
-  readonly order: Order;
-}
-
-async function ordersOf(of: Show): Promise<SeenOrder[]> {
-  await using kafka = await connect(of.bootstrap, { clientId: "test" });
-  const records = kafka.consume("shop.orders", { from: "earliest", until: "end" });
-  const orders: SeenOrder[] = [];
-  for await (const { partition, offset, value } of records)
-    orders.push({ partition, offset, order: JSON.parse(String(value)) as Order });
-  return orders.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
-}
-
-/** The number of orders that are only in the bucket. */
-async function tieredOrdersOf(of: Show): Promise<number> {
-  await using kafka = await connect(of.bootstrap, { clientId: "test" });
-  const { partitions } = await kafka.admin.describeTopic("shop.orders");
-  const starts = await kafka.admin.listOffsets(
-    partitions.map(({ partition }) => ({ topic: "shop.orders", partition, at: "earliestLocal" })),
-  );
-  return starts.reduce((sum, { value }) => sum + (value?.offset ?? 0), 0);
-}
-
-/** Lets the first orders leave the disks. Later ones stay in active segments, which recovery points copy. */
-async function tierFirstOrders(of: Show): Promise<void> {
-  await using kafka = await connect(of.bootstrap, { clientId: "test" });
-  const orders = { type: "topic", name: "shop.orders" } as const;
-  await kafka.admin.alterConfigs(orders, { "segment.ms": 1000, "local.retention.ms": 1 });
-  await eventually(nodeClock, "orders are tiered", async () => (await tieredOrdersOf(of)) > 20, {
-    withinMs: WAIT_MS,
-    everyMs: 200,
-  });
-  await kafka.admin.alterConfigs(orders, { "segment.ms": null, "local.retention.ms": null });
-}
 
 /** The row of the orders in `moldau restore --dry-run`. */
 async function dryRun(tier: string): Promise<{ upTo: string; endOffsets: number[] }> {
