@@ -5,6 +5,8 @@ import type { SeedPlan } from "./seed-plan.ts";
 const OPERATOR_SHARE = 0.6;
 /** With this pause between actions the faults last about as long as the operator works. */
 const THINK_MS_MAX = 500;
+/** On a slower network a point takes over a second, and the operator waits for many. */
+const NETWORK_DELAY_MS_MAX = 10;
 /** With this retention no point expires during a run, so points leave only by thinning. */
 export const LONG_RETENTION_MS = 7 * 24 * 3_600_000;
 
@@ -33,7 +35,7 @@ type TieredPlan = SeedPlan & { readonly tiering: { readonly parts: readonly stri
 export function withOperator<Plan extends TieredPlan>(plan: Plan): Plan {
   const random = new SimRandom(plan.seed, "operator plan");
   if (!random.chance(OPERATOR_SHARE)) return plan;
-  const retentionMs = random.pick([5000, 10_000, LONG_RETENTION_MS]);
+  const retentionMs = random.pick([4000, 4000, 4000, 8000, LONG_RETENTION_MS]);
   const parts: OperatorPart[] = [
     "operator",
     ...operatorParts.filter(([, share]) => random.chance(share)).map(([name]) => name),
@@ -48,6 +50,7 @@ export function withOperator<Plan extends TieredPlan>(plan: Plan): Plan {
   return {
     ...plan,
     thinkMsMax: THINK_MS_MAX,
+    networkDelayMsMax: Math.min(plan.networkDelayMsMax, NETWORK_DELAY_MS_MAX),
     clients: fewerClients(plan.clients),
     brokerSettings: [
       ...plan.brokerSettings.filter((setting) => !settings.has(setting.split("=")[0]!)),

@@ -26,6 +26,11 @@ export class SavedBucket {
     ]);
   }
 
+  /** Replaces what was saved, unless that has an incomplete point to restore. */
+  saveNow(): void {
+    if (this.incompletePoint === undefined) this.#save();
+  }
+
   putBack(): void {
     const { objects } = this.#scene.world.objectStore;
     objects.clear();
@@ -36,13 +41,13 @@ export class SavedBucket {
   async #saveAtMoment({ restoredProgress, restoresNextPoint }: TieringPlan): Promise<void> {
     const scene = this.#scene;
     while (!scene.isOver && scene.progress < restoredProgress) await scene.sleep(LOOK_MS);
-    if (this.incompletePoint === undefined) this.#save();
+    this.saveNow();
     if (!restoresNextPoint) return;
     const newestKey = async (): Promise<string | undefined> =>
       (await this.#points.read()).find(({ point }) => isComplete(point))?.key;
     const key = await newestKey();
     while ((await newestKey()) === key) await scene.sleep(LOOK_MS);
-    if (this.incompletePoint === undefined) this.#save();
+    this.saveNow();
   }
 
   /** Takes the last incomplete point of the run, if there is one. */

@@ -105,6 +105,7 @@ export class TieredPrograms implements Workload {
     await this.#expiring.finish();
     await this.#operating;
     await untilSettled(scene, () => this.#whyNotSettled(last?.key), "settled-bucket");
+    if (this.#plan.parts.includes("earlier point")) this.#saved.saveNow();
     const kafka = await connectOn(scene, HOST);
     await this.#expiring.check(kafka, "original");
     await kafka.close();
