@@ -48,3 +48,8 @@ test("a name that is no plain part of a key is refused", () => {
   for (const name of ["", "a/b", "a b", "a".repeat(101)])
     assert.throws(() => checkHoldName(name), { code: "BACKUP_REFUSED" });
 });
+
+test("a bucket without points has nothing to hold", () =>
+  BucketScene.run((_scene, { store }) =>
+    assert.rejects(holdPoint(store, pointKey, { name: "a" }), { code: "BACKUP_NOT_FOUND" }),
+  ));
