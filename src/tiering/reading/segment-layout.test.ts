@@ -3,6 +3,8 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { batchesIn } from "../../records/record-batch.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
+import { tenRecords } from "../tasks/retained-log.fixture.ts";
+import { offsetIndex, plainBatches } from "./reader-scene.fixture.ts";
 import { OFFSET_ENTRY_BYTES, SegmentLayout } from "./segment-layout.ts";
 
 const CHUNK_BYTES = 500;
@@ -93,4 +95,97 @@ test("an offset that is too high by one is noticed also in the last batch of a s
   const { baseOffset, at } = last;
   segment.bytes.writeBigInt64BE(BigInt(baseOffset + 1), at);
   assert.throws(() => find(segment, baseOffset), { code: "REMOTE_SEGMENT_DAMAGED" });
+});
+
+/** The offsets 10 to 19 in batches of 500 bytes, with spans of 1,000 bytes. */
+function layoutWith(entries: Parameters<typeof offsetIndex>[0]): SegmentLayout {
+  const layout = new SegmentLayout({ ...tenRecords(10), sizeBytes: 5000 }, 1000);
+  layout.addEntries(offsetIndex(entries));
+  return layout;
+}
+
+test("spans begin at entries of the index, and impossible entries are left out", () => {
+  for (const [entries, starts] of [
+    [
+      [
+        [1, 500],
+        [2, 1000],
+      ],
+      [0],
+    ],
+    [[[3, 1500]], [0]],
+    [
+      [
+        [3, 1500],
+        [9, 4500],
+      ],
+      [0, 1500],
+    ],
+    [
+      [
+        [3, 1500],
+        [4, 2000],
+        [5, 2500],
+      ],
+      [0, 1500],
+    ],
+    [
+      [
+        [3, 1500],
+        [3, 2000],
+        [10, 2000],
+        [4, 1500],
+        [4, 5000],
+      ],
+      [0],
+    ],
+  ] as const)
+    assert.deepEqual(
+      layoutWith(entries).spans.map(({ position }) => position),
+      starts,
+    );
+  assert.deepEqual(new SegmentLayout({ ...tenRecords(10), sizeBytes: 0 }, 1000).spans, []);
+});
+
+test("batches whose offsets contradict each other or the index are damaged", () => {
+  for (const [index, offsets, position] of [
+    [0, [9], 0],
+    [0, [10, 10], 500],
+    [0, [12], 0],
+    [1, [13], 1000],
+    [1, [12, 20], 1500],
+  ] as const) {
+    const layout = layoutWith([
+      [2, 1000],
+      [4, 2000],
+    ]);
+    const bytes = Buffer.concat(offsets.flatMap((offset) => plainBatches(offset, 1)));
+    assert.throws(
+      () => layout.check(layout.spans[index]!, bytes),
+      new RegExp(`log is damaged: the offsets at position ${position} `),
+    );
+  }
+});
+
+test("a span must not repeat offsets of the checked span before it", () => {
+  const layout = layoutWith([]);
+  assert.deepEqual(layout.check(layout.spans[0]!, plainBatches(10, 1)[0]!), {
+    nextOffset: 11,
+    hasTransactions: false,
+  });
+  assert.throws(() => layout.check(layout.spans[1]!, plainBatches(10, 1)[0]!), /do not fit/);
+});
+
+test("a first batch is damaged if it has no header, a wrong checksum or more bytes than its span", () => {
+  for (const bytes of [
+    batchOf(1).subarray(0, 12),
+    batchOf(1).fill(9, 70),
+    batchOf(1, { valueBytes: 5000 }).subarray(0, 1000),
+  ]) {
+    const layout = layoutWith([]);
+    assert.throws(
+      () => layout.check(layout.spans[0]!, bytes),
+      /position 0 has a wrong size or checksum/,
+    );
+  }
 });

@@ -1,10 +1,11 @@
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { parseBucketLocation } from "../../core/bucket-location.ts";
 import { MoldauError } from "../../core/errors.ts";
-import { silentLogger } from "../../logging/logger.ts";
+import { HeldCalls } from "../../simulator/held-calls.fixture.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
 import type { RemoteSegment } from "../catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
+import { LoggedLines } from "../logged-lines.fixture.ts";
 import { objectKey } from "../objects/object-keys.ts";
 import { CopyQuota } from "./copy-quota.ts";
 import type { TaskContext } from "./task-context.ts";
@@ -16,8 +17,11 @@ const { config } = loadNodeConfig({ dataDirectory: "data" });
 /** The context of the tasks that delete, with one catalogue and a policy that a test can change. */
 export class DeletingBroker extends SimWorld {
   readonly context: TaskContext;
-  readonly signal = new AbortController().signal;
+  readonly abort = new AbortController();
+  readonly signal = this.abort.signal;
   readonly keptIds = new Set<string>();
+  readonly lines = new LoggedLines();
+  readonly calls = new HeldCalls();
   isWritable = true;
 
   constructor(catalogue: SegmentCatalogue) {
@@ -28,8 +32,8 @@ export class DeletingBroker extends SimWorld {
       brokerId: 1,
       clock,
       random,
-      logger: silentLogger,
-      store: objectStores!.open(parseBucketLocation(BUCKET)),
+      logger: this.lines.logger,
+      store: this.calls.bucket(objectStores!.open(parseBucketLocation(BUCKET))),
       journal: {
         catalogueOf: () => catalogue,
         write: async (events) => events.forEach((event) => catalogue.apply(event)),
@@ -60,6 +64,15 @@ export class DeletingBroker extends SimWorld {
 
   upload(segment: RemoteSegment): Promise<void> {
     return this.clock.wait(this.context.store.put(objectKey(segment, "log"), Buffer.of(1)));
+  }
+
+  /** Stops the task just before its next such call reaches the bucket. */
+  stopAt(method: "get" | "list" | "delete"): void {
+    const call = this.calls.hold(method);
+    void call.reached.then(() => {
+      this.abort.abort();
+      call.release();
+    });
   }
 
   has(segment: RemoteSegment): boolean {
