@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
 import { loadNodeConfig } from "../../config/node-config.ts";
-import { silentLogger } from "../../logging/logger.ts";
 import { HeldCalls } from "../../simulator/held-calls.fixture.ts";
 import { ending } from "../../storage/producers/producer-batches.fixture.ts";
 import { TieredScene } from "../../storage/tiered/tiered-scene.fixture.ts";
@@ -10,6 +9,8 @@ import { SegmentState } from "../catalogue/remote-segment.ts";
 import { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import type { SegmentEvent } from "../catalogue/segment-event.ts";
 import { eventOf, ORDERS } from "../catalogue/segments.fixture.ts";
+import { LoggedLines } from "../logged-lines.fixture.ts";
+import { readManifest } from "../objects/segment-objects.ts";
 import { CopyQuota } from "./copy-quota.ts";
 import { SegmentCopier } from "./segment-copier.ts";
 import { TaskPool } from "./task-pool.ts";
@@ -23,6 +24,7 @@ async function setUp(changes: Partial<LogConfig> = {}) {
   const { clock, log, world } = scene;
   const catalogue = new SegmentCatalogue(ORDERS);
   const calls = new HeldCalls();
+  const lines = new LoggedLines();
   const abort = new AbortController();
   const steps: string[] = [];
   const hooks: Record<string, (() => unknown) | undefined> = {};
@@ -40,7 +42,7 @@ async function setUp(changes: Partial<LogConfig> = {}) {
     brokerId: 1,
     clock,
     random: world.host("copier").start().platform.random,
-    logger: silentLogger,
+    logger: lines.logger,
     store: calls.bucket(scene.openBucket()),
     journal: { catalogueOf: (): SegmentCatalogue | undefined => catalogue, write },
     policy: { keeps: async () => false, checkWritable: async () => void hooks["policy"]?.() },
@@ -62,7 +64,7 @@ async function setUp(changes: Partial<LogConfig> = {}) {
   };
   const copier = new SegmentCopier(context, { ...ORDERS, log });
   const copy = (): Promise<boolean> => clock.wait(copier.copyNext(abort.signal));
-  return { ...context, scene, log, catalogue, calls, abort, steps, hooks, copier, copy };
+  return { ...context, lines, scene, log, catalogue, calls, abort, steps, hooks, copier, copy };
 }
 
 function refuse(): never {
@@ -104,7 +106,11 @@ test("nothing is copied while copying is off, also if it is turned off during th
 test("nothing is copied without leader epochs, permission, a running task or a catalogue", async () => {
   const { log, journal, abort, steps, hooks, copy } = await setUp();
   log.leaderEpochs.truncateFromStart(1);
-  await assert.rejects(copy(), { code: "LEADER_EPOCHS_LOST" });
+  await assert.rejects(copy(), {
+    code: "LEADER_EPOCHS_LOST",
+    message: /segment 0 /,
+    remedy: /Restart/,
+  });
   hooks["policy"] = refuse;
   await assert.rejects(copy(), /refused/);
   hooks["policy"] = () => abort.abort();
@@ -147,7 +153,7 @@ test("a segment that is truncated during its copy is not finished", async () => 
 });
 
 test("a damaged segment is counted once, and read again only after five minutes", async () => {
-  const { scene, clock, log, counts, steps, copy } = await setUp();
+  const { scene, clock, log, counts, lines, steps, copy } = await setUp();
   const { file, sizeBytes } = log.segments[0]!;
   scene.host.disk.flipBits(file.path, sizeBytes - 2, 1);
   for (const [waitMs, copyRequests] of [
@@ -159,6 +165,7 @@ test("a damaged segment is counted once, and read again only after five minutes"
     await assert.rejects(copy(), { code: "LOCAL_SEGMENT_DAMAGED", message: /offsets 0 to 1 / });
     assert.partialDeepStrictEqual(counts, { copyRequests, damagedSegments: 1 });
   }
+  lines.expect(/^error: orders-0: .*make it the leader.*orders:0 --before 2/);
   log.tiering.highestOffset = 1;
   assert.deepEqual([await copy(), steps], [false, ["add"]]);
 });
@@ -168,4 +175,39 @@ test("a segment waits for the copy lag", async () => {
   assert.equal(await copy(), false);
   await clock.advance(5000);
   assert.equal(await copy(), true);
+});
+
+test("a copy counts only if it was finished, and not if another leader has deleted it", async () => {
+  for (const step of ["log", "update"]) {
+    const { catalogue, counts, hooks, lines, copier, copy } = await setUp();
+    hooks[step] = () =>
+      catalogue.apply(
+        eventOf(catalogue.copying.get(copier.segmentId!)!, SegmentState.DELETE_STARTED),
+      );
+    await copy();
+    hooks[step] = undefined;
+    await copy();
+    assert.equal(counts.copiedSegments, 1);
+    lines.expect(/^info: orders-0: copied offsets 0 to 1 .*"sizeBytes"/);
+  }
+});
+
+test("a copy is not finished if the bucket changes its owner during the upload", async () => {
+  const { steps, hooks, copy } = await setUp();
+  hooks["log"] = () => (hooks["policy"] = refuse);
+  await assert.rejects(copy(), /refused/);
+  assert.deepEqual(steps, WHOLE_COPY.slice(0, -1));
+});
+
+test("an upload has the indexes of its segment, and counts for the quota", async (t) => {
+  const { clock, store, quota, catalogue, copy } = await setUp();
+  const take = t.mock.method(quota, "take");
+  await copy();
+  const { indexes, chunkBytes, sizeBytes } = await clock.wait(
+    readManifest(store, catalogue.finished[0]!),
+  );
+  assert.deepEqual(
+    [indexes.leaderEpoch.size, chunkBytes, take.mock.calls[0]?.arguments[0]],
+    [8, 1024, sizeBytes],
+  );
 });

@@ -150,6 +150,8 @@ export class SegmentCopier {
     await context.policy.checkWritable();
     if (isStarted()) await writeState(context, [segment], SegmentState.COPY_FINISHED, signal);
     this.#attempt = undefined;
+    // Another leader may have deleted the unfinished copy. The segment is then still due.
+    if (catalogue.stateOf(id) !== SegmentState.COPY_FINISHED) return;
     this.#dueSinceMs = undefined;
     counts.copiedSegments++;
     counts.copiedBytes += sizeBytes;
