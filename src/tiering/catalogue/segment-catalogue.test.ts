@@ -111,3 +111,42 @@ test("the highest offset stops before records that a replica could not get back 
     assert.equal(catalogueOf(segments).highestOffset(history, localStart), expected, name);
   }
 });
+
+test("the catalogue remembers the last 256 deletions, and the highest expired offset", () => {
+  const segments = Array.from({ length: 257 }, (_, index) => segmentOf(300 - index, [0]));
+  const catalogue = catalogueOf(segments);
+  assert.deepEqual([catalogue.expiredOffset, catalogue.lastDeletionMs], [-1, undefined]);
+  for (const state of [2, 3] as const) {
+    assert.equal(catalogue.isEmpty, false);
+    for (const segment of segments) catalogue.apply(eventOf(segment, state));
+  }
+  assert.deepEqual(
+    segments.slice(0, 2).map(({ id }) => catalogue.stateOf(id)),
+    [undefined, 3],
+  );
+  assert.deepEqual(
+    [catalogue.isEmpty, catalogue.expiredOffset, catalogue.lastDeletionMs],
+    [true, 300, segments[0]!.eventTimestampMs],
+  );
+});
+
+test("a catalogue with segments in any two states is not empty", () => {
+  for (const steps of [
+    [[0], [0, 1]],
+    [[0], [0, 2]],
+  ] as const) {
+    const catalogue = catalogueOf([]);
+    for (const states of steps) {
+      const segment = segmentOf(0, [0]);
+      for (const state of states) catalogue.apply(eventOf(segment, state));
+    }
+    assert.equal(catalogue.isEmpty, false);
+  }
+});
+
+test("among whole segments with an offset, the first that reaches farthest is read", () => {
+  const segments = [[0], [0, 0, 0], [0, 0, 0], [0, 0], [0, 0, 0, 0, 1]].map((epochs) =>
+    segmentOf(0, epochs),
+  );
+  assert.equal(catalogueOf(segments).find(historyOf([0, 0, 0, 0, 0]), 0)?.segment, segments[1]);
+});

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { RemoteSegment } from "./remote-segment.ts";
 import { decodeSegmentEvent, encodeSegmentEvent, metadataPartitionOf } from "./segment-event.ts";
 import { eventOf, ORDERS, segmentOf } from "./segments.fixture.ts";
 
@@ -30,5 +31,30 @@ test("a segment that cannot exist is refused", () => {
   ]) {
     const value = encodeSegmentEvent(eventOf({ ...segment, ...change }, 0));
     assert.throws(() => decodeSegmentEvent(value), DAMAGED);
+  }
+});
+
+test("a refused record names its flaw, and the types that no broker writes are ignored", () => {
+  const added = (change: Partial<RemoteSegment>): Buffer =>
+    encodeSegmentEvent(eventOf({ ...segment, ...change }, 0));
+  for (const [value, message] of [
+    [Buffer.of(2, 2, 0), /unknown version/],
+    [Buffer.of(1, 2, 1), /unknown version/],
+    [Buffer.of(1, 4, 0), /unknown type 4/],
+    [added({ topic: "/" }), /invalid topic name/],
+    [added({ endOffset: 0 }), /invalid offsets/],
+    [added({ leaderEpochs: [] }), /no leader epochs/],
+    [encodeSegmentEvent(eventOf(segment, 9 as 1)), /unknown state 9/],
+  ] as const)
+    assert.throws(() => decodeSegmentEvent(value), message);
+  for (const type of [2, 3]) assert.equal(decodeSegmentEvent(Buffer.of(1, type, 0)), undefined);
+});
+
+test("leader epochs are sorted, and a segment may have only the offset 0", () => {
+  for (const sound of [segment, segmentOf(0, [0])]) {
+    const value = encodeSegmentEvent(
+      eventOf({ ...sound, leaderEpochs: sound.leaderEpochs.toReversed() }, 0),
+    );
+    assert.deepEqual(decodeSegmentEvent(value)?.segment, sound);
   }
 });

@@ -88,3 +88,27 @@ test("a segment that ends in a part of a batch, or in zeros, is damaged", async 
       await assert.rejects(upload([batch(10, 1), tail], 50), DAMAGED);
   }
 });
+
+test("the error names the position of the batch and its flaw", async () => {
+  for (const [damaged, flaw] of [
+    [batch(11, 9).subarray(0, 70), "a wrong size"],
+    [batch(11, 9).fill(3, 16, 17), "a wrong size or format"],
+    [batch(11, 9).fill(0, 8, 12), "a wrong size or format"],
+    [batch(11, 9).fill(1, 70), "a wrong checksum"],
+    [batch(10, 9), "offsets that do not fit"],
+  ] as const)
+    await assert.rejects(
+      upload([emptyBatch(10), damaged], 50),
+      new RegExp(`position 61 has ${flaw}`),
+    );
+});
+
+test("a source cannot be read out of order", async () => {
+  const source = new CheckedSource({
+    ...sourceOf(batch(0, 1)),
+    path: "0.log",
+    baseOffset: 0,
+    nextOffset: 1,
+  });
+  await assert.rejects(source.read(Buffer.alloc(1), 1), /in order/);
+});

@@ -84,3 +84,14 @@ test("a manifest that cannot be used is refused with its cause", () => {
   ];
   for (const [text, message] of rows) assert.throws(() => decode(text), message);
 });
+
+test("errors tell an unsupported manifest from a damaged one", () => {
+  assert.throws(() => decode('{"version":"2"}'), {
+    code: "REMOTE_SEGMENT_UNSUPPORTED",
+    remedy: /Apache Kafka lead/,
+  });
+  assert.throws(() => decodeSegmentOfManifest(Buffer.from(OF_PLUGIN), { ...segment, id: "x" }), {
+    code: "REMOTE_SEGMENT_DAMAGED",
+    message: /x\.rsm-manifest is damaged: it describes another segment/,
+  });
+});

@@ -31,3 +31,8 @@ test("other files, and the objects under a longer prefix, are not taken for segm
     assert.equal(parseObjectKey(key), undefined, key);
   }
 });
+
+test("the number of a partition may have several digits", () => {
+  const name = { ...segment, partition: 120 };
+  assert.deepEqual(parseObjectKey(objectKey(name, "log"))?.segment, name);
+});

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { pause } from "../../simulator/eventually.fixture.ts";
+import { SegmentState } from "../catalogue/remote-segment.ts";
+import { eventOf } from "../catalogue/segments.fixture.ts";
 import { DeletingBroker } from "./deleting-broker.fixture.ts";
 import { OrphanSweep } from "./orphan-sweep.ts";
 import { arrange, tenRecords } from "./retained-log.fixture.ts";
-import { finishDeletions } from "./segment-deletion.ts";
+import { remainingSegments, startDeletions, finishDeletions } from "./segment-deletion.ts";
 import { TopicDeletion } from "./topic-deletion.ts";
 
 test("a deletion spares kept segments, and records its progress before a failure", async () => {
@@ -70,4 +72,38 @@ test("a topic that is missing only in outdated metadata keeps its first upload",
   );
   await clock.wait(deletion.run(signal));
   assert.equal(catalogue.copying.size, 1);
+});
+
+test("deletions are recorded in batches, without those that another broker has finished", async (t) => {
+  const segments = Array.from({ length: 102 }, () => tenRecords(0));
+  const { catalogue } = arrange({ copying: segments.slice(0, 1), finished: segments.slice(1) });
+  assert.deepEqual(remainingSegments(catalogue), segments.slice(0, 100));
+  const { context, clock, signal, objectStore } = new DeletingBroker(catalogue);
+  await startDeletions(context, segments, signal);
+  objectStore.listeners.add(() =>
+    catalogue.apply(eventOf(segments[0]!, SegmentState.DELETE_FINISHED)),
+  );
+  const write = t.mock.method(context.journal, "write");
+  await clock.wait(finishDeletions(context, catalogue, signal));
+  assert.deepEqual(
+    write.mock.calls.map((call) => call.arguments[0].length),
+    [99, 2],
+  );
+});
+
+test("nothing is deleted without the claim on the bucket, or after a stop", async () => {
+  const { catalogue } = arrange({ deleting: [tenRecords(0)] });
+  const broker = new DeletingBroker(catalogue);
+  broker.stopAt("delete");
+  for (const [isWritable, error] of [
+    [false, { code: "BUCKET_CLAIMED" }],
+    [true, { kind: "aborted" }],
+  ] as const) {
+    broker.isWritable = isWritable;
+    await assert.rejects(
+      broker.clock.wait(finishDeletions(broker.context, catalogue, broker.signal)),
+      error,
+    );
+  }
+  assert.equal(broker.objectStore.counts.delete, 0);
 });

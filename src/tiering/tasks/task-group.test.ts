@@ -5,6 +5,8 @@ import { MoldauError } from "../../core/errors.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { pause } from "../../simulator/eventually.fixture.ts";
 import { SimWorld } from "../../simulator/sim-platform.ts";
+import { LoggedLines } from "../logged-lines.fixture.ts";
+import type { RepeatedTask } from "./repeated-task.ts";
 import { sleep } from "./sleep.ts";
 import { TaskGroup } from "./task-group.ts";
 
@@ -83,4 +85,29 @@ test("a task that is woken during a run runs once more, and a stop is no failure
   task.stop();
   await pass(5000);
   assert.deepEqual([runs, group.errors], [[0, 100, 500, 1600], 0]);
+});
+
+test("jitter shortens the backoff, and only a success after a warning is announced", async (t) => {
+  const { clock, random } = new SimWorld({ seed: 1 });
+  t.mock.method(random, "below", (steps: number) => steps / 2);
+  const lines = new LoggedLines();
+  const defaults = loadNodeConfig({ dataDirectory: "data" }).config;
+  const group = new TaskGroup({ clock, random, config: defaults, logger: lines.logger }, "copying");
+  const failOnce = async (): Promise<RepeatedTask> => {
+    const { errors } = group;
+    const task = group.start("a", async () =>
+      group.errors === errors ? Promise.reject(FAILURE) : 1e6,
+    );
+    await clock.advance(0);
+    return task;
+  };
+  const first = await failOnce();
+  assert.equal(clock.nextAtMs, 450);
+  first.stop();
+  await failOnce();
+  await clock.advance(60_000);
+  lines.expect(/^warn: .* no answer {"code":"TEST"}/);
+  assert.equal(group.failure, undefined);
+  await failOnce();
+  lines.expect(/^warn/);
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimClock } from "../../simulator/sim-clock.ts";
+import { segmentOf } from "../catalogue/segments.fixture.ts";
 import { arrange, NOW_MS, tenRecords, type Situation } from "./retained-log.fixture.ts";
 import { retainedStart } from "./total-retention.ts";
 
@@ -78,4 +79,23 @@ test("a decision is dropped if the settings or the log start change meanwhile", 
     Object.assign(log, change);
     assert.equal(await deciding, undefined);
   }
+});
+
+test("one decision covers at most 1,000 segments, and counting more of them takes turns", async (t) => {
+  const { log, catalogue } = arrange({
+    config: { retentionBytes: 0 },
+    finished: Array.from({ length: 1002 }, (_, offset) => segmentOf(offset, [1])),
+    log: {
+      localStartOffset: 1002,
+      highWatermark: 1002,
+      logEndOffset: 1002,
+      segments: [{ baseOffset: 1002, sizeBytes: 0 }],
+    },
+  });
+  const clock = new SimClock();
+  const defer = t.mock.method(clock, "defer");
+  assert.equal((await clock.wait(retainedStart(log, catalogue, clock)))?.offset, 1000);
+  assert.equal(defer.mock.callCount(), 2, "the count must take one turn, which defers twice");
+  const roomy = { ...log, config: { ...log.config, retentionBytes: 1002 } };
+  assert.equal(await clock.wait(retainedStart(roomy, catalogue, clock), 0), undefined);
 });

@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { sharedEndOffset } from "./log-history.ts";
+import { epochEntries, segmentOf } from "./segments.fixture.ts";
+
+test("a segment is shared up to the first offset whose leader epoch differs", () => {
+  for (const [inSegment, inLog, logStart, expected] of [
+    [[1, 1, 2], [1, 1, 2, 2], 10, 12],
+    [[1, 1, 2], [1, 2, 2], 10, 10],
+    [[1, 2, 2], [1, 1, 2], 10, 10],
+    [[1, 1, 1], [1, 1], 10, 11],
+    [[0, 2, 2], [2, 2], 11, 12],
+    [[1], [1], 9, -1],
+    [[1], [1], 11, -1],
+    [[1], [], 10, -1],
+  ] as const) {
+    const history = {
+      leaderEpochs: { entries: epochEntries(inLog, logStart) },
+      logEndOffset: logStart + inLog.length,
+    };
+    assert.equal(sharedEndOffset(segmentOf(10, inSegment), history), expected);
+  }
+});
