@@ -23,6 +23,11 @@ const LATE_MS = 25_000;
 /** Upper bounds for the gap between two nodes that return. */
 const GAPS_MS_MAX = [0, 0, 3000, 3000, 3000, 30_000] as const;
 const LAG_MS_MAX = 1000;
+/**
+ * After a crash of all nodes, brokers wait for their former sessions. If further crashes always
+ * came within that time, no client would make a step, and the run would never end.
+ */
+const CRASHES_WHILE_STARTING_MAX = 2;
 
 /** Ends nodes of a cluster, and starts them again after a while. */
 export class Outages {
@@ -37,6 +42,7 @@ export class Outages {
   #isLosing = false;
   /** Where the metadata log ended on the last disk that was lost. */
   #lostMetadataEnd = 0;
+  #crashesWhileStarting = 0;
   /** A sync has failed there: the page cache says that the data is clean, and the disk does not have it. */
   readonly #needReboot = new Set<NodeUnderTest>();
   readonly #keptDown = new Set<NodeUnderTest>();
@@ -85,6 +91,8 @@ export class Outages {
     if (random.chance(0.5)) await this.#targets.nextAcknowledgement();
     if (this.#plan.hasLongGaps && this.#gaps.chance(0.5)) await this.#letOneLag();
     const running = cluster.nodes.filter(({ state }) => state === "up" || state === "starting");
+    if (running.every(({ isUp }) => isUp)) this.#crashesWhileStarting = 0;
+    else if (++this.#crashesWhileStarting > CRASHES_WHILE_STARTING_MAX) return;
     if (running.length < 2 || !this.#allows("kill")) return;
     const { isStrict, powerLosses, hasLongGaps } = this.#plan;
     const first = this.#targets.pick(running);
