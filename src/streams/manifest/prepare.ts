@@ -130,6 +130,10 @@ export class PreparedProgram {
     return this.#limits.get(topic)?.recordBytesMax;
   }
 
+  isCompacted(topic: string): boolean {
+    return this.#limits.get(topic)?.isCompacted === true;
+  }
+
   tasksOf(stage: string): number {
     const { inputs } = this.#plan.stages.find(({ name }) => name === stage)!;
     return largest(inputs.map(({ topic }) => this.partitionsOf(this.topicOf(topic))));

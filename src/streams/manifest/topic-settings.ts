@@ -43,6 +43,7 @@ export interface TopicUse {
 export interface TopicLimits {
   readonly recordBytesMax: number;
   readonly deleteRetentionMs: number;
+  readonly isCompacted: boolean;
 }
 
 /** Reads the limits of topics, and refuses unsafe settings. A user who may not read settings gets Kafka's defaults. */
@@ -67,7 +68,11 @@ export async function checkSettings(
       const recordBytesMax = Math.min(batchBytesMax, RECORD_BYTES_MAX) - BATCH_OVERHEAD_BYTES;
       return [
         use.topic,
-        { recordBytesMax, deleteRetentionMs: Number(values.get("delete.retention.ms") ?? DAY_MS) },
+        {
+          recordBytesMax,
+          deleteRetentionMs: Number(values.get("delete.retention.ms") ?? DAY_MS),
+          isCompacted: values.get("cleanup.policy")?.includes("compact") === true,
+        },
       ];
     }),
   );

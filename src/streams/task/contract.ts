@@ -69,6 +69,8 @@ export interface ProcessorHost {
   partitionsOf?(topic: string): number | undefined;
   /** The most bytes of a record of a topic or changelog. A larger one fails its input record. */
   recordBytesMax?(topic: string): number | undefined;
+  /** Whether a topic is compacted, and so refuses records without a key. */
+  isCompacted?(topic: string): boolean;
 }
 
 /**

@@ -104,6 +104,14 @@ export function withoutContent(letter: Output): Output {
   };
 }
 
+/**
+ * Adapts a letter without a key to a compacted topic. The id tells apart several results of one
+ * record, and an empty value keeps the letter from being a tombstone.
+ */
+export function withIdAsKey(letter: Output, { id }: Item): Output {
+  return { ...letter, key: Buffer.from(id), value: letter.value ?? Buffer.alloc(0) };
+}
+
 function factHeader(name: string, text: string): Output["headers"][number] {
   return { key: DEAD_LETTER_PREFIX + name, value: Buffer.from(text.slice(0, FACT_LENGTH_MAX)) };
 }

@@ -16,6 +16,7 @@ import {
   deadLetterOf,
   isTaskError,
   stepErrorOf,
+  withIdAsKey,
   withoutContent,
   type Failure,
 } from "./failure.ts";
@@ -129,7 +130,11 @@ export class JobRunner implements TaskContext {
     // Each instance reads a global table again and again, outside of transactions.
     if (policy === "skip" || plan.globals.includes(stage)) return;
     const letter = deadLetterOf(policy.deadLetter, failure, Math.floor(this.clock.nowMs()));
-    this.outputs.add(this.outputs.fits(letter) ? letter : withoutContent(letter));
+    const needsKey = this.#options.host.isCompacted?.(letter.topic) === true;
+    const withKey = (form: Output): Output =>
+      needsKey && form.key === null ? withIdAsKey(form, item) : form;
+    const whole = withKey(letter);
+    this.outputs.add(this.outputs.fits(whole) ? whole : withKey(withoutContent(letter)));
   }
 
   close(): void {

@@ -53,6 +53,7 @@ export class Processors {
           this.#warn("registry", "a task waits for the schema registry", { reason }),
         partitionsOf: (topic) => program?.partitionsOf(topic),
         recordBytesMax: (topic) => program?.recordBytesMax(topic),
+        isCompacted: (topic) => program?.isCompacted(topic) === true,
       },
     });
     this.#open.add(processor);
