@@ -1,5 +1,6 @@
 /** A file beside `meta.properties` that records how the data is protected. Kafka ignores it. */
 import { MoldauError } from "../core/errors.ts";
+import { decodeText } from "../core/text-encoding.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import {
   isProtected,
@@ -15,12 +16,12 @@ const FILE = "protection.json";
 export function readProtection(disk: Disk, directory: string): Protection | undefined {
   const path = `${directory}/${FILE}`;
   if (disk.status(path) === undefined) return undefined;
-  return parseProtection(disk.readFile(path).toString(), path);
+  return parseProtection(disk.readFile(path), path);
 }
 
-function parseProtection(text: string, source: string): Protection {
+function parseProtection(bytes: Uint8Array, source: string): Protection {
   try {
-    const protection: Protection = JSON.parse(text);
+    const protection: Protection = JSON.parse(decodeText(bytes, { name: source }));
     const {
       authorizer,
       brokerListeners,
@@ -31,7 +32,7 @@ function parseProtection(text: string, source: string): Protection {
     if (typeof authorizer === "boolean" && lists.every((list) => list.every(isListener)))
       return protection;
   } catch {
-    // Invalid JSON is refused below, like any other invalid content.
+    // Invalid text or JSON is refused below, like any other invalid content.
   }
   throw new MoldauError(`${source} is damaged, so it is unknown how the data was protected`, {
     code: "PROTECTION_LOST",
@@ -59,7 +60,10 @@ interface SavedCluster {
 export function savedProtection({ image, point }: SavedCluster): Protection {
   if (point.protection === "") return protectionInMetadata(image);
   // A restored cluster has a new quorum, which may be on a single machine.
-  return { ...parseProtection(point.protection, "the recovery point"), controllerListeners: [] };
+  return {
+    ...parseProtection(Buffer.from(point.protection), "the recovery point"),
+    controllerListeners: [],
+  };
 }
 
 /** Passes the protection of a cluster on to a directory that is restored from its backup. */

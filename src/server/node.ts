@@ -81,6 +81,7 @@ import { TokenCredentials } from "./security/token-credentials.ts";
 import { UnreadAnswers } from "./connections/unread-answers.ts";
 import { RepeatedLines } from "./repeated-lines.ts";
 import { RequestMetrics } from "./request-metrics.ts";
+import { refuseEarlyRequests } from "./security/early-requests.ts";
 import { ProtectionGuard, type ProtectionOverride } from "./security/protection-guard.ts";
 import { startCoordinators } from "./start-coordinators.ts";
 
@@ -322,6 +323,7 @@ class Node implements RunningNode {
     const roles = this.#startRoles(settings, security);
     if (this.authorizer !== undefined) followAcls(this.authorizer, roles.quorum);
     this.#roles = roles;
+    this.#protection.watchRegistrations(roles);
     const { quorum } = roles;
     const broker = this.#makeBroker(roles, security, tiering);
     this.#broker = broker;
@@ -332,7 +334,12 @@ class Node implements RunningNode {
       this.#serve(broker, "controller");
       await this.#joinCluster(roles);
     }
-    this.#protection.checkClusterAndRecord(quorum.head);
+    try {
+      this.#protection.checkClusterAndRecord(quorum.head);
+    } catch (error) {
+      await this.#protection.restoreRegistration(roles);
+      throw error;
+    }
     broker.fetchMemory.whenShort(() => {
       for (const { acceptor } of this.#acceptors) acceptor.closeUnread(UNREAD_RECORDS_MS_MAX);
     });
@@ -639,7 +646,9 @@ class Node implements RunningNode {
       ...controllerAdminRoutes(quorum),
     ];
     const isReplaced = ({ key }: Route): boolean => ofQuorum.some((route) => route.key === key);
-    return [...served.filter((route) => !isReplaced(route)), ...ofQuorum];
+    const all = [...served.filter((route) => !isReplaced(route)), ...ofQuorum];
+    if (this.authorizer !== undefined) return all;
+    return all.map((route) => refuseEarlyRequests(route, () => this.#protection.aclRisk(quorum)));
   }
 
   #dispatcherFor(broker: Broker, listener: OpenListener): ReturnType<typeof makeDispatcher> {

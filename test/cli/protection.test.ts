@@ -2,6 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writeFileAtomically } from "../../src/platform/disk.ts";
+import { ConfigResourceType } from "../../src/protocol/constants.ts";
+import {
+  describeConfigsRequest,
+  describeConfigsResponse,
+} from "../../src/protocol/messages/describe-configs.ts";
+import { RawClient } from "../../src/server/raw-client.fixture.ts";
 import { testBroker } from "../../src/testing/test-broker.ts";
 import { Machines, STATIC } from "./machines.fixture.ts";
 import { scratchFolder, type CommandOutcome } from "./moldau.fixture.ts";
@@ -239,4 +245,81 @@ test("a login waits until the start has stored the first users", async () => {
   };
   await machines.start(1, ...ALONE, ...logins());
   assert.partialDeepStrictEqual(await early, { code: 0 });
+});
+
+test("a record that an editor has saved in another encoding still applies", async () => {
+  using machines = new Machines();
+  await (await machines.start(1, ...ALONE, ...AUTHORIZER)).close();
+  const text = `\ufeff${machines.diskOf(1).readFile(RECORD).toString().replaceAll("\n", "\r\n")}`;
+  for (const encoding of ["utf8", "utf16le"] as const) {
+    writeFileAtomically(machines.diskOf(1), RECORD, Buffer.from(text, encoding));
+    await assert.rejects(machines.start(1, ...ALONE), /lack the authorizer/);
+    await (await machines.start(1, ...ALONE, ...AUTHORIZER)).close();
+  }
+});
+
+test("the only broker is refused with an empty disk at each attempt, until it is opened on purpose", async () => {
+  using machines = new Machines();
+  const open = [...ALONE, "process.roles=broker"];
+  const secured = [
+    ...open,
+    ...logins("two"),
+    "listeners=PLAINTEXT://two:9092,SASL_PLAINTEXT://two:9094",
+  ];
+  const controller = await machines.start(1, ...ALONE, "process.roles=controller");
+  await machines.start(2, ...secured);
+  for (const isEmpty of [true, false, true]) {
+    if (isEmpty) machines.loseDisks(2);
+    await assert.rejects(machines.start(2, ...open), REFUSED);
+    const { endpoints } = controller.broker.metadata.image.brokers.get(2)!;
+    assert.equal(endpoints.length, 2, "a later snapshot must have the secured listener");
+  }
+  await machines.start(2, ...secured);
+  for (const override of ["reset", undefined] as const) {
+    machines.loseDisks(2);
+    machines.protectionOverride = override;
+    await machines.start(2, ...open);
+  }
+});
+
+async function describeController(machines: Machines): Promise<string> {
+  const client = await RawClient.connect(machines.platformOf(0).network, {
+    host: "one",
+    port: 9093,
+  });
+  const { results } = await client.send(describeConfigsRequest, describeConfigsResponse, 4, {
+    resources: [
+      {
+        resourceType: ConfigResourceType.BROKER,
+        resourceName: "1",
+        configurationKeys: ["log.dirs"],
+      },
+    ],
+  });
+  return results[0]!.configs.map(({ value }) => value).join();
+}
+
+test("an empty controller without an authorizer describes no settings before it has caught up", async () => {
+  using machines = new Machines();
+  await machines.start(1, STATIC, "process.roles=controller");
+  await assert.rejects(describeController(machines), /connection closed/);
+  await machines.startAll([2, 3], STATIC, "process.roles=controller");
+  assert.equal(
+    await machines.until("it has caught up", () =>
+      describeController(machines).catch(() => undefined),
+    ),
+    "/data",
+  );
+});
+
+test("a node with ACLs but no authorizer describes no settings while it waits for its quorum", async () => {
+  using machines = new Machines();
+  await machines.startAll([1, 2], STATIC, ...AUTHORIZER);
+  await machines.ok("acl create ada read topic:orders");
+  machines.kill(1, 2);
+  const record = '{"authorizer":false,"brokerListeners":[],"controllerListeners":[]}';
+  writeFileAtomically(machines.diskOf(1), RECORD, Buffer.from(record));
+  void machines.start(1, STATIC);
+  await machines.pause(1000);
+  await assert.rejects(describeController(machines), /connection closed/);
 });

@@ -113,6 +113,15 @@ export class BrokerLifecycle {
     this.#registration.catch(() => undefined);
   }
 
+  /** Replaces the listeners in the registration of a broker that gives up its start. */
+  async registerListeners(listeners: readonly EndpointImage[]): Promise<void> {
+    const { controller, logger } = this.#options;
+    const request = { ...this.#registrationRequest(), listeners };
+    await registered(controller.send(brokerRegistration, request)).catch((error: unknown) =>
+      logger.warn("the former listeners of this broker could not be registered again", { error }),
+    );
+  }
+
   #registrationRequest(): BrokerRegistrationRequest {
     const { nodeId, rack, listeners, logManager } = this.#options;
     return {

@@ -5,6 +5,8 @@ import { join, sep } from "node:path";
 import { PassThrough } from "node:stream";
 import { after, test } from "node:test";
 import type { LoadedConfig } from "../../config/load-broker-config.ts";
+import { writeProtection } from "../../controller/protection-file.ts";
+import { configuredProtection } from "../../server/security/protection-guard.ts";
 import { parseCommandLine } from "../command-line/parse.ts";
 import { readOptions } from "../specs/option.ts";
 import { start } from "../specs/start.ts";
@@ -60,6 +62,7 @@ test("a start finds the secure folder of its data, wherever the data is named", 
   for (const [line, name] of [
     ["--data @/data", "data"],
     ["--data @/link", "data"],
+    ["--data @/data --port 9000", "data"],
     ["@/dirs", "data"],
     ["KAFKA_LOG_DIRS=@/copy @/dirs", "copy"],
     ["--data @/other --set log.dirs=@/data", "data"],
@@ -91,9 +94,42 @@ test("settings that replace the secure ones are refused even before the first st
   await assert.rejects(keystoreOf("--secure-folder @/data"), /has no server\.properties/);
 });
 
-test("settings that replace the secure ones with less protection get a warning", async () => {
-  const { notices } = await load(
-    "KAFKA_LISTENERS=SSL://:9092 --data @/data --set ssl.keystore.location=@/data-secure/node.pem",
-  );
-  assert.match(notices.at(-1)!.message, /has no authentication and no authorizer/);
+test("a part of the protection is refused until the data has recorded it on purpose", async () => {
+  for (const [settings, message] of [
+    [
+      "KAFKA_LISTENERS=SSL://:9092 --set ssl.keystore.location=@/data-secure/node.pem",
+      /authentication on listener SSL.*the authorizer/,
+    ],
+    ["--set authorizer.class.name=", /lack the authorizer$/],
+    ["--set authorizer.class.name= --secure-folder @/data-secure", /lack the authorizer$/],
+    [
+      "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CLIENTS:SASL_PLAINTEXT,NODES:SSL,CONTROLLER:SSL",
+      /lack TLS on listener CLIENTS$/,
+    ],
+  ] as const) {
+    const line = `${settings} --data @/data`;
+    await assert.rejects(load(line), { code: "MLD1026", message });
+    const { config } = await load(`${line} --reset-protection`);
+    writeProtection(offlinePlatform.disk, `${root}/data`, configuredProtection(config));
+    assert.match((await load(line)).notices.at(-1)!.message, message);
+    fs.rmSync(`${root}/data/protection.json`);
+  }
+});
+
+test("no encoding of a settings file hides the secure folder, also with --brokers", async () => {
+  for (const encode of [
+    (text: string) => Buffer.from(text),
+    (text: string) => Buffer.from(`\ufeff${text}`),
+    (text: string) => Buffer.from(text, "utf16le"),
+    (text: string) => Buffer.from(`\ufeff${text}`, "utf16le"),
+    (text: string) => Buffer.from(`\ufeff${text}`, "utf16le").swap16(),
+  ]) {
+    const data = `log.dirs=${root}/data\r\n`;
+    for (const line of ["@/saved", "@/saved --brokers 3"]) {
+      fs.writeFileSync(`${root}/saved`, encode(data));
+      assert.equal(await keystoreOf(line), "data-secure/node.pem");
+      fs.writeFileSync(`${root}/saved`, encode(`listeners=PLAINTEXT://:9092\r\n${data}`));
+      await assert.rejects(load(line), { code: "MLD1026" });
+    }
+  }
 });

@@ -1,10 +1,6 @@
 /** Decides which files of `moldau secure` apply to the start of a node. */
 import { resolve } from "node:path";
-import type { Protection } from "../../metadata/protection.ts";
-import {
-  configuredProtection,
-  type ProtectionOverride,
-} from "../../server/security/protection-guard.ts";
+import type { ProtectionOverride } from "../../server/security/protection-guard.ts";
 import type { Options } from "../specs/command-spec.ts";
 import type { start } from "../specs/start.ts";
 import {
@@ -14,8 +10,9 @@ import {
   readSettingsFile,
   type NodeConfiguration,
 } from "../start/node-configuration.ts";
-import { Problem, usageProblem } from "../terminal/problem.ts";
+import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
+import { checkFolderProtection } from "./folder-protection.ts";
 import { SecureFolder } from "./secure-folder.ts";
 
 type StartOptions = Options<typeof start>;
@@ -56,54 +53,18 @@ export function readSecuredConfiguration(
   });
   const named = namedFolder(options) ?? SecureFolder.with(file);
   const override = protectionOverrideOf(terminal, options);
-  if (named !== undefined || override === "once") return over(named);
+  if (override === "once") return over(named);
   const given = givenSettings(terminal, content);
   const isWholeNode = given.has("listeners") || given.has("process.roles");
   const usual = file === undefined && !isWholeNode ? [options.data ?? DATA_FOLDER] : [];
   const beside = [...usual, dataFolderIn(given, options)]
     .map((data) => SecureFolder.of(data))
     .find(({ exists }) => exists);
-  const result = over(isWholeNode ? undefined : beside);
-  // The node itself cannot know of a "moldau secure" that ran after its last start.
-  if (beside === undefined || override !== undefined) return result;
-  const { loaded } = result.configuration;
-  const missing = missingMeasures(configuredProtection(loaded.config));
-  if (missing.length === 0) return result;
-  const settings = SecureFolder.shown(beside.settings);
-  // Settings with their own TLS or logins may use only the certificates of the folder.
-  if (!missing.includes("TLS") || !missing.includes("authentication")) {
-    if (!isWholeNode) return result;
-    const message = `your listeners or process.roles replace the settings in ${settings}, so this node has no ${missing.join(" and no ")}`;
-    const notices = [
-      ...loaded.notices,
-      { kind: "without-effect" as const, message, settings: ["listeners", "process.roles"] },
-    ];
-    return {
-      ...result,
-      configuration: { ...result.configuration, loaded: { ...loaded, notices } },
-    };
-  }
-  throw new Problem(
-    "MLD1026",
-    `the data is secured by ${settings}, but the listeners of this start have neither TLS nor authentication`,
-    {
-      remedy:
-        "leave out your own listeners and process.roles, or move them into that file; to open the data on purpose, add --unprotected (MOLDAU_UNPROTECTED=true)",
-    },
-  );
-}
-
-function missingMeasures({
-  authorizer,
-  brokerListeners,
-  controllerListeners,
-}: Protection): string[] {
-  const listeners = brokerListeners.length > 0 ? brokerListeners : controllerListeners;
-  return [
-    ...(listeners.some(({ tls }) => tls) ? [] : ["TLS"]),
-    ...(listeners.some(({ authentication }) => authentication) ? [] : ["authentication"]),
-    ...(authorizer ? [] : ["authorizer"]),
-  ];
+  const result = over(named ?? (isWholeNode ? undefined : beside));
+  const folder = named ?? beside;
+  if (folder === undefined || override !== undefined) return result;
+  const loaded = checkFolderProtection(terminal, folder, result.configuration.loaded);
+  return { ...result, configuration: { ...result.configuration, loaded } };
 }
 
 /** The folder of `--secure-folder`. */

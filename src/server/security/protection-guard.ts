@@ -8,7 +8,7 @@ import { readProtection, writeProtection } from "../../controller/protection-fil
 import type { QuorumMember } from "../../controller/quorum-member.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
-import type { MetadataImage } from "../../metadata/image.ts";
+import type { BrokerImage, MetadataImage } from "../../metadata/image.ts";
 import {
   isProtected,
   lostProtection,
@@ -18,6 +18,8 @@ import {
 } from "../../metadata/protection.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { DiskError, type Disk } from "../../platform/disk.ts";
+import type { NodeRoles } from "../node-roles.ts";
+import type { AclRisk } from "./early-requests.ts";
 
 /** Allows less protection than the data had: for one start, or from now on. */
 export type ProtectionOverride = "once" | "reset";
@@ -60,6 +62,9 @@ export class ProtectionGuard {
   readonly #configured: Protection;
   #recorded: Protection | undefined;
   #isChecked = false;
+  #formerRegistration: BrokerImage | undefined;
+  #startedEmpty = false;
+  #areAclsChecked = false;
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -81,19 +86,49 @@ export class ProtectionGuard {
 
   /** Runs before the broker registers, because that replaces its former listeners. */
   checkStoredMetadata(image: MetadataImage): void {
+    this.#startedEmpty = image.brokers.size === 0;
     const own = image.brokers.get(this.#options.config.nodeId);
     if (!this.#isChecked && own !== undefined) this.#check(protectionInMetadata(image, [own]));
+  }
+
+  /** A broker with an empty disk sees its former listeners only while it catches up. */
+  watchRegistrations({ quorum, incarnationId }: NodeRoles): void {
+    quorum.onMetadata((image) => {
+      const own = image.brokers.get(this.#options.config.nodeId);
+      if (own === undefined || own.incarnationId === incarnationId) return;
+      if (own.endpoints.length === 0) return;
+      const before = protectionInMetadata(image, [this.#formerRegistration ?? own]);
+      const isWeaker = lostProtection(before, protectionInMetadata(image, [own])).length > 0;
+      // A refused start has registered too, but was never unfenced.
+      if (!isWeaker || !own.fenced) this.#formerRegistration = own;
+    });
+  }
+
+  /** Runs after a refusal, so that later snapshots still show the protection to an empty disk. */
+  async restoreRegistration({ lifecycle, isOnlyController }: NodeRoles): Promise<void> {
+    if (this.#formerRegistration !== undefined && !isOnlyController)
+      await lifecycle?.registerListeners(this.#formerRegistration.endpoints);
+  }
+
+  /** Applies to a node without an authorizer. */
+  aclRisk({ head, driver }: QuorumMember): AclRisk {
+    const isAccepted =
+      this.#options.protectionOverride !== undefined || this.#recorded?.ignoresAcls === true;
+    if (this.#areAclsChecked || isAccepted) return "none";
+    if (head.acls.size > 0) return "certain";
+    return this.#startedEmpty && !driver.isCurrentSince(-Number.MAX_VALUE) ? "unknown" : "none";
   }
 
   /** Runs after the node has joined its cluster, from which a node with an empty disk learns. */
   checkClusterAndRecord(image: MetadataImage): void {
     const { config, protectionOverride } = this.#options;
     // The record of a dedicated controller says nothing about the listeners of a broker.
-    if (!this.#isChecked || this.#recorded?.brokerListeners.length === 0) {
+    const isUnknown = !this.#isChecked || this.#recorded?.brokerListeners.length === 0;
+    if (this.#formerRegistration !== undefined && (isUnknown || this.#recorded === undefined))
+      this.#checkBrokers(image, [this.#formerRegistration]);
+    if (isUnknown) {
       const others = [...image.brokers.values()].filter(({ id }) => id !== config.nodeId);
-      const cluster = protectionInMetadata(image, others);
-      const { authorizer, controllerListeners } = this.#recorded ?? cluster;
-      this.#check({ ...cluster, authorizer, controllerListeners });
+      this.#checkBrokers(image, others);
     }
     const wasAccepted = this.#recorded?.ignoresAcls === true;
     const ignoresAcls = !this.#configured.authorizer && (wasAccepted || image.acls.size > 0);
@@ -121,14 +156,25 @@ export class ProtectionGuard {
         );
       hadAcls = acls.size > 0;
     });
-    if (this.#configured.brokerListeners.length > 0) return;
+    this.#areAclsChecked = this.#configured.brokerListeners.length > 0;
+    if (this.#areAclsChecked) return;
     quorum.onCaughtUp(() => {
       try {
         this.checkClusterAndRecord(quorum.image);
+        this.#areAclsChecked = true;
       } catch (error) {
         platform.clock.defer(() => onRefusal(error as Error));
       }
     });
+  }
+
+  #checkBrokers(image: MetadataImage, brokers: readonly BrokerImage[]): void {
+    const cluster = protectionInMetadata(image, brokers);
+    // A start that opens the data once may have just recorded the former listeners.
+    const known = this.#recorded ?? cluster;
+    const { brokerListeners } = known.brokerListeners.length > 0 ? known : cluster;
+    const { authorizer, controllerListeners } = known;
+    this.#check({ authorizer, brokerListeners, controllerListeners });
   }
 
   #check(before: Protection): void {

@@ -1,0 +1,57 @@
+import { metadataLogDirOf } from "../../config/config-checks.ts";
+import type { LoadedConfig } from "../../config/load-broker-config.ts";
+import { readProtection } from "../../controller/protection-file.ts";
+import { lostProtection, type Protection } from "../../metadata/protection.ts";
+import { configuredProtection } from "../../server/security/protection-guard.ts";
+import { readNodeConfiguration } from "../start/node-configuration.ts";
+import { Problem } from "../terminal/problem.ts";
+import type { Terminal } from "../terminal/terminal.ts";
+import { SecureFolder } from "./secure-folder.ts";
+
+/**
+ * Refuses settings with less protection than those of a secure folder, because the node cannot know
+ * of a `moldau secure` that ran after its last start. Adds only a warning if the data has already
+ * recorded these settings and they have TLS or logins, as after `--reset-protection`.
+ */
+export function checkFolderProtection(
+  terminal: Terminal,
+  folder: SecureFolder,
+  loaded: LoadedConfig,
+): LoadedConfig {
+  const configured = configuredProtection(loaded.config);
+  const lost = lostProtection(readFolderProtection(terminal, folder), configured).join(", ");
+  if (lost === "") return loaded;
+  const message = `the data is secured by ${SecureFolder.shown(folder.settings)}, but the settings of this start lack ${lost}`;
+  const recorded = readProtection(terminal.platform.disk, metadataLogDirOf(loaded.config));
+  if (recorded !== undefined && isAccepted(recorded, configured)) {
+    const notice = { kind: "without-effect" as const, message, settings: ["listeners"] };
+    return { ...loaded, notices: [...loaded.notices, notice] };
+  }
+  throw new Problem("MLD1026", message, {
+    remedy:
+      "leave out your own listeners, process.roles and security settings, or move them into that file; to open the data on purpose, add --unprotected (MOLDAU_UNPROTECTED=true)",
+  });
+}
+
+function isAccepted(recorded: Protection, configured: Protection): boolean {
+  const { brokerListeners, controllerListeners } = configured;
+  const listeners = brokerListeners.length > 0 ? brokerListeners : controllerListeners;
+  return (
+    listeners.some(({ tls, authentication }) => tls || authentication) &&
+    lostProtection(recorded, configured).length === 0 &&
+    lostProtection(configured, recorded).length === 0
+  );
+}
+
+function readFolderProtection(terminal: Terminal, folder: SecureFolder): Protection {
+  try {
+    const options = { "secure-folder": folder.path };
+    const { loaded } = readNodeConfiguration({ ...terminal, env: {} }, undefined, options);
+    return configuredProtection(loaded.config);
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    // An edited file may be incomplete without variables or flags, so assume what it had at first.
+    const listeners = [{ name: "", tls: true, authentication: true }];
+    return { authorizer: true, brokerListeners: listeners, controllerListeners: listeners };
+  }
+}
