@@ -37,7 +37,7 @@ export class BucketOwnership {
   #heartbeats: RepeatedTask | undefined;
   #binding: RepeatedTask | undefined;
   /** The metadata that heartbeats depend on. */
-  #announced = "";
+  #announced: string | undefined;
 
   constructor(options: BucketOwnershipOptions) {
     const { context, settings, disk, config, clusterId, incarnationId } = options;

@@ -8,6 +8,12 @@ export interface LogHistory {
   readonly logEndOffset: number;
 }
 
+/** Whether the segment has records of a leader that this log does not know yet. */
+export function isFromLaterLeader(segment: RemoteSegment, history: LogHistory): boolean {
+  const ownEpoch = history.leaderEpochs.entries.at(-1)?.epoch ?? -1;
+  return segment.leaderEpochs.some(({ epoch }) => epoch > ownEpoch);
+}
+
 /**
  * The last offset up to which a segment has the records of this log, or −1 if it has none of them. Nothing fences a former
  * leader, so after an unclean election the bucket has other records at the same offsets. Two records are the same if they

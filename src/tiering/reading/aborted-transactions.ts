@@ -147,6 +147,6 @@ function stableEndOf({ log }: TieredPartition, range: TieredRange): number {
 
 /** While this stays the same, so do the markers: one that is truncated can only be replaced in another leader epoch. */
 function versionOf(partition: TieredPartition, range: TieredRange): string {
-  const epoch = partition.log.leaderEpochs.entries.at(-1)?.epoch ?? -1;
+  const epoch = partition.log.leaderEpochs.entries.at(-1)?.epoch;
   return `${range.segment.id} ${range.endOffset} ${stableEndOf(partition, range)} ${epoch}`;
 }

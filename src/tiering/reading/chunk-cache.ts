@@ -163,8 +163,9 @@ export class ChunkCache {
         if (checked.length > 0) await nextTurn(this.#options.clock);
         const { position, endPosition } = span;
         const result = layout.check(span, bytes.subarray(position - start, endPosition - start));
-        if (result !== undefined) checked.push(result);
-        if (result === undefined || span.endPosition < endPosition) break;
+        if (result === undefined) break;
+        checked.push(result);
+        if (span.endPosition < endPosition) break;
       }
     } catch (error) {
       if (checked.length > 0 && error instanceof MoldauError) return checked;

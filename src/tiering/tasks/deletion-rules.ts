@@ -1,5 +1,5 @@
 /** The decisions to delete from the bucket. They change nothing. `total-retention.ts` decides where a log starts. */
-import { sharedEndOffset } from "../catalogue/log-history.ts";
+import { isFromLaterLeader, sharedEndOffset } from "../catalogue/log-history.ts";
 import { SegmentState, type RemoteSegment } from "../catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import { DELETION_BATCH_MAX } from "./segment-deletion.ts";
@@ -62,8 +62,7 @@ export function decideExpiry(facts: ExpiryFacts): Expiry {
 function isSuperseded(segment: RemoteSegment, { log, catalogue, ownCopyId }: ExpiryFacts): boolean {
   if (segment.id === ownCopyId) return false;
   // The copy of a later leader looks like another history to a broker that does not know of that leader yet.
-  const ownEpoch = log.leaderEpochs.entries.at(-1)?.epoch ?? -1;
-  if (segment.leaderEpochs.some(({ epoch }) => epoch > ownEpoch)) return false;
+  if (isFromLaterLeader(segment, log)) return false;
   const endOffset = sharedEndOffset(segment, log);
   for (let next = Math.max(segment.startOffset, log.logStartOffset); next <= endOffset;) {
     const range = catalogue.find(log, next);

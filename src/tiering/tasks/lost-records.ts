@@ -1,7 +1,7 @@
 import type { Uuid } from "../../core/uuid.ts";
 import { nextTurn } from "../../platform/next-turn.ts";
 import type { Log } from "../../storage/log.ts";
-import { sharedEndOffset } from "../catalogue/log-history.ts";
+import { isFromLaterLeader, sharedEndOffset } from "../catalogue/log-history.ts";
 import type { OffsetRange, RemoteSegment } from "../catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import { objectKey } from "../objects/object-keys.ts";
@@ -85,10 +85,9 @@ export class LostRecords {
 }
 
 function lostRange(segment: RemoteSegment, log: Log): OffsetRange | undefined {
-  const { endOffset, leaderEpochs } = segment;
+  const { endOffset } = segment;
   // A broker that does not know of a later leader yet lacks its records too.
-  const ownEpoch = log.leaderEpochs.entries.at(-1)?.epoch ?? -1;
-  if (leaderEpochs.some(({ epoch }) => epoch > ownEpoch)) return undefined;
+  if (isFromLaterLeader(segment, log)) return undefined;
   const sharedOffset = sharedEndOffset(segment, log);
   const startOffset = Math.max(segment.startOffset, log.logStartOffset, sharedOffset + 1);
   return startOffset <= endOffset ? { startOffset, endOffset } : undefined;

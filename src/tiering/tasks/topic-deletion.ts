@@ -26,7 +26,7 @@ export class TopicDeletion {
   /** For the partitions of topics that are known to be deleted. */
   readonly #sweeps = new WeakMap<SegmentCatalogue, OrphanSweep>();
   readonly #seenDeletions = new Set<Uuid>();
-  readonly #missingSinceMs = new Map<Uuid, number>();
+  readonly #graceEndsMs = new Map<Uuid, number>();
 
   constructor(context: TaskContext, options: TopicDeletionOptions) {
     this.#context = context;
@@ -63,8 +63,8 @@ export class TopicDeletion {
     const { clock, logger, store, intervalMs } = this.#context;
     const { hasBackup } = this.#options;
     const delayMs = UNSEEN_DELETION_INTERVALS * intervalMs;
-    const sinceMs = this.#missingSinceMs.get(topicId);
-    const hasGracePassed = sinceMs !== undefined && clock.monotonicMs() - sinceMs >= delayMs;
+    const graceEndMs = this.#graceEndsMs.get(topicId);
+    const hasGracePassed = clock.monotonicMs() >= (graceEndMs ?? Infinity);
     const folder = `${topic}-${topicId}/`;
     if (hasGracePassed && !hasBackup && !this.#seenDeletions.has(topicId)) {
       // The operator confirms the deletion by removing the objects.
@@ -81,8 +81,8 @@ export class TopicDeletion {
       })
     )
       return false;
-    if (sinceMs !== undefined && !hasGracePassed) return true;
-    this.#missingSinceMs.set(topicId, clock.monotonicMs());
+    if (graceEndMs !== undefined && !hasGracePassed) return true;
+    this.#graceEndsMs.set(topicId, clock.monotonicMs() + delayMs);
     logger.warn(
       hasBackup
         ? `the topic ${topic} with the id ${topicId} is gone, so in ${Math.ceil(delayMs / 1000)} s only recovery points keep its segments; if it was not deleted on purpose, restore it`
