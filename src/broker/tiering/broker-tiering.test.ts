@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { stateWith } from "../../controller/cluster-state.fixture.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
@@ -288,4 +289,52 @@ test("a close ends all parts, and later changes start nothing", async (t) => {
     [undefined, undefined, true],
   );
   await assert.rejects(clock.wait(tiering.store.list("")), { kind: "aborted" });
+});
+
+test("changes that do not concern tiering cause no work", async (t) => {
+  const { host, clock, tiering, partition } = await setUp();
+  const calls = [
+    t.mock.method(TieredReplica.prototype, "catalogueChanged"),
+    t.mock.method(tiering, "catalogueOf"),
+    t.mock.method(TopicDeletion.prototype, "run"),
+  ];
+  tiering.retainLocally(() => Infinity);
+  tiering.remove(partition);
+  await host.apply(removal(TOPIC_ID));
+  assert.deepEqual(
+    calls.map(({ mock }) => mock.callCount()),
+    [0, 0, 0],
+  );
+  await clock.advance(30_000);
+  assert.deepEqual(
+    calls.map(({ mock }) => mock.callCount()),
+    [0, 0, 1],
+  );
+});
+
+test("the last leader of a deleted topic waits for a catalogue that is loading", async (t) => {
+  const { host, clock, tiering, partition, stored } = await setUp();
+  t.mock.method(MetadataTopic.prototype, "ledCatalogues", () => []);
+  const loading = t.mock.method(tiering, "catalogueOf", () => undefined);
+  await host.apply(removal(TOPIC_ID));
+  tiering.remove(partition);
+  await clock.advance(30_000);
+  loading.mock.restore();
+  await host.apply();
+  assert.equal(stored(), 1);
+  await clock.advance(30_000);
+  assert.equal(stored(), 0);
+});
+
+test("the journal is read over its own listener, whatever the letter case of the setting", async (t) => {
+  const host = new TieringHost(["remote.log.metadata.manager.listener.name=plaintext"]);
+  const connect = t.mock.method(host.options.network, "connect");
+  const tiering = new BrokerTiering({ ...host.options, listenerName: "OTHER" });
+  const endpoints = [{ name: "PLAINTEXT", host: "broker-2", port: 9092, securityProtocol: 0 }];
+  host.image = stateWith({ brokers: { 2: { endpoints } } }).image;
+  host.onDelta = (delta) => tiering.onMetadata(delta);
+  await host.apply(...journalRecords(1, { replicas: [2] }));
+  tiering.catalogueOf(ORDERS);
+  await host.settle();
+  assert.equal(connect.mock.callCount(), 1);
 });

@@ -194,3 +194,15 @@ test("after tiering was off, copying begins as soon as an empty catalogue is loa
   await host.settle();
   assert.equal(log.tiering.highestOffset, 0);
 });
+
+test("an offline log is told nothing, and a stopped replica no longer listens to appends", async (t) => {
+  const { partition, log, journal, start } = setUp();
+  const unsubscribe = t.mock.fn<() => void>();
+  partition.onHighWatermark = () => unsubscribe;
+  const replica = await start();
+  t.mock.getter(log, "isOffline", () => true);
+  journal.catalogueOf = () => undefined;
+  replica.catalogueChanged();
+  replica.stop();
+  assert.deepEqual([log.tiering.highestOffset, unsubscribe.mock.callCount()], [0, 1]);
+});

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sharedEndOffset } from "./log-history.ts";
+import { isFromLaterLeader, sharedEndOffset } from "./log-history.ts";
 import { epochEntries, segmentOf } from "./segments.fixture.ts";
 
 test("a segment is shared up to the first offset whose leader epoch differs", () => {
@@ -19,5 +19,17 @@ test("a segment is shared up to the first offset whose leader epoch differs", ()
       logEndOffset: logStart + inLog.length,
     };
     assert.equal(sharedEndOffset(segmentOf(10, inSegment), history), expected);
+  }
+});
+
+test("a segment is from a later leader if any of its epochs follows the last one of the log", () => {
+  for (const [inLog, expected] of [
+    [[], true],
+    [[0], true],
+    [[1], false],
+    [[0, 2], false],
+  ] as const) {
+    const history = { leaderEpochs: { entries: epochEntries(inLog, 0) }, logEndOffset: 9 };
+    assert.equal(isFromLaterLeader(segmentOf(0, [0, 1]), history), expected);
   }
 });

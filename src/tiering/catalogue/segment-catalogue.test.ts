@@ -150,3 +150,29 @@ test("among whole segments with an offset, the first that reaches farthest is re
   );
   assert.equal(catalogueOf(segments).find(historyOf([0, 0, 0, 0, 0]), 0)?.segment, segments[1]);
 });
+
+test("an update to COPY_STARTED changes no state", () => {
+  const [catalogue, segment] = [catalogueOf([]), segmentOf(0, [0])];
+  for (const state of [0, 1, 2, 3] as const) {
+    catalogue.apply(eventOf(segment, state));
+    catalogue.apply({ kind: "update", segment, state: 0, brokerId: 1, eventTimestampMs: 0 });
+    assert.equal(catalogue.stateOf(segment.id), state);
+  }
+});
+
+test("a look-up touches only the segments near its offset", () => {
+  const touched = new Set<number>();
+  const segments = [3, 9, 0, 7, 1, 5, 8, 2, 6, 4].map((offset) => ({
+    ...segmentOf(offset, [0]),
+    get endOffset(): number {
+      touched.add(offset);
+      return offset;
+    },
+  }));
+  const catalogue = catalogueOf(segments);
+  for (const offset of [1, 5]) {
+    touched.clear();
+    catalogue.find(historyOf(Array<number>(10).fill(0)), offset);
+    assert.deepEqual([...touched], [offset, offset + 1]);
+  }
+});

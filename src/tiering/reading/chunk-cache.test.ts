@@ -174,3 +174,33 @@ test("the buffer of an evicted chunk is reused, unless the cache has become empt
   await cache.memory.reserve(1, () => true);
   assert.ok((await download()) === (await download()));
 });
+
+test("other events run between the checks of two spans", async (t) => {
+  const { clock, cache, layout, chunks } = await setUp();
+  const defer = t.mock.method(clock, "defer");
+  cache.readAhead(layout, 0, 3000);
+  await chunks();
+  assert.equal(defer.mock.callCount(), 3, "three spans must take two turns in a row");
+});
+
+test("the layouts in memory are bounded by the sizes of their segments", async () => {
+  for (const [mebibytes, isKept] of [
+    [49_996, true],
+    [49_997, false],
+  ] as const) {
+    const scene = new ReaderScene();
+    const cache = scene.openCache();
+    for (const offset of [0, 1]) {
+      const segment = await scene.tier(
+        plainBatches(offset, 1),
+        {},
+        { sizeBytes: mebibytes * 2 ** 20 },
+      );
+      await scene.answer(() => cache.layoutOf(segment, true));
+    }
+    assert.equal(
+      cache.layoutOf(scene.catalogue.finished[0]!, false) instanceof SegmentLayout,
+      isKept,
+    );
+  }
+});

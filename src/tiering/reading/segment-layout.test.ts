@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { batchesIn } from "../../records/record-batch.ts";
+import { BATCH_PEEK_BYTES, batchesIn } from "../../records/record-batch.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import { tenRecords } from "../tasks/retained-log.fixture.ts";
 import { offsetIndex, plainBatches } from "./reader-scene.fixture.ts";
@@ -188,4 +188,19 @@ test("a first batch is damaged if it has no header, a wrong checksum or more byt
       /position 0 has a wrong size or checksum/,
     );
   }
+});
+
+test("a span must not begin above the offset that the index gives it", () => {
+  const layout = layoutWith([
+    [2, 1000],
+    [5, 1500],
+    [6, 2000],
+  ]);
+  assert.throws(() => layout.check(layout.spans[1]!, plainBatches(13, 1)[0]!), /do not fit/);
+});
+
+test("a cut batch has a known size as soon as its format can be read", () => {
+  const layout = layoutWith([]);
+  layout.check(layout.spans[0]!, plainBatches(10, 1)[0]!.subarray(0, BATCH_PEEK_BYTES));
+  assert.equal(layout.spans[0]!.firstBatchBytes, 500);
 });

@@ -3,9 +3,13 @@ import { test } from "node:test";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { buildBatch } from "../../records/build.ts";
 import { STEP_BYTES_MAX } from "../../records/validate.ts";
+import { emptyRead } from "../../storage/reading/log-reader.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import { segmentOf } from "../catalogue/segments.fixture.ts";
+import { ReadWait } from "./read-wait.ts";
 import { ReaderScene } from "./reader-scene.fixture.ts";
+import { TimeIndexes } from "./time-indexes.ts";
+import { TimeSearch } from "./time-search.ts";
 
 const timed = (times: readonly number[], baseOffset = 0): Buffer =>
   buildBatch(
@@ -87,4 +91,33 @@ test("a search lets other events run after each 1,000 segments", async (t) => {
     scene.reader.search(scene.replica, { timeoutMs: 1 }).offsetForTimestamp(2 ** 50),
   );
   assert.equal(defer.mock.callCount(), 2, "the search must take one turn, which defers twice");
+});
+
+test("a search opens only the batches that can improve its answer, and releases what it reads", async (t) => {
+  const scene = await new ReaderScene().startDiskAt(6);
+  const { clock, replica, log } = scene;
+  const chunks = [timed([1, 5]), timed([5, 2], 2), timed([6, 3], 4)];
+  await scene.tier(chunks, {}, { maxTimestampMs: 9 });
+  log.advanceLogStartOffset(1);
+  const release = t.mock.fn<() => void>();
+  const search = new TimeSearch(replica, {
+    clock,
+    wait: new ReadWait(clock, scene.signal, { timeoutMs: 1000 }),
+    timeIndexes: new TimeIndexes(scene.downloads, scene.jobs),
+    rangeAt: (offset) => scene.findRange(replica, offset)!,
+    read: (_range, { minOneBatch, maxBytes }) => {
+      assert.deepEqual([minOneBatch, maxBytes], [true, 2 ** 20]);
+      return { ...emptyRead(ErrorCode.NONE, 6), chunks, release };
+    },
+  });
+  const defer = t.mock.method(clock, "defer");
+  assert.deepEqual(
+    [(await clock.wait(search.maxTimestamp())).found?.offset, release.mock.callCount()],
+    [4, 2],
+  );
+  assert.equal(
+    defer.mock.callCount(),
+    5,
+    "two reads and two batches must take four turns in a row",
+  );
 });

@@ -211,3 +211,11 @@ test("an upload has the indexes of its segment, and counts for the quota", async
     [8, 1024, sizeBytes],
   );
 });
+
+test("a segment that cannot be pinned, or whose log is offline, is not copied", async (t) => {
+  const { log, steps, copy } = await setUp();
+  log.pins.pin = () => undefined;
+  assert.equal(await copy(), true);
+  t.mock.getter(log, "isOffline", () => true);
+  assert.deepEqual([await copy(), steps], [false, []]);
+});

@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
 import type { MoldauError } from "../../core/errors.ts";
+import { ORDERS } from "../catalogue/segments.fixture.ts";
 import { OffloadedLog } from "../offloaded-log.fixture.ts";
 import { tenRecords } from "./retained-log.fixture.ts";
 import { SegmentCopier } from "./segment-copier.ts";
+import { startDeletions } from "./segment-deletion.ts";
 import { SegmentExpiry } from "./segment-expiry.ts";
 
 const KEEPS_ONE = { retentionBytes: 10 };
@@ -131,4 +133,32 @@ test("a stopped task does not take segments back", async () => {
   scene.abort.abort();
   await assert.rejects(run(1000), { code: "TASK_STOPPED" });
   assert.equal(state(), "start 30, 3 segments");
+});
+
+test("a log that is no longer tiered takes no segments back", async () => {
+  const { log, run } = await setUp({}, { start: 30 });
+  log.config = { ...log.config, tiered: false };
+  await run();
+  await assert.rejects(run(1000), { code: "LOG_START_UNCONFIRMED" });
+});
+
+test("a log that goes offline during a run takes no segments back", async (t) => {
+  const { context, log, run, state } = await setUp({}, { start: 30 });
+  await run();
+  context.journal.write = async () => void t.mock.getter(log, "isOffline", () => true);
+  await run(1000);
+  assert.equal(state(), "start 30, 3 segments");
+});
+
+test("no deletion is logged if another leader has begun it during the wait", async () => {
+  const { context, log, lines, expiry, run, state } = await setUp({}, { start: 30 });
+  expiry.confirm(30);
+  context.confirmMetadata = async () => {
+    log.config = { ...log.config, tiered: false };
+    const catalogue = context.journal.catalogueOf(ORDERS)!;
+    await startDeletions(context, catalogue.finished, new AbortController().signal);
+  };
+  await run();
+  assert.equal(state(), "start 30, 0 segments");
+  lines.expect();
 });

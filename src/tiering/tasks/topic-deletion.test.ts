@@ -123,3 +123,19 @@ test("a catalogue that was replaced starts no deletions", async () => {
   assert.equal(await leftAfter(0), 2);
   lines.expect();
 });
+
+test("the bucket is listed only for a topic that waits for the operator, until a stop", async () => {
+  for (const [hasBackup, isSeen, expected] of [
+    [true, false, 1],
+    [false, true, 1],
+    [false, false, 2],
+  ] as const) {
+    const { scene, deletion, left, leftAfter } = await setUp(hasBackup);
+    await leftAfter(0);
+    if (isSeen) deletion.sawDeletion(ORDERS.topicId);
+    // Otherwise the first listing is the sweep after the first partition.
+    scene.stopAt("list");
+    await assert.rejects(leftAfter(120_000), { kind: "aborted" });
+    assert.deepEqual([left(), scene.objectStore.counts.list], [expected, 0]);
+  }
+});

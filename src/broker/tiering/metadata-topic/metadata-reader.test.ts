@@ -199,3 +199,25 @@ test("an error of the whole fetch pauses the reader", async () => {
   await answer([], ErrorCode.UNKNOWN_SERVER_ERROR);
   assert.equal(requests.length, 0);
 });
+
+test("a flushed log is not flushed again, and an empty read is released and not repeated", async (t) => {
+  const { host, reader, partitions, first } = await setUp(1);
+  const { log } = host.journalReplica();
+  partitions.length = 0;
+  host.append(host.journalReplica(), eventBatch());
+  await host.clock.wait(log.flush());
+  const [flush, release] = [t.mock.method(log, "flush"), t.mock.fn<() => void>()];
+  t.mock.method(log, "fetch", () => ({ ...emptyRead(ErrorCode.NONE, 0), release }));
+  partitions.push(first);
+  reader.wake();
+  await host.settle();
+  assert.deepEqual([flush.mock.callCount(), release.mock.callCount()], [0, 1]);
+});
+
+test("a partition that the metadata lack is requested without a leader epoch", async () => {
+  const { host, partitions, answer } = await setUp(2, { replicas: [2] });
+  partitions.push(host.journalPartition(2));
+  assert.partialDeepStrictEqual(await answer([]), {
+    topics: [{ partitions: [{ partitionIndex: 2, currentLeaderEpoch: -1 }] }],
+  });
+});

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TOPIC_ID } from "../../../storage/storage.fixture.ts";
 import { ORDERS } from "../../../tiering/catalogue/segments.fixture.ts";
-import { changeRecord } from "../../partition/replica-manager.fixture.ts";
+import { topicRecords, changeRecord } from "../../partition/replica-manager.fixture.ts";
 import { BrokerPeers } from "../../peers/broker-peers.ts";
 import { finishedCopy, JOURNAL_ID, journalRecords, TieringHost } from "../tiering-host.fixture.ts";
+import { MetadataReader } from "./metadata-reader.ts";
 import { MetadataTopic } from "./metadata-topic.ts";
 
 const REMOVAL = { kind: "RemoveTopicRecord", version: 0, value: { topicId: JOURNAL_ID } } as const;
@@ -119,4 +120,35 @@ test("a close ends readers, connections and waiting writes for good", async (t) 
   await assert.rejects(write(), /does not exist/);
   await host.apply(REMOVAL);
   assert.deepEqual([segments(), counts.resets, close.mock.callCount()], [undefined, 1, 2]);
+});
+
+test("a reader is woken only by changes of its topic, and is stopped at a close", async (t) => {
+  const { host, topic } = await setUp();
+  const [wake, stop] = [
+    t.mock.method(MetadataReader.prototype, "wake"),
+    t.mock.method(MetadataReader.prototype, "stop"),
+  ];
+  await host.apply(...topicRecords(1));
+  await host.apply(changeRecord({ topicId: JOURNAL_ID, isr: [1] }));
+  assert.deepEqual([wake.mock.callCount(), stop.mock.callCount()], [1, 0]);
+  topic.close();
+  assert.equal(stop.mock.callCount(), 1);
+});
+
+test("a truncation that is reported after the topic was deleted changes nothing", async (t) => {
+  const response = Promise.withResolvers<object>();
+  t.mock.method(BrokerPeers.prototype, "request", () => response.promise);
+  const { host, counts, segments } = await setUp(journalRecords(1, { replicas: [2] }));
+  segments();
+  await host.settle();
+  await host.apply(REMOVAL);
+  response.resolve({
+    errorCode: 0,
+    topics: [],
+    responses: [
+      { partitions: [{ partitionIndex: 0, errorCode: 0, divergingEpoch: { endOffset: 0 } }] },
+    ],
+  });
+  await host.settle();
+  assert.equal(counts.resets, 2);
 });

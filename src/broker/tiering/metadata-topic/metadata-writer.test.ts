@@ -4,13 +4,15 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { ProduceRequest } from "../../../protocol/messages/produce.ts";
 import { batchesIn } from "../../../records/record-batch.ts";
 import { TOPIC_ID } from "../../../storage/storage.fixture.ts";
+import { sleep } from "../../../tiering/tasks/sleep.ts";
+import { EVENT_WRITE_MS_MAX } from "../../../tiering/tasks/task-context.ts";
 import { WireError } from "../../../wire/wire-error.ts";
 import type { BrokerPeers } from "../../peers/broker-peers.ts";
 import { finishedCopy, JOURNAL_ID, journalRecords, TieringHost } from "../tiering-host.fixture.ts";
 import { MetadataWriter } from "./metadata-writer.ts";
 
-/** Broker 2 gives the answers in turn, and then accepts each batch at offset 0. */
-async function setUp(state: Parameters<typeof journalRecords>[1] = { replicas: [2] }) {
+/** Broker 0 gives the answers in turn, and then accepts each batch at offset 0. */
+async function setUp(state: Parameters<typeof journalRecords>[1] = { replicas: [0] }) {
   const host = new TieringHost();
   await host.apply(...journalRecords(1, state));
   const answers: (keyof typeof ErrorCode | Error | "empty")[] = [];
@@ -20,7 +22,7 @@ async function setUp(state: Parameters<typeof journalRecords>[1] = { replicas: [
     _: unknown,
     { acks, topicData }: ProduceRequest,
   ): Promise<object> => {
-    assert.deepEqual([leader, acks, topicData[0]!.topicId], [2, -1, JOURNAL_ID]);
+    assert.deepEqual([leader, acks, topicData[0]!.topicId], [0, -1, JOURNAL_ID]);
     const [batch] = batchesIn(topicData[0]!.partitionData[0]!.records!);
     sent.push(`${batch!.producerId}:${batch!.baseSequence}`);
     const answer = answers.shift() ?? "NONE";
@@ -103,4 +105,12 @@ test("a write fails if the local replica refuses it or is not open", async () =>
   await assert.rejects(write(), /MESSAGE_TOO_LARGE/);
   host.replicas.partitionOf = () => undefined;
   await assert.rejects(write(), /NOT_LEADER_OR_FOLLOWER/);
+});
+
+test("events whose time has passed before their turn are not sent", async () => {
+  const { host, sent, write } = await setUp();
+  host.options.producerIds.next = () =>
+    sleep(host.clock, EVENT_WRITE_MS_MAX, host.signal).then(() => 1);
+  await assert.rejects(write(), /REQUEST_TIMED_OUT/);
+  assert.deepEqual(sent, []);
 });
