@@ -1,4 +1,4 @@
-/** Restores a partition of 1,000 and of 10,000 tiered segments from a folder. */
+/** Restores a cluster with 1,000 and with 10,000 tiered segments from a folder, and then its topic. */
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -43,25 +43,33 @@ async function measure(folder: string, segments: number): Promise<string[]> {
     folder,
   });
   const last = segments * RECORDS_PER_SEGMENT - 1;
-  const read = await moldau([
-    "consume",
-    "orders",
-    `--from=${last}`,
-    "-n",
-    "1",
-    "-o",
-    "raw",
-    "-b",
-    broker.ready.bootstrap,
-  ]);
-  assert.equal(Number(read.stdout), last, read.stderr);
-  return [segments, restoreMs, performance.now() - startMs].map((value) => valueText(value));
+  const run = async (line: string): Promise<string> => {
+    const { code, stdout, stderr } = await moldau([
+      ...line.split(" "),
+      "-b",
+      broker.ready.bootstrap,
+    ]);
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  const readLast = async (topic: string): Promise<void> =>
+    assert.equal(Number(await run(`consume ${topic} --from=${last} -n 1 -o raw`)), last);
+  await readLast("orders");
+  const readMs = performance.now() - startMs;
+  await run("backup now");
+  const topicStartMs = performance.now();
+  await run("topic restore orders --as copy --yes");
+  const topicMs = performance.now() - topicStartMs;
+  await readLast("copy");
+  return [segments, restoreMs, readMs, topicMs].map((value) => valueText(value));
 }
 
 export async function measureRestore(args: string[]): Promise<void> {
   const { values } = parseArgs({ args, options: { save: { type: "boolean", default: false } } });
   printConditions("");
-  const table = [["segments", "restore, ms", "with start and first tiered read, ms"]];
+  const table = [
+    ["segments", "restore, ms", "with start and first tiered read, ms", "`topic restore`, ms"],
+  ];
   for (const segments of SEGMENTS) {
     const scratch = scratchFolder();
     table.push(await measure(scratch.path, segments).finally(() => scratch.remove()));
