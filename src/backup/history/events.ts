@@ -69,7 +69,8 @@ export function mergeEvents(events: readonly HistoryEvent[]): HistoryEvent[] {
   });
 }
 
-function mayConcern({ topics, topicCount }: HistoryEvent, topic: string): boolean {
+/** An event names only its first few topics. */
+export function mayConcern({ topics, topicCount }: HistoryEvent, topic: string): boolean {
   return topicCount > topics.length || topics.includes(topic);
 }
 

@@ -11,7 +11,7 @@ import {
 import { OBJECT_KINDS, objectKey, parseObjectKey } from "../../tiering/objects/object-keys.ts";
 import { damagedBackup, unlessLost } from "../format/framing.ts";
 import { DATA_PREFIX } from "../format/keys.ts";
-import { readMetadata, readPartitions } from "../format/points.ts";
+import { readMetadata, readPartitions, topicNames } from "../format/points.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
 import {
   choosePoint,
@@ -25,6 +25,8 @@ const OUTDATED_MS = 3_600_000;
 /** What a restore brings back. */
 export interface RestorePlan extends PointChoice {
   readonly image: MetadataImage;
+  /** The names of the topics that `backup forget` has erased from the point. */
+  readonly forgottenTopics: readonly string[];
   /** By `partitionKey`. */
   readonly partitions: ReadonlyMap<string, PartitionBackup>;
   readonly segments: readonly RemoteSegment[];
@@ -83,12 +85,19 @@ async function readPlan(store: ObjectStore, choice: PointChoice): Promise<Restor
   for await (const { key } of listObjects(store, DATA_PREFIX)) packs.delete(key);
   return {
     ...choice,
+    forgottenTopics: await readForgottenTopics(store, point),
     missingPacks: [...packs],
     image,
     partitions,
     segments,
     ...(await compareObjects(store, { ...choice, partitions, segments })),
   };
+}
+
+async function readForgottenTopics(store: ObjectStore, point: NamedPoint): Promise<string[]> {
+  if (point.forgottenTopicIds.length === 0) return [];
+  const names = topicNames(await readMetadata(store, { ...point, forgottenTopicIds: [] }));
+  return point.forgottenTopicIds.map((id) => names.get(id) ?? id);
 }
 
 /** The folders of the topics of all kept points. The new cluster must know their segments to ever delete them. */

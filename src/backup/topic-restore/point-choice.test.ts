@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MoldauError } from "../../core/errors.ts";
 import { choosePoint, type ChoosablePoint } from "./point-choice.ts";
 
-type Point = Partial<ChoosablePoint> & { readonly lacksTopic?: true };
+type Point = Partial<ChoosablePoint> & { readonly lacksTopic?: true; readonly id?: string };
 
 const stale = (...ids: string[]): Point => ({
   stale: ids.map((topicId) => ({ topicId, partition: 0, timeMs: 0, reason: "" })),
@@ -15,6 +15,7 @@ const deleted = (topic: string): Point => ({
     topicCount: 1,
   })),
 });
+const many = (reason: string): Point => ({ events: [{ reason, topics: ["a"], topicCount: 11 }] });
 const torn = { areTransactionsWhole: false };
 
 /** The points are `a` at 30 ms, `b` at 20 ms and `c` at 10 ms. */
@@ -46,6 +47,18 @@ const rows: [string, Point[], { point?: string; timeMs?: number }, RegExp][] = [
     {},
     /^a [^.]*\(topic-deleted\)\.[^.]*--point c\.$/,
   ],
+  [
+    "notice of a deletion among many",
+    [{}, many("topic-deleted"), { ...many("topic-deleted"), id: "old" }],
+    {},
+    /^a .*--point c\.$/,
+  ],
+  [
+    "notice of a change to many topics",
+    [{}, { ...many("retention-lowered"), lacksTopic: true }, many("retention-lowered")],
+    {},
+    /^a .*--point c\.$/,
+  ],
   ["no notice of an expiring point", [{}, { ...deleted("orders"), isExpiring: true }], {}, /^a$/],
 ];
 
@@ -63,7 +76,7 @@ for (const [name, points, choice, expected] of rows) {
     const outcome = await choosePoint(
       history,
       { topic: "orders", point: "", timeMs: -1, ...choice },
-      async ({ lacksTopic }) => (lacksTopic ? undefined : "id"),
+      async ({ lacksTopic, id = "id" }) => (lacksTopic ? undefined : id),
     ).then(
       ({ point, warnings }) => [point.name, ...warnings],
       (error: unknown) => (error instanceof MoldauError ? [error.message, error.remedy] : []),

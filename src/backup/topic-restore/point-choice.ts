@@ -1,7 +1,8 @@
 import { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { RestoreChoice } from "../../protocol/topic-restore.ts";
-import { Reason } from "../history/events.ts";
+import { unlessLost } from "../format/framing.ts";
+import { mayConcern, Reason } from "../history/events.ts";
 import type { HistoryPoint } from "../history/history.ts";
 
 /** The last time that a `Date` can have. */
@@ -45,7 +46,9 @@ export async function choosePoint<Point extends ChoosablePoint>(
     if (isWhole) {
       const skipped =
         incomplete === undefined ? [] : [`${incompleteText(incomplete)} ${takeItText(incomplete)}`];
-      return { point, warnings: [...skipped, ...earlierEvents(history, point, choice)] };
+      const earlier = choice.timeMs < 0 ? history.slice(history.indexOf(point) + 1) : [];
+      const events = await earlierEvents(earlier, { ...choice, topicId }, topicIdIn);
+      return { point, warnings: [...skipped, ...events] };
     }
     incomplete ??= point;
   }
@@ -63,22 +66,27 @@ function candidates<Point extends ChoosablePoint>(
 }
 
 /** If producers have created a deleted topic again, its last point is not the one that is wanted. */
-function earlierEvents(
-  history: readonly ChoosablePoint[],
-  chosen: ChoosablePoint,
-  { topic, timeMs }: Choice,
-): string[] {
-  if (timeMs >= 0) return [];
-  const earlier = history
-    .slice(history.indexOf(chosen) + 1)
-    .filter(({ isExpiring }) => !isExpiring);
-  return MISTAKES.flatMap((mistake) => {
-    const point = earlier.find(({ events }) =>
-      events.some(({ reason, topics }) => reason === mistake && topics.includes(topic)),
-    );
-    if (point === undefined) return [];
-    return `Recovery point ${point.name} has ${topic} as it was before an earlier change (${mistake}). ${takeItText(point)}`;
-  });
+async function earlierEvents<Point extends ChoosablePoint>(
+  earlier: readonly Point[],
+  { topic, topicId }: { readonly topic: string; readonly topicId: Uuid },
+  topicIdIn: (point: Point) => Promise<Uuid | undefined>,
+): Promise<string[]> {
+  const warnings: string[] = [];
+  for (const mistake of MISTAKES) {
+    for (const point of earlier.filter(({ isExpiring }) => !isExpiring)) {
+      const event = point.events.find(({ reason }) => reason === mistake);
+      if (event === undefined || !mayConcern(event, topic)) continue;
+      const earlierId = await unlessLost(topicIdIn(point));
+      const hasSurvived =
+        mistake === Reason.TOPIC_DELETED && earlierId === topicId && !event.topics.includes(topic);
+      if (earlierId === undefined || hasSurvived) continue;
+      warnings.push(
+        `Recovery point ${point.name} has ${topic} as it was before an earlier change (${mistake}). ${takeItText(point)}`,
+      );
+      break;
+    }
+  }
+  return warnings;
 }
 
 function incompleteText({ name }: ChoosablePoint): string {

@@ -44,6 +44,10 @@ export async function printPlan(
     lines.push(
       `A restore needs --skip-damaged, because the bucket lacks ${countText(missingPacks.length, "object")} with copied records, such as ${missingPacks[0]}.`,
     );
+  for (const topic of plan.forgottenTopics)
+    lines.push(
+      `The topic ${topic} does not return, because it was erased from this point. If a later point has it, run afterwards: moldau topic restore ${topic} --groups`,
+    );
   if (plan.laterSegments > 0)
     lines.push(
       `A cluster that takes over the bucket deletes ${countText(plan.laterSegments, "tiered segment")} from after this point, once no kept point needs them.`,
