@@ -66,6 +66,25 @@ test("an operator makes, lists, holds, releases and forgets points", async () =>
   assert.ok([...machines.bucket.objects.values()].every(({ bytes }) => !bytes.includes("secret")));
 });
 
+test("a restore and a copy say what an erasure means for them", async () => {
+  using machines = new Machines();
+  await machines.start(1, ...SETTINGS);
+  const copy = `copy ${BUCKET} s3://logs/vault`;
+  for (const line of [
+    "topic create orders -p 1",
+    "produce orders secret",
+    "backup now",
+    `backup ${copy}`,
+    "backup forget --topic orders --yes",
+  ])
+    await machines.ok(line);
+  const { stderr } = await machines.run(`restore ${BUCKET} --point 1.1 --dry-run`);
+  assert.match(stderr, /The topic orders does not return/);
+  await machines.ok("backup forget 1.1 --yes");
+  await assertFails(machines, copy, 0, /may still have erased records/);
+  await assertFails(machines, `${copy} --prune --yes`, 0, /^(?!.*erased)/s);
+});
+
 test("a hold keeps its point without any retention, and both leave the bucket when it ends", async () => {
   using machines = new Machines();
   await machines.start(1, ...SETTINGS, "rsm.config.backup.retention.ms=0");

@@ -10,7 +10,8 @@ import { refuseHeld } from "./erasure-rules.ts";
 /** A point that an erasure drops, or from which it takes topics. */
 export interface AffectedPoint {
   readonly listed: ListedPoint;
-  readonly point: RecoveryPoint;
+  /** `undefined` if the object of a dropped point is lost. */
+  readonly point: RecoveryPoint | undefined;
   readonly isDropped: boolean;
   /** The names of the topics that the point loses, by their ids. */
   readonly topics: ReadonlyMap<Uuid, string>;
@@ -39,10 +40,9 @@ export async function findAffected(
     const isDropped = selection.isDropped(listed);
     if (!isDropped && wanted.size === 0) continue;
     const point = await unlessLost(readPoint(store, listed.key, call));
-    if (point === undefined) continue;
-    const records = await unlessLost(
-      readMetadata(store, { ...point, forgottenTopicIds: [] }, call),
-    );
+    if (point === undefined && listed.isLost !== true) continue;
+    const records =
+      point && (await unlessLost(readMetadata(store, { ...point, forgottenTopicIds: [] }, call)));
     if (records === undefined && !isDropped && !listed.isExpiring) throw unknownTopics(listed);
     const topics = new Map(
       [...topicNames(records ?? [])].filter(([, name]) => isDropped || wanted.has(name)),

@@ -10,7 +10,16 @@ import type { StoredPoint } from "../points/kept-points.ts";
 import { mayOverwrite, unusedRanges } from "./erasure-rules.ts";
 import { PointUsage } from "./point-usage.ts";
 
-export type ErasureContext = Pick<TaskContext, "store" | "clock" | "policy">;
+/** Commands that work without a cluster have no policy. */
+export type ErasureContext = Pick<TaskContext, "store" | "clock"> &
+  Partial<Pick<TaskContext, "policy">>;
+
+interface ErasureScope {
+  readonly clean: StoredPoint;
+  readonly usage: PointUsage;
+  /** The keys of the packs to look at. Default: all. */
+  readonly only?: ReadonlySet<string>;
+}
 
 /** The packs of a point that also have records which the cluster has deleted. */
 export async function packsWithDeleted(
@@ -34,11 +43,12 @@ export async function packsWithDeleted(
  */
 export async function eraseUnusedBytes(
   context: ErasureContext,
-  { clean, usage }: { readonly clean: StoredPoint; readonly usage: PointUsage },
+  { clean, usage, only }: ErasureScope,
   signal: AbortSignal,
 ): Promise<void> {
   const since = { ...clean.point, packs: packsOf(clean) };
   for await (const { key, sizeBytes } of listObjects(context.store, DATA_PREFIX, { signal })) {
+    if (only?.has(key) === false) continue;
     const used = usage.copiesIn(key);
     if (mayOverwrite(key, since) && unusedRanges(sizeBytes, used).length > 0)
       await overwritePack(context, key, used, signal);
@@ -64,7 +74,7 @@ async function overwritePack(
   if (!isIntact && !bytes.equals(await store.get(key, { signal })))
     throw damagedBackup(store, key, "two downloads of it differ");
   if (erased.equals(bytes)) return;
-  await policy.checkWritable();
+  await policy?.checkWritable();
   await store.put(key, erased, { signal });
 }
 

@@ -13,6 +13,7 @@ import {
 
 /** The ranges of packs and the tiered segments that recovery points use. */
 export class PointUsage {
+  readonly topicIds = new Set<Uuid>();
   readonly segmentIds = new Set<Uuid>();
   /** By pack and position. Points share a copy as a whole. */
   readonly #copies = new Map<string, Map<number, RecordCopy>>();
@@ -56,9 +57,9 @@ export class PointUsage {
 
   async #addPoint({ store, clock }: ReadContext, key: string, signal: AbortSignal): Promise<void> {
     const call = { signal, clock };
-    // Without its own object a point cannot be listed, and nothing is kept for it.
-    const point = await unlessLost(readPoint(store, key, call));
-    for await (const { tiered, copies } of point ? readPartitions(store, point, call) : []) {
+    const point = await readPoint(store, key, call);
+    for await (const { topicId, tiered, copies } of readPartitions(store, point, call)) {
+      this.topicIds.add(topicId);
       for (const { id } of tiered) this.segmentIds.add(id);
       for (const copy of copies) this.add(copy);
     }

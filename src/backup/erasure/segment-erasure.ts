@@ -36,6 +36,24 @@ export class SegmentErasure {
     this.#signal = signal;
   }
 
+  /** Notes the folders of these topics, which no point may know. Returns the names that it found. */
+  async noteFolders(names: readonly string[]): Promise<string[]> {
+    for (const name of names)
+      for (const [id, topic] of await this.#listTopics(`${name}-`))
+        if (topic === name) this.#topics.set(id, topic);
+    return [...this.#topics.values()];
+  }
+
+  /** A topic that neither the cluster nor a point has may be missing by accident, so it stays. */
+  async warnOfUnknown({ usage, hasTopic }: Remaining): Promise<string[]> {
+    return [...(await this.#listTopics(""))]
+      .filter(([id]) => !hasTopic(id) && !usage.topicIds.has(id))
+      .map(
+        ([id, topic]) =>
+          `the folder ${topic}-${id} has segments of a deleted topic that is in no recovery point; to erase them and the history of all topics with that name, run "moldau backup forget --topic ${topic}"`,
+      );
+  }
+
   /** Notes where the logs start in a new, complete point. */
   async noteLogStarts(point: RecoveryPoint): Promise<void> {
     for await (const { topicId, partition, logStartOffset, tiered } of this.#partitions(point)) {
@@ -46,6 +64,7 @@ export class SegmentErasure {
 
   /** Notes the segments of a point before it is forgotten. It may be damaged. */
   async note({ point, topics }: AffectedPoint): Promise<void> {
+    if (point === undefined) return;
     for (const [id, name] of topics) this.#topics.set(id, name);
     const read = async (): Promise<void> => {
       for await (const { topicId, tiered } of this.#partitions({ ...point, forgottenTopicIds: [] }))
@@ -81,11 +100,22 @@ export class SegmentErasure {
             logStartOffset: logStarts.get(partitionKey(segment))?.logStartOffset,
           });
         if (!isUnneeded) continue;
-        await policy.checkWritable();
+        await policy?.checkWritable();
         await store.delete(key, call);
       }
     }
     return warnings;
+  }
+
+  async #listTopics(prefix: string): Promise<Map<Uuid, string>> {
+    const topics = new Map<Uuid, string>();
+    for await (const { key } of listObjects(this.#context.store, prefix, {
+      signal: this.#signal,
+    })) {
+      const segment = parseObjectKey(key)?.segment;
+      if (segment !== undefined) topics.set(segment.topicId, segment.topic);
+    }
+    return topics;
   }
 
   #partitions(point: RecoveryPoint): ReturnType<typeof readPartitions> {

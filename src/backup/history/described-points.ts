@@ -1,11 +1,14 @@
 import type { CallOptions, ObjectStore } from "../../platform/object-store.ts";
 import type { DescribedPoint } from "../../protocol/backup-request.ts";
+import { parseNumberedKey, pointName } from "../format/keys.ts";
 import { isComplete } from "../format/schemas.ts";
 import { notInBackup, readHistory } from "./history.ts";
 import { isInForce, listHolds } from "./holds.ts";
 
 export interface ListedPoint extends DescribedPoint {
   readonly key: string;
+  /** The point is kept, but its own object is missing or damaged. */
+  readonly isLost?: boolean;
 }
 
 /** The history as `moldau backup list` shows it, newest first. */
@@ -28,6 +31,27 @@ export async function describePoints(
       events,
       holds: holds.filter(({ pointKey }) => pointKey === key).map((hold) => hold.name),
     });
+  }
+  return points;
+}
+
+/** Also has the lost points, so that they can be forgotten. Each takes the time of the next point. */
+export async function describeKeptPoints(
+  store: ObjectStore,
+  call: CallOptions = {},
+): Promise<ListedPoint[]> {
+  const points = await describePoints(store, call);
+  // The list is read afterwards, so that a point which has just expired does not count as lost.
+  const { earlier = [], historyMs = 0 } = (await readHistory(store, call).next()).value ?? {};
+  for (const entry of earlier) {
+    const index = points.findLastIndex(({ key }) => key >= entry.key);
+    const next = points[index];
+    if (next === undefined || next.key === entry.key) continue;
+    const holds = (await listHolds(store, call))
+      .filter((hold) => hold.pointKey === entry.key && isInForce(hold, historyMs))
+      .map((hold) => hold.name);
+    const name = pointName(parseNumberedKey(entry.key)!);
+    points.splice(index + 1, 0, { ...next, ...entry, name, holds, isLost: true });
   }
   return points;
 }

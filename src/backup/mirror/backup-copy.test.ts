@@ -139,15 +139,6 @@ test("only pruning deletes, and it takes only expired and erased objects", () =>
     await assertWhole(to, "1.3", "1.2");
   }));
 
-test("a pack that was rewritten in the source is copied again, unless it is damaged", () =>
-  SmallBackup.run(async (from, to) => {
-    await copyBackup({ from, to });
-    await from.change(".pack", 0, (bytes) => bytes);
-    await from.change(".pack", 1);
-    assert.equal((await copyBackup({ from, to })).copiedObjects, 1);
-    await assertWhole(to, "1.2", "1.1");
-  }));
-
 for (const [keys, message] of [
   [["notes.txt"], /neither empty nor/],
   [[COPY_KEY, `${HEARTBEATS_PREFIX}a`], /bucket of a cluster/],

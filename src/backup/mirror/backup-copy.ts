@@ -11,6 +11,7 @@ import {
 } from "../format/keys.ts";
 import { listPointKeys } from "../format/points.ts";
 import { pointSchema } from "../format/schemas.ts";
+import { listHistory } from "../history/history.ts";
 import { openObjects } from "../verification/checked-objects.ts";
 import { Inventory } from "../verification/inventory.ts";
 import { ItemListing } from "../verification/item-listing.ts";
@@ -21,9 +22,8 @@ import {
   type Pass,
   type VerifyOptions,
 } from "../verification/verify.ts";
+import { applyErasures, copyMark } from "./copy-erasure.ts";
 import { checkCopyTarget, copyRefused } from "./copy-target.ts";
-
-const COPY_TEXT = Buffer.from('"moldau backup copy" keeps a copy of a backup here.\n');
 
 export interface CopyOptions extends Pick<VerifyOptions, "onProgress"> {
   readonly from: BucketAccess;
@@ -45,6 +45,8 @@ export interface CopyOutcome extends Pass, Readonly<CopyCounts> {
   /** The objects of the target that no copied point needs. */
   readonly unusedKeys: readonly string[];
   readonly isPruned: boolean;
+  /** The packs of the target may have records that were erased from the source. */
+  readonly isErasurePending?: boolean;
 }
 
 /** The points are written last, so the target can be restored whenever the copy is interrupted. */
@@ -53,12 +55,15 @@ export async function copyBackup(options: CopyOptions): Promise<CopyOutcome> {
   const stores = { from: options.from.store, to: options.to.store };
   await requirePoints(stores.from);
   await checkCopyTarget(stores);
-  if (!isDryRun) await putIfChanged(stores.to, COPY_KEY, COPY_TEXT);
+  const mark = await unlessLost(stores.to.get(COPY_KEY));
+  if (!isDryRun && mark === undefined) await stores.to.put(COPY_KEY, copyMark(0));
   const counts = { copiedObjects: 0, copiedBytes: 0 };
   const pass = await repeatIfOvertaken(options.from, () => copyData(options, counts));
+  const { erasures } = pass.inventory;
+  const isErasurePending = erasures > 0 && mark?.equals(copyMark(erasures)) !== true;
   const isWhole = pass.damaged.length === 0;
   if (!isWhole && !skipsDamaged)
-    return { ...pass, ...counts, pointKeys: [], unusedKeys: [], isPruned: false };
+    return { ...pass, ...counts, pointKeys: [], unusedKeys: [], isPruned: false, isErasurePending };
   // A lost part hides which objects are needed.
   const outcome = { ...pass, ...counts, isPruned: prunes && isWhole };
   if (isDryRun) return outcome;
@@ -66,7 +71,10 @@ export async function copyBackup(options: CopyOptions): Promise<CopyOutcome> {
   await checkCopyTarget(stores);
   await writePoints(options, pass);
   if (outcome.isPruned) await prune(stores.to, pass);
-  return outcome;
+  return {
+    ...outcome,
+    isErasurePending: isErasurePending && !(await applyErasures(options.to, pass.inventory)),
+  };
 }
 
 /** Checks an item while it is copied, so that damage never replaces a sound object. */
@@ -99,7 +107,7 @@ async function copyData(
     const problem = source.findProblem(item);
     const isInTarget = target.findProblem(item) === undefined;
     if (problem !== undefined) item.problem = isInTarget ? undefined : problem;
-    else if (!isInTarget || isRewritten(item, { source, target })) wanted.push(item);
+    else if (!isInTarget) wanted.push(item);
   }
   let done = 0;
   await transferItems(wanted, async (item) => {
@@ -111,19 +119,17 @@ async function copyData(
   return { inventory, unusedKeys, ...(await inventory.confirmDamage()) };
 }
 
-/** `backup forget` erases records within packs. */
-function isRewritten(
-  item: Item,
-  { source, target }: Record<"source" | "target", ItemListing>,
-): boolean {
-  return item.kind === "pack" && source.get(item)!.modifiedMs > target.get(item)!.modifiedMs;
+/** The points that only the target still has. After an erasure they may have forgotten topics. */
+async function findSpared(to: BucketAccess, { inventory, pointKeys }: Pass): Promise<string[]> {
+  const lost = pointKeys.filter((key) => !inventory.points.has(key));
+  const history = lost.length === 0 ? [] : await listHistory(to.store);
+  if (history[0]?.erasures !== inventory.erasures) return [];
+  return history.map(({ key }) => key).filter((key) => lost.includes(key));
 }
 
-async function writePoints(
-  { from, to }: CopyOptions,
-  { inventory, pointKeys }: Pass,
-): Promise<void> {
-  const copied = new Set<string>();
+async function writePoints({ from, to }: CopyOptions, pass: Pass): Promise<void> {
+  const { inventory, pointKeys } = pass;
+  const copied = new Set(await findSpared(to, pass));
   for (const prefix of [CLAIMS_PREFIX, HOLDS_PREFIX]) {
     for await (const { key } of listObjects(from.store, prefix)) {
       const content = await unlessLost(from.store.get(key));

@@ -35,7 +35,7 @@ test("the oldest point with a segment is found, and many questions share their r
 
 test("a part that is lost, before or after its first read, may name any segment of its partitions", () =>
   BucketScene.run(async (scene, context) => {
-    const newest = scene.addPoint(2, { keeps: [1], tiered: segments });
+    const newest = scene.addPoint(2, { tiered: segments });
     const earlier = new NamedSegments(context);
     await earlier.findPoint(newest, segmentOf(9, [0]));
     scene.set(keyOf("part", 2));
@@ -44,3 +44,20 @@ test("a part that is lost, before or after its first read, may name any segment 
       assert.equal(await named.findPoint(newest, { ...segments[0]!, partition: 1 }), undefined);
     }
   }));
+
+for (const kind of ["point", "contents"] as const) {
+  test(`a point without its ${kind} object may need any segment, until the object is back`, () =>
+    BucketScene.run(async (scene, context) => {
+      scene.addPoint(1);
+      scene.set(keyOf(kind, 1));
+      const newest = scene.addPoint(2, { keeps: [1] });
+      const named = new NamedSegments(context);
+      assert.deepEqual(
+        [await named.findPoint(newest, segments[0]!), named.isUnreadable(OLD)],
+        [OLD, true],
+      );
+      scene.addPoint(1);
+      named.retain(new Set(keptKeys(newest)));
+      assert.equal(await named.findPoint(newest, segments[0]!), undefined);
+    }));
+}

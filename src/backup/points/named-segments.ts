@@ -35,7 +35,8 @@ class Reads<Value> extends Map<string, Promise<Value>> {
  */
 export class NamedSegments {
   readonly #context: ReadContext;
-  readonly #points = new Reads<readonly PartIndex[]>();
+  readonly #points = new Reads<readonly PartIndex[] | undefined>();
+  readonly #unreadable = new Set<string>();
   /** The keys of the parts that were read for each point. */
   readonly #partKeys = new Map<string, Set<string>>();
   /** By the key of the part; `undefined` if it is lost. */
@@ -46,8 +47,15 @@ export class NamedSegments {
     this.#context = context;
   }
 
-  /** Frees the memory of all other points. */
+  /** Whether a point was found to be lost. It may be put back, and may need any segment. */
+  isUnreadable(key: string): boolean {
+    return this.#unreadable.has(key);
+  }
+
+  /** Frees the memory of all other points, and lets unreadable ones be read again. */
   retain(kept: ReadonlySet<string>): void {
+    for (const key of this.#unreadable) this.#points.delete(key);
+    this.#unreadable.clear();
     for (const cache of [this.#points, this.#partKeys])
       for (const key of cache.keys()) if (!kept.has(key)) cache.delete(key);
     const parts = new Set([...this.#partKeys.values()].flatMap((keys) => [...keys]));
@@ -58,10 +66,12 @@ export class NamedSegments {
   /** The key of a kept point that may need the segment. A lost part may need any of its partitions. */
   async findPoint(newest: StoredPoint, segment: SegmentName): Promise<string | undefined> {
     const partition = fingerprint(partitionKey(segment));
+    let unreadable: string | undefined;
     // Old points are rarely thinned out, and they have most of the segments that expire.
     for (const key of keptKeys(newest).reverse()) {
       const parts = await this.#points.once(key, () => this.#readIndex(key, newest));
-      const part = parts.find(({ partitions }) => partitions.includes(partition))?.key;
+      if (parts === undefined) unreadable = key;
+      const part = parts?.find(({ partitions }) => partitions.includes(partition))?.key;
       if (part === undefined) continue;
       this.#partKeys.set(key, (this.#partKeys.get(key) ?? new Set<string>()).add(part));
       const spans = await this.#spans.once(part, () => this.#readSpans(part));
@@ -70,13 +80,14 @@ export class NamedSegments {
       const ids = await this.#ids.once(part, () => this.#readIds(part));
       if (ids?.includes(fingerprint(segment.id)) !== false) return key;
     }
-    return undefined;
+    return unreadable;
   }
 
-  async #readIndex(key: string, newest: StoredPoint): Promise<PartIndex[]> {
+  async #readIndex(key: string, newest: StoredPoint): Promise<PartIndex[] | undefined> {
     const stored = key === newest.key ? newest : await readStoredPoint(this.#context, key);
+    if (stored === undefined) return void this.#unreadable.add(key);
     const index: PartIndex[] = [];
-    for await (const part of inSlices(this.#context.clock, stored?.parts ?? []))
+    for await (const part of inSlices(this.#context.clock, stored.parts))
       index.push({ key: part.key, partitions: fingerprintAll(part.partitions) });
     return index;
   }

@@ -63,7 +63,7 @@ export class NeededSegments {
     if (this.#round < (question.round ?? Infinity) + 2) return true;
     const kept = this.#kept;
     const key = this.#newest && (await this.#named.findPoint(this.#newest, segment));
-    if (key !== undefined && kept === this.#kept) {
+    if (key !== undefined && kept === this.#kept && !this.#named.isUnreadable(key)) {
       this.#neededBy.set(id, key);
       this.#questions.delete(id);
     }

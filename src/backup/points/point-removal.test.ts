@@ -62,3 +62,17 @@ test("a history of two pages is listed after every second point", () =>
     }
     assert.deepEqual(listings, [3, 3, 6]);
   }));
+
+for (const kind of ["point", "contents"] as const) {
+  test(`a kept point without its ${kind} object keeps all objects that it could name`, () =>
+    BucketScene.run(async (scene, context) => {
+      const packs = [keyOf("pack", 1), keyOf("pack", 2)];
+      scene.addPoint(2, { packs });
+      for (const key of [keyOf(kind, 2), keyOf("pack", 3)]) scene.set(key);
+      const removal = new PointRemoval(context);
+      await removal.run(scene.addPoint(9, { keeps: [2] }), scene.signal);
+      assert.deepEqual(scene.keys(".pack"), packs);
+      await removal.run(scene.addPoint(10), scene.signal);
+      assert.deepEqual(scene.keys(".pack"), []);
+    }));
+}

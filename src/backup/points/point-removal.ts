@@ -22,6 +22,12 @@ export function isRemovable(key: string, { generation, sequence }: PointNumber):
   return number.generation < generation || number.sequence < sequence - 1;
 }
 
+/** A point that cannot be read may be put back, so all objects that it could name must stay. */
+function mayNeed({ generation, sequence }: PointNumber, key: string): boolean {
+  const number = parseNumberedKey(key);
+  return number?.generation === generation && number.sequence <= sequence;
+}
+
 /** Deletes the points that are not kept, and then the objects that no kept point needs. */
 export class PointRemoval {
   readonly #context: RemovalContext;
@@ -48,8 +54,12 @@ export class PointRemoval {
     const kept = new Set(keptKeys(newest));
     for (const key of this.#needed.keys()) if (!kept.has(key)) this.#needed.delete(key);
     const needed = new Set<number>();
-    for await (const key of inSlices(clock, kept))
-      for (const print of await this.#fingerprints(key, newest, signal)) needed.add(print);
+    const unreadable: PointNumber[] = [];
+    for await (const key of inSlices(clock, kept)) {
+      const prints = await this.#fingerprints(key, newest, signal);
+      if (prints === undefined) unreadable.push(parseNumberedKey(key)!);
+      for (const print of prints ?? []) needed.add(print);
+    }
     for (const key of await listPointKeys(store, { signal }))
       if (!kept.has(key) && isRemovable(key, newest.point)) await this.#remove([key], signal);
     const missing = new Set(dataKeysOf(newest));
@@ -57,7 +67,9 @@ export class PointRemoval {
     let listed = 0;
     for await (const { key } of listObjects(store, DATA_PREFIX, { signal })) {
       missing.delete(key);
-      if (!needed.has(fingerprint(key)) && isRemovable(key, newest.point)) unused.push(key);
+      const isNeeded =
+        needed.has(fingerprint(key)) || unreadable.some((point) => mayNeed(point, key));
+      if (!isNeeded && isRemovable(key, newest.point)) unused.push(key);
       else listed++;
       if (unused.length >= DELETIONS_MAX) await this.#remove(unused.splice(0), signal);
     }
@@ -70,12 +82,12 @@ export class PointRemoval {
     key: string,
     newest: StoredPoint,
     signal: AbortSignal,
-  ): Promise<Iterable<number>> {
+  ): Promise<Iterable<number> | undefined> {
     const known = this.#needed.get(key);
     if (known !== undefined) return known;
     const stored =
       key === newest.key ? newest : await readStoredPoint(this.#context, key, { signal });
-    if (stored === undefined) return [];
+    if (stored === undefined) return undefined;
     const prints = Float64Array.from(dataKeysOf(stored), fingerprint);
     this.#needed.set(key, prints);
     return prints;

@@ -49,6 +49,11 @@ export class Inventory {
     return inventory;
   }
 
+  /** How often `backup forget` had run when the points were read. */
+  get erasures(): number {
+    return this.points.values().next().value?.erasures ?? 0;
+  }
+
   /** The keys of a set of points. */
   keysOf(points: bigint): string[] {
     return this.pointKeys.filter((_, index) => (points & pointBit(index)) !== 0n);
@@ -82,8 +87,7 @@ export class Inventory {
 
   /** @throws BackupInterruptedError if `backup forget` has run since the points were read */
   async checkNothingErased(): Promise<void> {
-    const [known] = this.points.values();
-    if ((await countErasures(this.#bucket)) !== known?.erasures)
+    if ((await countErasures(this.#bucket)) !== this.erasures)
       throw new BackupInterruptedError("records were erased from the backup during its repair");
   }
 

@@ -6,7 +6,6 @@ interface Listed {
   /** Bit n stands for key n of the item. */
   found: number;
   sizeBytes: number;
-  modifiedMs: number;
   problem?: string | undefined;
 }
 
@@ -28,7 +27,7 @@ export class ItemListing {
     return listing;
   }
 
-  /** The size of all objects of the item, and the time at which the last of them was written. */
+  /** The size of all objects of the item. */
   get(item: Item): Readonly<Listed> | undefined {
     return this.#listed.get(item);
   }
@@ -42,10 +41,9 @@ export class ItemListing {
   #add(item: Item, object: ListedObject): boolean {
     const index = itemKeys(item).indexOf(object.key);
     if (index < 0) return false;
-    const listed = this.#listed.get(item) ?? { found: 0, sizeBytes: 0, modifiedMs: 0 };
+    const listed = this.#listed.get(item) ?? { found: 0, sizeBytes: 0 };
     listed.found |= 1 << index;
     listed.sizeBytes += object.sizeBytes;
-    listed.modifiedMs = Math.max(listed.modifiedMs, object.modifiedMs);
     listed.problem ??= findObjectProblem(item, object);
     this.#listed.set(item, listed);
     return true;

@@ -1,5 +1,9 @@
 import { pointName } from "../../backup/format/keys.ts";
-import { describePoints, findPoints } from "../../backup/history/described-points.ts";
+import {
+  describeKeptPoints,
+  describePoints,
+  findPoints,
+} from "../../backup/history/described-points.ts";
 import { notInBackup } from "../../backup/history/history.ts";
 import { checkHoldName, holdPoint, releaseHold } from "../../backup/history/holds.ts";
 import { MoldauError } from "../../core/errors.ts";
@@ -105,7 +109,7 @@ export class BackupRequests {
   async #release(request: BackupRequest, signal: AbortSignal): Promise<BackupAnswer> {
     const { store, policy, logger } = this.#context;
     const name = request.holdName;
-    const points = findPoints(await describePoints(store, { signal }), request.points);
+    const points = findPoints(await describeKeptPoints(store, { signal }), request.points);
     const unheld = points.find(({ holds }) => !holds.includes(name));
     if (unheld !== undefined)
       throw notInBackup(`recovery point ${unheld.name} has no hold ${name}`);

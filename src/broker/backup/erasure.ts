@@ -5,7 +5,7 @@ import { PointUsage } from "../../backup/erasure/point-usage.ts";
 import { SegmentErasure } from "../../backup/erasure/segment-erasure.ts";
 import { encodeObject } from "../../backup/format/framing.ts";
 import { pointSchema } from "../../backup/format/schemas.ts";
-import { describePoints } from "../../backup/history/described-points.ts";
+import { describeKeptPoints } from "../../backup/history/described-points.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { StoredPoint } from "../../backup/points/kept-points.ts";
 import { MoldauError } from "../../core/errors.ts";
@@ -41,10 +41,14 @@ export class Erasure {
     const context = this.#context;
     const { topics } = request;
     refuseInternal(topics);
-    const points = await describePoints(context.store, { signal });
+    const points = await describeKeptPoints(context.store, { signal });
     const isDropped = selectPoints(points, { ...request, nowMs: context.clock.nowMs() });
     const planned = await findAffected(context, { points, isDropped, topics }, signal);
-    const found = new Set(planned.flatMap((point) => [...point.topics.values()]));
+    const segments = new SegmentErasure(context, signal);
+    const found = new Set([
+      ...(await segments.noteFolders(topics)),
+      ...planned.flatMap((point) => [...point.topics.values()]),
+    ]);
     const unknown = topics.find((topic) => !found.has(topic));
     if (unknown !== undefined) throw unknownTopic(unknown);
     const warnings = topics
@@ -58,9 +62,8 @@ export class Erasure {
     const current = await this.#maker.makeComplete({ signal });
     const avoidedPacks = await packsWithDeleted(context, current, signal);
     const clean = await this.#maker.makeComplete({ signal, avoidedPacks });
-    const segments = new SegmentErasure(context, signal);
     await segments.noteLogStarts(clean.point);
-    const earlier = (await describePoints(context.store, { signal })).filter(
+    const earlier = (await describeKeptPoints(context.store, { signal })).filter(
       ({ key }) => key < clean.key,
     );
     const affected = await findAffected(context, { points: earlier, isDropped, topics }, signal);
@@ -69,7 +72,8 @@ export class Erasure {
       [...planned, ...affected].map((each) => [each.listed.key, each]),
     ).values())
       await segments.note(point);
-    const remaining = await this.#erase({ clean, affected, segments }, signal);
+    const isGeneral = topics.length + request.points.length === 0;
+    const remaining = await this.#erase({ clean, affected, segments, isGeneral }, signal);
     const dropped = affected.filter((point) => point.isDropped).map(({ listed }) => listed.name);
     context.logger.info("erased records from the backup, as a client asked", {
       topics: topics.join(),
@@ -78,7 +82,10 @@ export class Erasure {
     return { points: affected.map(({ listed }) => listed), warnings: remaining };
   }
 
-  async #erase({ clean, affected, segments }: Prepared, signal: AbortSignal): Promise<string[]> {
+  async #erase(
+    { clean, affected, segments, isGeneral }: Prepared,
+    signal: AbortSignal,
+  ): Promise<string[]> {
     const context = this.#context;
     for (const point of affected) if (!point.isDropped) await this.#markForgotten(point, signal);
     const forgottenKeys = affected
@@ -93,6 +100,7 @@ export class Erasure {
       context.metadata.image.topicById(topicId) !== undefined;
     const warnings = await segments.run({ usage, hasTopic });
     await eraseUnusedBytes(context, { clean, usage }, signal);
+    if (isGeneral) warnings.push(...(await segments.warnOfUnknown({ usage, hasTopic })));
     return warnings;
   }
 
@@ -101,6 +109,7 @@ export class Erasure {
     signal: AbortSignal,
   ): Promise<void> {
     const { store, policy } = this.#context;
+    if (point === undefined) return;
     const forgottenTopicIds = [...new Set([...point.forgottenTopicIds, ...topics.keys()])];
     await policy.checkWritable();
     await store.put(listed.key, encodeObject(pointSchema, { ...point, forgottenTopicIds }), {
@@ -114,6 +123,8 @@ interface Prepared {
   readonly clean: StoredPoint;
   readonly affected: readonly AffectedPoint[];
   readonly segments: SegmentErasure;
+  /** Whether the request names neither topics nor points. */
+  readonly isGeneral: boolean;
 }
 
 function refuseInternal(topics: readonly string[]): void {

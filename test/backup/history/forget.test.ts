@@ -11,6 +11,7 @@ import {
 } from "../../../src/protocol/backup-request.ts";
 import { logDirsAndBucketRequest } from "../../../src/protocol/bucket-report.ts";
 import { decodeMessage, encodeMessage } from "../../../src/protocol/codec.ts";
+import { HeldCalls } from "../../../src/simulator/held-calls.fixture.ts";
 import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
 import { UNTIERED, type Backup } from "../points/backed-up-cluster.fixture.ts";
 import { withHistory } from "./history.fixture.ts";
@@ -73,7 +74,8 @@ test("a forgotten topic leaves segments and shared packs, and the other topics k
     await tiered.deleteTopic();
     await backup.next(4);
     await assertErases(tiered, backup, orders);
-    const { image } = await planRestore(backup.store, "1.2");
+    const { image, forgottenTopics } = await planRestore(backup.store, "1.2");
+    assert.deepEqual(forgottenTopics, ["orders"]);
     assert.deepEqual([image.topic("orders"), image.topic("other")?.name], [undefined, "other"]);
     await tiered.until("the catalogue is empty", () => catalogue.isEmpty);
   }));
@@ -131,7 +133,7 @@ test("a hold that is written during an erasure stops it, and a second erasure ha
     assert.equal((await backup.partition(point!)).batches.length, 3);
   }));
 
-for (const kind of [".metadata", ".part"]) {
+for (const kind of [".point", ".metadata", ".part"]) {
   test(`a point with a damaged ${kind} stops an erasure until that point is forgotten`, () =>
     withSecret(async (tiered, backup) => {
       const keys = backup.keys(kind);
@@ -161,4 +163,44 @@ test("a broker with a wrong bucket says so, and not that the backup lacks a topi
       { action: BackupAction.PREPARE_RESTORE, restore },
     ])
       assert.equal((await forget(tiered, request)).code, "BUCKET_MISMATCH");
+  }));
+
+test("the segments of a topic that no point has are reported, and erased only by its exact name", () =>
+  withSecret(async (tiered, backup) => {
+    const id = "B".repeat(22);
+    const keys = ["gone", "gone-too"].map(
+      (name, index) => `${name}-${String(index).repeat(22)}/0/${"0".repeat(20)}-${id}.log`,
+    );
+    for (const key of keys) await backup.store.put(key, Buffer.from(SECRET));
+    const { warnings = [] } = await forget(tiered, {});
+    assert.deepEqual(
+      warnings.map((text) => /--topic (.*)"/.exec(text)?.[1]),
+      ["gone", "gone-too"],
+    );
+    await forget(tiered, { topics: ["gone"] });
+    assert.deepEqual(backup.keys(`${id}.log`), keys.slice(1));
+  }));
+
+test("a broker erases a pack again if a whole erasure has passed during its repair", () =>
+  withSecret(async (tiered, backup) => {
+    const [url] = [...tiered.bucket.objects].findLast(
+      ([name, { bytes }]) => name.endsWith(".pack") && bytes.includes(SECRET),
+    )!;
+    await tiered.stop();
+    tiered.bucket.objects.delete(url);
+    const heal = tiered.bucket.plan({ operation: "get", key: ".pack", times: Infinity });
+    await tiered.start();
+    const { store } = tiered.tiering().context;
+    const calls = new HeldCalls();
+    const upload = calls.hold("put", { name: url.split("/").at(-1)! });
+    const held = calls.bucket({ ...store, put: store.put.bind(store) });
+    store.put = held.put.bind(held);
+    heal();
+    await tiered.until("the repair uploads the pack", () => upload.isReached);
+    await tiered.deleteTopic();
+    assert.equal((await forget(tiered, orders)).status, BackupStatus.DONE);
+    upload.release();
+    await tiered.logged("infos", /is whole again/);
+    assert.deepEqual(kindsWithSecret(tiered), []);
+    await assertPointsAreWhole(backup);
   }));

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { encodeObject } from "../../../src/backup/format/framing.ts";
+import { readPoint } from "../../../src/backup/format/points.ts";
+import { pointSchema } from "../../../src/backup/format/schemas.ts";
 import { copyBackup } from "../../../src/backup/mirror/backup-copy.ts";
 import { repairFromCopy } from "../../../src/backup/mirror/repair-from-copy.ts";
 import { SmallBackup } from "../../../src/backup/verification/small-backup.fixture.ts";
@@ -55,4 +58,28 @@ test("a busy cluster whose points and segments expire raises no alarm, and can b
     }
     assert.ok(tiered.tiering().figures().deletedSegments > 0);
     assert.doesNotMatch(tiered.cluster.warnings.join("\n"), /damaged/);
+  }));
+
+test("the points of another cluster, as after an undone restore, do not count as a verification", () =>
+  withBackup({ ...VERIFIED, set }, async (tiered, backup) => {
+    await tiered.writeSegments(1);
+    await backup.next(2);
+    const forgottenTopicIds = [tiered.leader().topicId];
+    await tiered.stop();
+    for (const key of backup.keys(".point")) {
+      const point = {
+        ...(await readPoint(backup.store, key)),
+        clusterId: "other",
+        forgottenTopicIds,
+      };
+      await backup.store.put(key, encodeObject(pointSchema, point));
+    }
+    await backup.store.delete(backup.keys(".log")[0]!);
+    const heal = tiered.bucket.plan({ operation: "put", key: ".point", times: Infinity });
+    await tiered.start();
+    await tiered.alter({ "local.retention.bytes": 0 });
+    await tiered.cluster.pause(3000);
+    assert.equal(tiered.node().broker.backup?.figures().verification, undefined);
+    heal();
+    await untilVerified(tiered, { damagedObjects: 0, repairedObjects: 1 });
   }));

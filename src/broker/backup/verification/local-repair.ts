@@ -8,10 +8,17 @@ import { PinRevokedError } from "../../../storage/tiered/pinned-segment.ts";
 import type { Partition } from "../../partition/partition.ts";
 import type { BackupContext } from "../backup-context.ts";
 
+interface Repair {
+  readonly item: Item;
+  readonly inventory: Inventory;
+  /** Called before the upload, because one that fails may still land. */
+  readonly onUpload: () => void;
+}
+
 /** Uploads an item again from this broker's replicas. Returns false if they do not have it. */
 export async function repairItem(
   context: BackupContext,
-  { item, inventory }: { readonly item: Item; readonly inventory: Inventory },
+  { item, inventory, onUpload }: Repair,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { store, chunkBytes, quota, policy, journal, logger } = context;
@@ -20,6 +27,7 @@ export async function repairItem(
     // A pack is shared by topics, so its repair could bring back the records of an erased one.
     if (item.kind === "pack") await inventory.checkNothingErased();
     await policy.checkWritable();
+    onUpload();
   };
   const repair = { store, chunkBytes, signal, beforeUpload };
   try {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pausePeriods, retryPeriods, RoutineScope } from "./routine-scope.ts";
+import { awaitsOwnPoint, pausePeriods, retryPeriods, RoutineScope } from "./routine-scope.ts";
 
 const random = { below: () => 0, bytes: (size: number) => Buffer.alloc(size) };
 
@@ -33,3 +33,16 @@ test("the pause grows with the requests of a round", () => {
   assert.deepEqual([1, 36, 300].map(pausePeriods), [12, 12, 100]);
   assert.deepEqual([0, 39, 300].map(retryPeriods), [0, 1, 12]);
 });
+
+for (const [name, clusterId, generation, sequence, timeMs, waits] of [
+  ["a point of another cluster", "other", 2, 99, 0, true],
+  ["an early point that lacks a partition", "own", 2, 11, -1, true],
+  ["a later point that lacks a partition", "own", 2, 12, -1, false],
+  ["an early point with an older partition", "own", 2, 2, 0, false],
+  ["the first point of a new cluster", "own", 1, 1, -1, false],
+] as const) {
+  test(`after ${name} the verification ${waits ? "waits" : "runs"}`, () => {
+    const stale = [{ topicId: "", partition: 0, timeMs, reason: "" }];
+    assert.equal(awaitsOwnPoint({ clusterId, generation, sequence, stale }, "own"), waits);
+  });
+}

@@ -1,3 +1,5 @@
+import { FIRST_GENERATION } from "../../../backup/format/keys.ts";
+import type { RecoveryPoint } from "../../../backup/format/schemas.ts";
 import type { DataItem } from "../../../backup/verification/item.ts";
 import { sampleItems } from "../../../backup/verification/verify.ts";
 import type { Random } from "../../../platform/random.ts";
@@ -56,4 +58,18 @@ export function pausePeriods(requests: number): number {
 /** The further pause after a failed round. Only a cheap round is repeated within seconds. */
 export function retryPeriods(requests: number): number {
   return Math.min(ROUND_PERIODS_MIN, pausePeriods(requests) - ROUND_PERIODS_MIN);
+}
+
+/**
+ * After a restore or its undo, the other cluster may have deleted segments that only this cluster's
+ * points will name. Local retention waits too, so a partition that stays offline delays one round.
+ */
+export function awaitsOwnPoint(
+  newest: Pick<RecoveryPoint, "clusterId" | "generation" | "sequence" | "stale">,
+  clusterId: string,
+): boolean {
+  const isEarly = newest.generation > FIRST_GENERATION && newest.sequence < ROUND_PERIODS_MIN;
+  return (
+    newest.clusterId !== clusterId || (isEarly && newest.stale.some(({ timeMs }) => timeMs < 0))
+  );
 }

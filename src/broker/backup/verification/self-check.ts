@@ -1,4 +1,7 @@
+import { repeatErasure } from "../../../backup/erasure/repeated-erasure.ts";
+import { unlessLost } from "../../../backup/format/framing.ts";
 import type { PartitionId } from "../../../backup/format/schemas.ts";
+import { readHistory } from "../../../backup/history/history.ts";
 import { inSlices } from "../../../backup/slices.ts";
 import { addMarks, removeMarks } from "../../../backup/verification/damage-marks.ts";
 import type { Item } from "../../../backup/verification/item.ts";
@@ -17,7 +20,7 @@ import type { BrokerTiering } from "../../tiering/broker-tiering.ts";
 import type { BackupContext } from "../backup-context.ts";
 import { repairItem } from "./local-repair.ts";
 import { LostSegments } from "./lost-segments.ts";
-import { pausePeriods, retryPeriods, RoutineScope } from "./routine-scope.ts";
+import { awaitsOwnPoint, pausePeriods, retryPeriods, RoutineScope } from "./routine-scope.ts";
 
 const EXAMPLE_LENGTH_MAX = 2000;
 
@@ -32,6 +35,8 @@ export class SelfCheck {
   readonly #tiering: BrokerTiering;
   readonly #store: ReturnType<typeof countReads>;
   readonly #scope: RoutineScope;
+  /** Repaired items that may have erased records, with the erasures that their repair knew. */
+  readonly #uploaded = new Map<Item, number>();
   #lost = new LostSegments("unknown");
   #damaged: readonly Item[] = [];
   /** Also has the damage that an unfinished round has found, by the ids of the items. */
@@ -91,6 +96,9 @@ export class SelfCheck {
     // The bucket of another cluster says nothing about this cluster's segments.
     await policy.checkWritable();
     this.#noteVersions();
+    const newest = (await readHistory(this.#store, { signal }).next()).value;
+    if (newest !== undefined && awaitsOwnPoint(newest, this.#context.clusterId)) return periodMs;
+    await this.#repeatErasure(signal);
     const isFirst = this.#verifiedAtMs === undefined;
     const routine = await this.#verify(signal, {
       choosePoints: (keys) => this.#scope.choosePoints(keys),
@@ -126,9 +134,13 @@ export class SelfCheck {
     let result = await this.#verify(signal, {});
     this.#record(result);
     const before = this.#repairedObjects;
-    for await (const item of inSlices(clock, result.damaged))
-      if (await repairItem(this.#context, { item, inventory: result.inventory }, signal))
+    const { inventory } = result;
+    for await (const item of inSlices(clock, result.damaged)) {
+      const onUpload = (): void => void this.#uploaded.set(item, inventory.erasures);
+      if (await repairItem(this.#context, { item, inventory, onUpload }, signal))
         this.#repairedObjects++;
+    }
+    await this.#repeatErasure(signal);
     const repaired = this.#repairedObjects - before;
     if (repaired > 0) {
       logger.info(`uploaded ${countText(repaired, "lost object")} to ${store.url} again`);
@@ -137,6 +149,12 @@ export class SelfCheck {
     }
     await policy.checkWritable();
     await removeMarks({ store, clock, signal }, result, earlier.marks);
+  }
+
+  /** While a point cannot be read, which is reported as damage, each round tries again. */
+  async #repeatErasure(signal: AbortSignal): Promise<void> {
+    const erasing = repeatErasure(this.#context, this.#uploaded, signal);
+    await unlessLost(erasing.then(() => this.#uploaded.clear()));
   }
 
   async #verify(signal: AbortSignal, options: VerifyOptions): Promise<Verification> {

@@ -12,7 +12,7 @@ import { noteDryRun } from "../../terminal/dry-run.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { confirm } from "../../terminal/prompt.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
 import {
   damageError,
   damageRows,
@@ -57,7 +57,13 @@ export function run(
         (isWide) => formatDamage(row.damage, isWide) + formatRow(row, options),
       );
       if (isDryRun) await noteDryRun(terminal);
-      if (outcome.damaged.length === 0) return ExitCode.ok;
+      const { isErasurePending = false, inventory } = outcome;
+      if (isErasurePending || (inventory.erasures > 0 && row.unusedObjects > 0 && !row.pruned))
+        await write(
+          terminal.stderr,
+          `warning: ${to.store.url} may still have erased records; repair or forget any damaged points, and repeat the copy with --prune\n`,
+        );
+      if (outcome.damaged.length === 0) return isErasurePending ? ExitCode.partial : ExitCode.ok;
       if (skipsDamaged) return ExitCode.partial;
       throw repair
         ? damageError(
