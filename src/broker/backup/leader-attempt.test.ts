@@ -7,8 +7,9 @@ import { silentLogger } from "../../logging/logger.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import { batchOf, logConfig, NOW_MS, settings } from "../../storage/storage.fixture.ts";
 import type { BackupContext } from "./backup-context.ts";
-import { CoordinatorScene } from "./coordinator-scene.fixture.ts";
+import { CoordinatorScene, PERIOD_MS } from "./coordinator-scene.fixture.ts";
 import { LeaderAttempt } from "./leader-attempt.ts";
+import { LeaderScene } from "./leader-scene.fixture.ts";
 import { Step } from "./step-messages.ts";
 
 interface Conditions {
@@ -109,5 +110,119 @@ for (const [laterMs, expiryOffset] of [
       const { parts } = await attempt(scene, { coordinatorTimeMs: NOW_MS + laterMs });
       const { partitions } = await readObject(scene.context.store, partSchema, parts[0]!.key);
       assert.partialDeepStrictEqual(partitions, [{ endOffset: 1, cleanup: { expiryOffset } }]);
+    }));
+}
+
+const LARGE_BYTES = 8 * 1024 * 1024;
+const TIERED = { tiered: true, remoteCopyLagMs: 0, remoteCopyLagBytes: 1 };
+
+for (const [topic, samplingStep] of [
+  ["__consumer_offsets", Step.SAMPLE_OFFSETS],
+  ["__share_group_state", Step.SAMPLE_OFFSETS],
+  ["payments", Step.SAMPLE_RECORDS],
+  ["_schemas", Step.SAMPLE_SCHEMAS],
+] as const) {
+  test(`${topic} is sampled in step ${samplingStep}`, () =>
+    CoordinatorScene.run(async (scene) => {
+      const leader = new LeaderScene(scene, {}, topic);
+      for (let step: number = Step.PREPARE; step < Step.UPLOAD; step++) {
+        leader.append();
+        await leader.runThrough(step);
+      }
+      assert.deepEqual(scene.bucket.keys(".pack"), []);
+      const { endOffset, hasLoss, changes } = await leader.finish();
+      assert.deepEqual([endOffset, hasLoss, changes], [samplingStep, false, []]);
+    }));
+}
+
+test("a stopped attempt releases the commits, and takes no further sample", () =>
+  CoordinatorScene.run(async (scene) => {
+    const leader = new LeaderScene(scene);
+    await leader.runThrough(Step.HOLD_COMMITS);
+    assert.equal(leader.areCommitsHeld, true);
+    leader.abort.abort();
+    assert.equal(leader.areCommitsHeld, false);
+    await assert.rejects(leader.runThrough(Step.SAMPLE_RECORDS), { code: "TASK_STOPPED" });
+  }));
+
+test("no attempt begins in the bucket of another cluster", () =>
+  CoordinatorScene.run(async (scene) => {
+    scene.bucket.isWritable = false;
+    await assert.rejects(new LeaderScene(scene).runThrough(Step.PREPARE), {
+      code: "BUCKET_CLAIMED",
+    });
+  }));
+
+for (const [lossPoint, hasLoss] of [
+  ["next", true],
+  [1, true],
+  [0, false],
+] as const) {
+  test(`point 1 ${hasLoss ? "notes" : "omits"} a refill that belongs to the point "${lossPoint}"`, () =>
+    CoordinatorScene.run(async (scene) => {
+      const leader = new LeaderScene(scene);
+      leader.replica.lossPoint = lossPoint;
+      assert.equal((await leader.finish()).hasLoss, hasLoss);
+    }));
+}
+
+for (const config of [{ tiered: false }, { remoteLogCopyDisable: true }, { remoteCopyLagMs: 1 }]) {
+  test(`a large log with ${JSON.stringify(config)} is copied before the cut, and is not rolled`, () =>
+    CoordinatorScene.run(async (scene) => {
+      const leader = new LeaderScene(scene, { ...TIERED, ...config });
+      leader.append();
+      leader.append(LARGE_BYTES, false);
+      await leader.runThrough(Step.OPEN);
+      assert.deepEqual([scene.bucket.keys(".pack").length, leader.log.segments.length], [1, 1]);
+    }));
+}
+
+test("a large tiered log is rolled, and the point waits for its replicas and its tiering", () =>
+  CoordinatorScene.run(async (scene) => {
+    const { clock } = scene.context;
+    const leader = new LeaderScene(scene, TIERED);
+    leader.append(LARGE_BYTES, false);
+    await leader.runThrough(Step.PREPARE);
+    const startMs = clock.monotonicMs();
+    clock.setTimer(200, () => leader.log.advanceHighWatermark(1));
+    clock.setTimer(1500, () => leader.tierFirstRecord());
+    await leader.runThrough(Step.OPEN);
+    assert.ok(clock.monotonicMs() - startMs < 400, "the wait must end with the replication");
+    assert.partialDeepStrictEqual(await leader.finish(), {
+      problem: null,
+      copyStartOffset: 1,
+      endOffset: 1,
+    });
+    assert.ok(
+      clock.monotonicMs() - startMs < PERIOD_MS / 2,
+      "the wait for tiering must be limited",
+    );
+    assert.deepEqual(scene.bucket.keys(".pack"), []);
+  }));
+
+for (const [valueBytes, problem] of [
+  [10, null],
+  [LARGE_BYTES, "its list of tiered segments is not loaded"],
+] as const) {
+  test(`a tiered log of ${valueBytes} bytes ${problem === null ? "does without" : "needs"} its catalogue`, () =>
+    CoordinatorScene.run(async (scene) => {
+      const leader = new LeaderScene(scene, TIERED);
+      leader.catalogue = undefined;
+      leader.append(valueBytes);
+      assert.deepEqual([(await leader.finish()).problem, leader.log.segments.length], [problem, 1]);
+    }));
+}
+
+for (const isOutage of [false, true]) {
+  test(`the first point looks for tiered segments: ${isOutage ? "an outage fails the step" : "a missing one fails its partition"}`, () =>
+    CoordinatorScene.run(async (scene) => {
+      const leader = new LeaderScene(scene, TIERED);
+      leader.request.generation = 1;
+      leader.append();
+      leader.log.tiering.roll();
+      leader.tierFirstRecord();
+      if (!isOutage) return assert.match((await leader.finish()).problem ?? "", /rsm-manifest/);
+      scene.bucket.calls.hold("get", { name: "rsm-manifest" }).fail();
+      await assert.rejects(leader.finish(), { code: "BUCKET_UNAVAILABLE" });
     }));
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { holdPoint } from "../../backup/history/holds.ts";
 import { ID, keyOf } from "../../backup/points/bucket-scene.fixture.ts";
 import { pause } from "../../simulator/eventually.fixture.ts";
 import { segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
@@ -59,4 +60,55 @@ test("a requested point waits for another coordinator, but not for a bucket that
     assert.equal((await making).point.sequence, 1);
     bucket.plan({ kind: "denied" });
     await assert.rejects(scene.maker.makeComplete({ signal }), { code: "BUCKET_DENIED" });
+  }));
+
+test("a requested point is given up after seven attempts", () =>
+  CoordinatorScene.run(async (scene) => {
+    scene.answer = (id) => (id === 1 ? { status: StepStatus.FAILED, failure: "disk" } : undefined);
+    await assert.rejects(
+      scene.maker.makeComplete(scene.bucket),
+      /no complete recovery point can be made: broker 1 failed: disk/,
+    );
+    assert.equal(scene.steps.filter((step) => step === scene.steps[0]).length, 7);
+    assert.ok(scene.context.clock.monotonicMs() >= 15_400, "the attempts must have pauses");
+  }));
+
+test("lost objects are reported, and the leaders avoid them and the packs of an erasure", () =>
+  CoordinatorScene.run(async (scene) => {
+    const { bucket, maker, context } = scene;
+    const { signal } = bucket;
+    const packs = [keyOf("pack", 1), keyOf("pack", 2)];
+    await maker.removeOld(signal);
+    bucket.addPoint(2, { packs });
+    for (const pack of packs) await context.store.delete(pack);
+    assert.deepEqual((await maker.plan("cached", signal)).missingKeys, []);
+    await maker.removeOld(signal);
+    assert.match(bucket.warnings.join(), /has lost \S+\.pack \(and 1 more\), so the next/);
+    const avoided: string[] = [];
+    scene.answer = (id, { missingKeys }) => void (id === 1 && avoided.push(...missingKeys));
+    await maker.makeComplete({ signal, avoidedPacks: ["erased"] });
+    assert.deepEqual(avoided, [...packs, "erased"]);
+  }));
+
+test("only the holds of points that are gone are removed", () =>
+  CoordinatorScene.run(async (scene) => {
+    const { bucket, maker, context } = scene;
+    await holdPoint(context.store, bucket.addPoint(1).key, { name: "audit" });
+    const holds = bucket.keys(".hold");
+    bucket.set("moldau/holds/gone.point.audit.hold");
+    const { timeMs } = await scene.make();
+    await maker.removeOld(bucket.signal);
+    assert.deepEqual(
+      [bucket.keys(".hold"), bucket.warnings, maker.completeTimeMs],
+      [holds, [], timeMs],
+    );
+  }));
+
+test("a new generation counts from 1, and is not built on the points of the former one", () =>
+  CoordinatorScene.run(async ({ bucket, maker, context: { store } }) => {
+    const { key } = bucket.addPoint(7, { generation: 0 });
+    bucket.set(keyOf("point", 7, 0), await store.get(key));
+    await store.delete(key);
+    const { sequence, previous } = await maker.plan("fresh", bucket.signal);
+    assert.deepEqual([sequence, previous], [1, undefined]);
   }));

@@ -1,17 +1,23 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
+import { savePack, savePoint } from "../../backup/points/saved-topics.fixture.ts";
+import { pause } from "../../simulator/eventually.fixture.ts";
+import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { TaskGroup } from "../../tiering/tasks/task-group.ts";
-import type { Partition, PartitionState } from "../partition/partition.ts";
+import { Partition, type PartitionState } from "../partition/partition.ts";
 import {
   alone,
   following,
   leading,
   ReplicaHost,
+  storedBatches,
   type LogOptions,
 } from "../partition/replica-host.fixture.ts";
 import { PartitionFills } from "./partition-fills.ts";
 import { hasRefillMark, writeRefillMark } from "./refill-mark.ts";
 import type { RestoreContext } from "./restore-context.ts";
+import { RestoreScene, restoringRecords } from "./restore-scene.fixture.ts";
 
 const unclean = { ...leading, isr: alone.isr, leaderRecovering: true };
 const clean = { ...unclean, leaderRecovering: false };
@@ -90,3 +96,80 @@ for (const [name, replica, states, isFilling] of rows) {
     assert.deepEqual(fills.refills(), []);
   });
 }
+
+/** Begins to fill a recovering leader from a point that has one record. */
+function beginFill(scene: RestoreScene) {
+  const { bucket, context } = scene;
+  savePoint(bucket, 1, {
+    partitions: [{ endOffset: 1, copies: savePack(bucket, 1, [storedBatches(0, [0])]) }],
+  });
+  const { log, disk } = emptyLog(bucket);
+  const partition = new Partition({
+    ...ORDERS,
+    log,
+    nodeId: 1,
+    state: unclean,
+    clock: context.clock,
+  });
+  partition.folderState = "missing";
+  const calls: string[] = [];
+  const fills = new PartitionFills({ ...context, disk }, new TaskGroup(context, "filling"), {
+    filled: () => calls.push("filled"),
+    reportRecovered: () => calls.push("recovered"),
+  });
+  fills.update(partition);
+  return { fills, partition, calls };
+}
+
+test("a refilled leader reports its recovery until it is accepted, and its loss for a week", () =>
+  RestoreScene.run(async (scene, { clock }) => {
+    const { fills, partition, calls } = beginFill(scene);
+    assert.deepEqual(fills.refills(), [{ topic: "orders", partition: 0, offset: -1 }]);
+    await pause(clock, 1000);
+    fills.update(partition);
+    await pause(clock, 1000);
+    partition.update({ ...clean, partitionEpoch: 11 });
+    fills.update(partition);
+    await pause(clock, 7 * 86_400_000 - 5000);
+    assert.deepEqual(calls, ["filled", "recovered", "recovered"]);
+    assert.deepEqual(
+      [partition.folderState, partition.lossPoint, partition.log.highWatermark],
+      ["found", "next", 1],
+    );
+    assert.match(scene.bucket.warnings.join(), /empty disk, and continues at offset 1/);
+    assert.deepEqual(fills.refills(), [{ topic: "orders", partition: 0, offset: 1 }]);
+    await pause(clock, 5000);
+    assert.deepEqual(fills.refills(), []);
+  }));
+
+for (const [name, arrange, endOffset] of [
+  ["a restored topic", (scene: RestoreScene) => scene.setMetadata(restoringRecords()), 1],
+  ["a partition without saved records", (scene: RestoreScene) => savePoint(scene.bucket, 2), 0],
+] as const) {
+  test(`${name} reports no loss`, () =>
+    RestoreScene.run(async (scene, { clock }) => {
+      arrange(scene);
+      const { fills, partition } = beginFill(scene);
+      await pause(clock, 1000);
+      assert.deepEqual(
+        [partition.log.logEndOffset, fills.refills(), scene.bucket.warnings],
+        [endOffset, [], []],
+      );
+      fills.close();
+    }));
+}
+
+test("the restore of an erased topic stalls until the partition is removed", () =>
+  RestoreScene.run(async (scene, { clock }) => {
+    scene.setMetadata(restoringRecords());
+    const { fills, partition, calls } = beginFill(scene);
+    savePoint(scene.bucket, 1, { forgottenTopicIds: [ORDERS.topicId] });
+    await pause(clock, 1000);
+    const failure = fills.failureOf(partition);
+    assert.match(
+      `${failure?.message}. ${failure?.remedy}`,
+      /was erased .* Delete the unfinished topic/,
+    );
+    fills.remove(partition);
+    assert.deepEqual([fills.failureOf(partition), calls], [undefined, []]);
+  }));
