@@ -217,3 +217,12 @@ test("the observer sees that a consumer still fetches an idle partition", async 
   await becomeIdle(scene);
   assert.ok(observer.placeOf("orders", 0, "client", "host")!.readers[0]!.lastMs >= sinceMs);
 });
+
+test("a follower of idle partitions counts as fetching for as long as it sends requests", async () => {
+  const scene = await sceneOf(1);
+  const { clock, first } = scene.leader;
+  await becomeIdle(scene);
+  assert.equal(first!.isFollowedSince(clock.monotonicMs() - 1), true);
+  await clock.advance(3 * WAIT_MS);
+  assert.equal(first!.isFollowedSince(clock.monotonicMs() - WAIT_MS), false);
+});

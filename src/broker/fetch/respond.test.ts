@@ -157,3 +157,13 @@ test("the observer learns of an idle partition once a second", async (t) => {
     assert.equal(mock.callCount(), reports);
   }
 });
+
+for (const name of ["a new high watermark", "a new log start"]) {
+  test(`${name} that a throttled response left out comes with the next one`, async (t) => {
+    const scene = await FetchScene.open();
+    const next = await openSession(scene, { partitions: [AT_END] });
+    news[name]!(scene);
+    t.mock.method(scene.parts.quotas, "fetched", () => 50, { times: 1 });
+    assert.deepEqual([await next(), await next()].map(answeredPartitions), [[], [0]]);
+  });
+}
