@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { encodeObject } from "../format/framing.ts";
-import { partSchema } from "../format/schemas.ts";
+import { contentsSchema, partSchema } from "../format/schemas.ts";
 import { BucketScene, keyOf, withDefaults } from "../points/bucket-scene.fixture.ts";
+import { savedPartition, savePoint } from "../points/saved-topics.fixture.ts";
 import { LeaderCopies, type NextPoint } from "./leader-copies.ts";
 import { PACK_BYTES } from "./pack-writer.ts";
 
@@ -85,4 +86,43 @@ test("a pack is filled to its limit, and can be used only once it is stored", ()
       [0, PACK_BYTES - 1, 0, false],
     );
     assert.deepEqual([packs.hasFailed, copies.copiedBytes], [true, PACK_BYTES + 1]);
+  }));
+
+for (const state of ["sound", "missing", "damaged"]) {
+  test(`an unchanged part that is ${state} is ${state === "sound" ? "shared" : "written again"}`, () =>
+    BucketScene.run(async (scene, context) => {
+      const copies = new LeaderCopies(context);
+      const own = copies.of(ORDERS).copies;
+      const write = (sequence: number) =>
+        copies.writeParts({ ...next, sequence }, [savedPartition()], scene.signal);
+      const parts = await write(1);
+      const { key } = parts[0]!;
+      scene.set(keyOf("contents", 1), encodeObject(contentsSchema, { parts }));
+      if (state === "damaged") scene.set(key);
+      own.isCompacted = true;
+      await copies.load(
+        { ...next, missingKeys: state === "missing" ? [key] : [] },
+        [ORDERS],
+        scene.signal,
+      );
+      assert.equal((await write(2))[0]?.key === key, state === "sound");
+      assert.equal(copies.of(ORDERS).copies, own);
+      assert.equal(own.isCompacted, state === "damaged");
+    }));
+}
+
+test("a leader remembers only its own partitions of a part, and nothing after its stop", () =>
+  BucketScene.run(async (scene, context) => {
+    savePoint(scene, 1, { partitions: [{}, { partition: 1 }] });
+    const copies = new LeaderCopies(context);
+    const abort = new AbortController();
+    const download = scene.calls.hold("get", { name: ".part", afterEffect: true });
+    const loading = copies.load(next, [ORDERS], abort.signal);
+    await download.reached;
+    abort.abort();
+    download.release();
+    await assert.rejects(loading, { code: "TASK_STOPPED" });
+    assert.equal(copies.of(ORDERS).saved, undefined);
+    await copies.load(next, [ORDERS], scene.signal);
+    assert.equal(copies.of({ ...ORDERS, partition: 1 }).saved, undefined);
   }));

@@ -5,13 +5,13 @@ import { BucketScene, keyOf } from "../points/bucket-scene.fixture.ts";
 import { savePack, savePoint } from "../points/saved-topics.fixture.ts";
 import { PointUsage } from "./point-usage.ts";
 
-test("the usage has the copies and segments of all kept points that exist", () =>
+test("the usage has the copies and segments of all kept points", () =>
   BucketScene.run(async (scene, context) => {
     const copies = savePack(scene, 1, ["a", "b"]);
     const segment = segmentOf(0, [0]);
     savePoint(scene, 1, { partitions: [{ copies, tiered: [segment] }] });
     const newest = savePoint(scene, 3, {
-      keeps: [2, 1],
+      keeps: [1],
       partitions: [{ copies: copies.slice(0, 1) }],
     });
     const usage = await PointUsage.read(context, newest, scene.signal);
@@ -31,4 +31,10 @@ test("a damaged point makes the usage unknown, unless it has expired in the mean
     });
     savePoint(scene, 3, { keeps: [2] });
     assert.equal((await PointUsage.read(context, newest, scene.signal)).segmentIds.size, 0);
+  }));
+
+test("a missing point makes the usage unknown, because it may be put back", () =>
+  BucketScene.run(async (scene, context) => {
+    const newest = savePoint(scene, 2, { keeps: [1] });
+    await assert.rejects(PointUsage.read(context, newest, scene.signal), /1\.1 cannot be read/);
   }));

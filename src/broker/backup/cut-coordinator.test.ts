@@ -89,3 +89,47 @@ test("the losses and changes that leaders report become events of the previous p
     ]);
     assert.match(scene.bucket.warnings.join(), /^orders-0 lost committed records/);
   }));
+
+test("metadata from before the previous point counts as a loss", () =>
+  CoordinatorScene.run(async (scene) => {
+    const { metadataOffset } = await scene.make();
+    await scene.make();
+    assert.equal(scene.bucket.warnings.length, 0);
+    scene.bucket.addPoint(3, { metadataOffset: metadataOffset + 1 });
+    assert.match(
+      (await scene.make()).earlier[0]!.events.map(formatEvent).join(),
+      /records-lost: __cluster_metadata/,
+    );
+    assert.match(scene.bucket.warnings.join(), /^__cluster_metadata-0 lost committed records/);
+  }));
+
+test("brokers are asked in the order of their ids, and a failed one only hears of the end", () =>
+  CoordinatorScene.run(async (scene) => {
+    const { contentsKey } = scene.bucket.addPoint(1).point;
+    const asked: unknown[] = [];
+    scene.answer = (id, request) => {
+      asked.push([id, request.contentsKey]);
+      return id === 1 ? { status: StepStatus.FAILED } : undefined;
+    };
+    await scene.make(true);
+    assert.deepEqual(asked.slice(0, 2), [
+      [1, contentsKey],
+      [2, contentsKey],
+    ]);
+    assert.deepEqual(scene.steps, [Step.PREPARE, Step.END]);
+  }));
+
+test("neither a stop nor a bug leads to an incomplete point", () =>
+  CoordinatorScene.run(async (scene) => {
+    const abort = new AbortController();
+    scene.answer = () => {
+      abort.abort();
+      return undefined;
+    };
+    await assert.rejects(scene.maker.make({ allowsStale: true, signal: abort.signal }), {
+      code: "TASK_STOPPED",
+    });
+    scene.answer = (_, { step }) =>
+      step === Step.OPEN ? Promise.reject(new TypeError("a bug")) : undefined;
+    await assert.rejects(scene.make(true), TypeError);
+  }));

@@ -54,3 +54,30 @@ test("the schedule reports a failure that prevents even an incomplete point", ()
     failSteps(scene, 2);
     await assert.rejects(secondsOfPoints(scene), /broker 2 failed/);
   }));
+
+test("the pauses between attempts grow to a limit, and start over after another broker's point", () =>
+  CoordinatorScene.run(async (scene) => {
+    const { context, maker, bucket } = scene;
+    const schedule = new PointSchedule(context, { maker, isBusy: () => false });
+    failSteps(scene);
+    for (const sequence of [1, 2]) {
+      bucket.addPoint(sequence);
+      assert.equal(await schedule.run(bucket.signal), 2000);
+      await pause(context.clock, 4000);
+      for (const leastMs of [100, 300, 500, 500])
+        assert.equal(Math.floor((await schedule.run(bucket.signal)) / leastMs), 1);
+    }
+  }));
+
+test("three attempts come before an incomplete point, however long they take", () =>
+  CoordinatorScene.run(async (scene) => {
+    const { context, maker, bucket } = scene;
+    const schedule = new PointSchedule(context, { maker, isBusy: () => false });
+    failSteps(scene);
+    await schedule.run(bucket.signal);
+    for (const points of [0, 0, 0, 1]) {
+      await pause(context.clock, 5000);
+      await schedule.run(bucket.signal);
+      assert.equal(bucket.keys(".point").length, points);
+    }
+  }));

@@ -62,3 +62,33 @@ test("an attempt ends when its coordinator is silent or the broker stops", () =>
       [StepStatus.FAILED, false],
     );
   }));
+
+test("a refused step names its reason, and a slow one is answered as running", () =>
+  CoordinatorScene.run(async ({ context, bucket }) => {
+    const server = new StepServer(context, () => true);
+    assert.match((await server.serve(keepAlive)).failure, /^it has restarted/);
+    const request = { ...first, contentsKey: bucket.addPoint(1).point.contentsKey };
+    const download = bucket.calls.hold("get");
+    assert.equal((await server.serve(request)).status, StepStatus.RUNNING);
+    assert.equal(
+      (await server.serve({ ...first, step: Step.UPLOAD })).failure,
+      "step 8 does not follow step 1",
+    );
+    const waiting = server.serve(request);
+    server.close();
+    download.release();
+    assert.equal((await waiting).status, StepStatus.FAILED);
+    assert.equal((await server.serve(first)).failure, "it is stopping");
+  }));
+
+test("the timer of a replaced attempt does not end the next one, and a bug is not hidden", () =>
+  CoordinatorScene.run(async ({ context }) => {
+    const server = new StepServer(context, () => true);
+    for (const attemptId of ["a", "b"]) {
+      await server.serve({ ...first, attemptId });
+      await pause(context.clock, SILENCE_MS_MAX - 1000);
+    }
+    assert.equal(server.isBusy, true);
+    Object.assign(context.policy, { checkWritable: () => Promise.reject(new TypeError("a bug")) });
+    await assert.rejects(server.serve(first), TypeError);
+  }));

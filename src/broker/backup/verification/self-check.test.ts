@@ -33,6 +33,7 @@ function arrange(
     policy,
     random: platform.random,
     brokerId: 1,
+    clusterId: "",
     periodMs: PERIOD_MS,
     metadata: { image: imageOf(records) },
     logger: { ...silentLogger, warn: note, info: note },
@@ -165,4 +166,11 @@ test("a bucket with versions causes one warning", () =>
     await run();
     assert.equal(lines.length, 1);
     assert.match(lines[0]!, /keeps the versions of deleted objects BUCKET_VERSIONED Make sure/);
+  }));
+
+test("the points of a replaced cluster release no local segment", () =>
+  SmallBackup.run(async (backup) => {
+    await backup.rewritePoints({ clusterId: "other" });
+    const { run, retainedFrom } = arrange(backup);
+    assert.deepEqual([await run(), retainedFrom()], [PERIOD_MS, 0]);
   }));

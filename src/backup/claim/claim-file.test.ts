@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { writeFileAtomically } from "../../platform/disk.ts";
+import { HeldCalls } from "../../simulator/held-calls.fixture.ts";
+import { SimWorld } from "../../simulator/sim-platform.ts";
+import { parseBinding } from "./binding.ts";
+import { ClaimFile, type ClaimNote } from "./claim-file.ts";
+
+const BINDING = "2 NuI-LhACSf24-c0CIv4MVw 1 s3://bucket";
+const TEXT = `owner 12\n${BINDING}\ns3://own\n`;
+const NOTE: ClaimNote = {
+  state: "owner",
+  sequence: 12,
+  binding: parseBinding(BINDING)!,
+  url: "s3://own",
+};
+
+function arrange() {
+  const world = new SimWorld({ seed: 1 });
+  const calls = new HeldCalls();
+  const disk = calls.disk(world.host("broker").start().platform.disk);
+  disk.makeDirectory("/data");
+  return { clock: world.clock, calls, disk, open: () => new ClaimFile(disk, "/data") };
+}
+
+test("a note counts once it is on the disk, and an unchanged one is not written again", async () => {
+  const { clock, calls, open } = arrange();
+  const file = open();
+  calls.hold("datasync").fail();
+  await clock.wait(file.save(NOTE));
+  assert.equal(file.note, undefined);
+  for (const state of ["copy", "replaced", "owner"] as const) {
+    await clock.wait(file.save({ ...NOTE, state }));
+    assert.deepEqual(open().note, { ...NOTE, state });
+  }
+  calls.hold("datasync").fail(new TypeError("a bug"));
+  await clock.wait(file.save(NOTE));
+  await assert.rejects(clock.wait(file.save({ ...NOTE, sequence: 13 })), TypeError);
+});
+
+test("a damaged file has no note", () => {
+  const { disk, open } = arrange();
+  for (const text of [
+    TEXT,
+    "",
+    ` ${TEXT}`,
+    `${TEXT}more`,
+    TEXT.replace("owner", "other"),
+    TEXT.replace(BINDING, "x"),
+  ]) {
+    writeFileAtomically(disk, "/data/bucket-claim", Buffer.from(text));
+    assert.deepEqual(open().note, text === TEXT ? NOTE : undefined);
+  }
+});
