@@ -1,13 +1,17 @@
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { requestBackup } from "../../../src/client/admin/backup.ts";
+import { waitForRestore } from "../../../src/client/admin/restore-wait.ts";
 import { describeTiering } from "../../../src/client/admin/tiered-offsets.ts";
+import { planRestore, startRestore } from "../../../src/client/admin/topic-restore.ts";
 import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import type { OffsetQuery } from "../../../src/client/index.ts";
 import { FOLDER_BACKEND } from "../../../src/config/tiering/tiering-config.ts";
 import { nodeObjectStores } from "../../../src/platform/node/buckets/object-stores.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
+import { BackupAction } from "../../../src/protocol/backup-request.ts";
 import { eventually } from "../../../src/simulator/eventually.fixture.ts";
 import { keysIn } from "../../../src/simulator/object-store-conformance.fixture.ts";
 import { olderKafkaClassPath, tieringPluginClassPath } from "../cache.ts";
@@ -218,6 +222,17 @@ function stepsOf(
       await nodes.stop(THEIRS);
       await nodes.start(THEIRS, "moldau");
       await takeOver();
+    },
+    async "Moldau restores the topic from the backup"() {
+      const { admin, cluster } = kafka;
+      await requestBackup(cluster, { action: BackupAction.MAKE_POINT });
+      await admin.deleteTopic(topic);
+      const choice = { topic, target: topic, point: "", timeMs: -1, withGroups: false };
+      const plan = await planRestore(cluster, choice);
+      await startRestore(cluster, choice, plan);
+      await waitForRestore(cluster, topic, plan, () => undefined);
+      await orders.moveTo(THEIRS);
+      await orders.checkRecords();
     },
     async "Kafka goes on with the data directory of Moldau"() {
       await nodes.stop(THEIRS);
