@@ -5,6 +5,7 @@ import type { PartitionBackup } from "../../backup/format/schemas.ts";
 import { ID, keyOf } from "../../backup/points/bucket-scene.fixture.ts";
 import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
 import { savePack, savePoint, saveSegmentKeys } from "../../backup/points/saved-topics.fixture.ts";
+import type { LogConfig } from "../../config/log-config.ts";
 import { pause } from "../../simulator/eventually.fixture.ts";
 import { ORDERS, segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { Partition } from "../partition/partition.ts";
@@ -14,7 +15,11 @@ import { refillPartition } from "./refill.ts";
 import { RestoreScene } from "./restore-scene.fixture.ts";
 
 /** An empty leader in epoch 5, and a point that has two of its records in a pack each. */
-function arrange({ bucket, context, abort }: RestoreScene, saved: Partial<PartitionBackup> = {}) {
+function arrange(
+  { bucket, context, abort }: RestoreScene,
+  saved: Partial<PartitionBackup> = {},
+  config: Partial<LogConfig> = {},
+) {
   const first = saved.copyStartOffset ?? 0;
   const copies = [first, first + 1].map((offset) => ({
     ...savePack(bucket, offset, [storedBatches(offset, [1])])[0]!,
@@ -27,7 +32,7 @@ function arrange({ bucket, context, abort }: RestoreScene, saved: Partial<Partit
       { copies, endOffset: first + 2, leaderEpochs: [{ epoch: 1, startOffset: 0 }], ...saved },
     ],
   });
-  const { log, disk } = emptyLog(bucket, "orders", { tiered: first > 0 });
+  const { log, disk } = emptyLog(bucket, "orders", { tiered: first > 0, ...config });
   const partition = new Partition({
     ...ORDERS,
     log,
@@ -103,10 +108,30 @@ test("a stopped refill leaves the mark", () =>
     assert.equal(isMarked(), true);
   }));
 
-test("an empty leader waits a minute for its bucket, and a half-filled one keeps waiting", () =>
+test("an empty leader waits for its bucket without a time limit, and then gets its records", () =>
+  RestoreScene.run(async (scene, { clock }) => {
+    const { log, refill, isMarked } = arrange(scene);
+    scene.bucket.isWritable = false;
+    await pause(clock, 300_000);
+    await assert.rejects(refill(), {
+      code: "BUCKET_CLAIMED",
+      message: /unavailable until it can read its backup: claimed$/,
+      remedy: /`moldau topic alter orders -c unclean.leader.election.enable=true`/,
+    });
+    assert.equal(isMarked(), true);
+    scene.bucket.isWritable = true;
+    await refill();
+    assert.deepEqual([log.logEndOffset, isMarked()], [2, false]);
+  }));
+
+test("with unclean elections an empty leader waits a minute, and a half-filled one keeps waiting", () =>
   RestoreScene.run(async (scene, { clock }) => {
     await pause(clock, 100_000);
-    const { log, refill, isMarked } = arrange(scene, { copyStartOffset: 2 });
+    const { log, refill, isMarked } = arrange(
+      scene,
+      { copyStartOffset: 2 },
+      { uncleanLeaderElectionEnable: true },
+    );
     scene.bucket.isWritable = false;
     await pause(clock, 59_000);
     await assert.rejects(refill(), { code: "BUCKET_CLAIMED" });

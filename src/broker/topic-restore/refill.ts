@@ -11,8 +11,8 @@ import { LogFill } from "./log-fill.ts";
 import { removeRefillMark, writeRefillMark } from "./refill-mark.ts";
 import { loadCatalogue, type RestoreContext } from "./restore-context.ts";
 
-/** The partition may never have had records, so it does not wait for the bucket for ever. */
-const BUCKET_WAIT_MS_MAX = 60_000;
+/** Even a topic that allows unclean elections must not lose its records to a short outage. */
+const UNCLEAN_WAIT_MS = 60_000;
 /** No retry repairs these errors. */
 const DAMAGE_CODES: ReadonlySet<string> = new Set([
   "BACKUP_DAMAGED",
@@ -54,7 +54,10 @@ export async function refillPartition(
   await removeRefillMark(context.disk, log);
 }
 
-/** Resolves with `undefined` if the partition has to start without an answer of the bucket. */
+/**
+ * Resolves with `undefined` if the partition starts without an answer of the bucket. It then uses
+ * the offsets of its saved records again, so its topic must allow unclean elections.
+ */
 async function readNewestState(
   { points, policy, clusterId, clock, logger }: RestoreContext,
   partition: Partition,
@@ -67,15 +70,27 @@ async function readNewestState(
     if (origin?.has(partition) === true) return { ...origin.partition(partition), isOrigin: true };
     return emptyPartition(partition.topicId, partition.partition);
   } catch (error) {
-    const { log, electedAtMs } = partition;
-    const keepsWaiting =
-      log.logEndOffset > 0 || clock.monotonicMs() - electedAtMs < BUCKET_WAIT_MS_MAX;
-    if (keepsWaiting || !(error instanceof MoldauError)) throw error;
+    const { topic, log, electedAtMs } = partition;
+    if (log.logEndOffset > 0 || !(error instanceof MoldauError)) throw error;
+    if (!log.config.uncleanLeaderElectionEnable) throw waitingForBackup(topic, error);
+    if (clock.monotonicMs() - electedAtMs < UNCLEAN_WAIT_MS) throw error;
     logger.warn(`${log.name} starts empty, because its backup cannot be read: ${error.message}`, {
       code: error.code,
     });
     return undefined;
   }
+}
+
+function waitingForBackup(topic: string, cause: MoldauError): MoldauError {
+  const command = `moldau topic alter ${topic} -c unclean.leader.election.enable=true`;
+  return new MoldauError(
+    `the leader has an empty disk, and is unavailable until it can read its backup: ${cause.message}`,
+    {
+      code: cause.code,
+      cause,
+      remedy: `${cause.remedy ?? "Check the bucket."} To start at offset 0 without the saved records, run \`${command}\`; see docs/topic-restore.md#start-without-the-bucket.`,
+    },
+  );
 }
 
 async function adoptSegments(

@@ -63,7 +63,8 @@ test("a refill continues after a crash, and its alert outlasts a restart", () =>
     await tiered.start();
     await untilHealth(tiered, "backup", /orders-0 is unavailable until it is filled/);
     await tiered.logged("warnings", /restoring from the bucket fails for orders-0/);
-    assert.equal(tiered.leader().log.logEndOffset, 1);
+    // Each attempt truncates the last downloaded copy, and downloads it again.
+    await tiered.until("the first record is back", () => tiered.leader().log.logEndOffset === 1);
     assert.match((await backup.next()).stale[0]?.reason ?? "", /being filled/);
     tiered.cluster.losePower(tiered.node());
     heal();
@@ -89,7 +90,7 @@ test("a refill keeps the records before a lost pack, and uses no offset twice", 
     assert.equal(tiered.leader().highWatermark, 40);
   }));
 
-test("without a bucket an empty leader waits a minute if its folder is lost, and not after a crash", () =>
+test("without a bucket an empty leader does not wait if it has only crashed", () =>
   withOperator({ configs: UNTIERED }, async (_, tiered, backup) => {
     await backup.next();
     tiered.bucket.plan({ times: Infinity });
@@ -97,13 +98,37 @@ test("without a bucket an empty leader waits a minute if its folder is lost, and
     await tiered.start();
     await tiered.until("the broker leads", () => tiered.leader());
     assert.equal(tiered.leader().isFilling, false);
-    await loseFolder(tiered);
-    await tiered.start();
-    await tiered.cluster.pause(50_000);
-    assert.equal(tiered.leader().isFilling, true);
-    await tiered.logged("warnings", /orders-0 starts empty, because its backup cannot be read/);
-    await tiered.until("the leader serves", () => !tiered.leader().isFilling);
   }));
+
+for (const [kind, configs] of [
+  ["a tiered", {}],
+  ["an untiered", UNTIERED],
+] as const) {
+  test(`${kind} partition with a lost disk waits for the bucket until the operator decides`, () =>
+    withOperator({ configs }, async (operator, tiered, backup) => {
+      await backup.write("saved");
+      await operator.ok("consume orders -g mail -e");
+      const { sequence } = await backup.next();
+      await loseFolder(tiered);
+      const heal = tiered.bucket.plan({ times: Infinity });
+      await tiered.start();
+      await tiered.logged("warnings", /orders-0.*unavailable until it can read its backup/);
+      await tiered.cluster.pause(90_000);
+      assert.equal(tiered.leader().isFilling, true);
+      await followRecipe("start-without-bucket", 0, (command) =>
+        operator.ok(command.replace("moldau ", "")),
+      );
+      await tiered.logged("warnings", /orders-0 starts empty, because its backup cannot be read/);
+      await operator.ok("topic alter orders --unset unclean.leader.election.enable");
+      await operator.ok("topic alter __consumer_offsets -c unclean.leader.election.enable=true");
+      await backup.write("new");
+      assert.deepEqual(await operator.values(), ["new"]);
+      heal();
+      await untilHealth(tiered, "backup", /The loss was found after recovery point/);
+      await operator.ok(`topic restore orders --point 1.${sequence} --as orders-lost --yes`);
+      assert.equal(await operator.ok("consume orders-lost -e -o raw"), "saved\n");
+    }));
+}
 
 test("records that a leader has lost from its log are copied back as the manual says", () =>
   withOperator({ configs: UNTIERED }, async (operator, tiered, backup) => {
