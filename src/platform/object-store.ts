@@ -73,6 +73,8 @@ export interface ListOptions extends CallOptions {
   readonly limit?: number | undefined;
   /** Keys with another `/` after the prefix are not listed, but summed up in `folders`. */
   readonly shallow?: boolean | undefined;
+  /** Lets the store report sizes and times as `NaN`. Use it through {@link listKeys}. */
+  readonly keysOnly?: boolean | undefined;
 }
 
 export interface ListedObject {
@@ -123,7 +125,7 @@ export interface ObjectStores {
 export async function* listObjects(
   store: ObjectStore,
   prefix: string,
-  options: CallOptions = {},
+  options: Pick<ListOptions, "signal" | "keysOnly"> = {},
 ): AsyncGenerator<ListedObject> {
   let page: string | undefined;
   do {
@@ -131,6 +133,15 @@ export async function* listObjects(
     yield* listed.objects;
     page = listed.next;
   } while (page !== undefined);
+}
+
+/** Lists only the keys. In a folder, that saves a call to the file system for each object. */
+export async function* listKeys(
+  store: ObjectStore,
+  prefix: string,
+  options: CallOptions = {},
+): AsyncGenerator<string> {
+  for await (const { key } of listObjects(store, prefix, { ...options, keysOnly: true })) yield key;
 }
 
 export function sourceOf(content: Uint8Array | ObjectSource): ObjectSource {

@@ -1,5 +1,5 @@
 /** Brings the saved state of a partition up to date with what was tiered or expired after it. */
-import { listObjects, type ObjectStore } from "../../platform/object-store.ts";
+import { listKeys, type ObjectStore } from "../../platform/object-store.ts";
 import { parseLeaderEpochs } from "../../storage/leader-epoch-cache.ts";
 import { SegmentState, type RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
 import { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
@@ -75,7 +75,7 @@ async function listLater(
 ): Promise<SegmentCatalogue> {
   const fromOffset = saved.tiered.at(-1)?.startOffset ?? 0;
   const later = new SegmentCatalogue(catalogue);
-  for await (const { key } of listObjects(store, partitionPrefix(catalogue), { signal })) {
+  for await (const key of listKeys(store, partitionPrefix(catalogue), { signal })) {
     const object = parseObjectKey(key);
     if (object?.kind !== "rsm-manifest" || object.segment.startOffset < fromOffset) continue;
     // A superseded copy must not stand in for the segment that has replaced it.

@@ -10,7 +10,7 @@ import {
   restoreOrderOf,
   type RestoreOrder,
 } from "../../metadata/restore-order.ts";
-import { listObjects, type ObjectStore } from "../../platform/object-store.ts";
+import { listKeys, type ObjectStore } from "../../platform/object-store.ts";
 import type { RestoreChoice, TopicRestorePlan } from "../../protocol/topic-restore.ts";
 import { OBJECT_KINDS, objectKey } from "../../tiering/objects/object-keys.ts";
 import { DATA_PREFIX } from "../format/keys.ts";
@@ -152,7 +152,7 @@ async function checkObjects(
     }
   }
   for (const prefix of [DATA_PREFIX, `${name}-${id}/`]) {
-    for await (const { key } of listObjects(store, prefix)) missing.delete(key);
+    for await (const key of listKeys(store, prefix)) missing.delete(key);
   }
   const [first] = missing;
   if (first === undefined) return;

@@ -1,6 +1,6 @@
 import { MoldauError } from "../../core/errors.ts";
 import { nextTurn } from "../../platform/next-turn.ts";
-import { listObjects } from "../../platform/object-store.ts";
+import { listKeys } from "../../platform/object-store.ts";
 import { sharedEndOffset } from "../catalogue/log-history.ts";
 import {
   SegmentState,
@@ -86,7 +86,7 @@ export class CatalogueRepair {
   async #unlisted(catalogue: SegmentCatalogue, signal: AbortSignal): Promise<RemoteSegment[]> {
     const { store } = this.#context;
     const found: RemoteSegment[] = [];
-    for await (const { key } of listObjects(store, partitionPrefix(catalogue), { signal })) {
+    for await (const key of listKeys(store, partitionPrefix(catalogue), { signal })) {
       const object = parseObjectKey(key);
       if (object?.kind !== "rsm-manifest") continue;
       const state = catalogue.stateOf(object.segment.id) ?? SegmentState.COPY_STARTED;

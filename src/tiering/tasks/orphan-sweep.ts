@@ -1,5 +1,5 @@
 import { topicPartitionName } from "../../core/topic-partition.ts";
-import { LIST_PAGE_MAX, listObjects } from "../../platform/object-store.ts";
+import { LIST_PAGE_MAX, listKeys } from "../../platform/object-store.ts";
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import { parseObjectKey, partitionPrefix } from "../objects/object-keys.ts";
 import { isOrphan } from "./deletion-rules.ts";
@@ -52,7 +52,7 @@ export class OrphanSweep {
   ): Promise<{ readonly listed: number; readonly kept: number }> {
     const { store, policy, counts, logger } = this.#context;
     const found = { listed: 0, kept: 0, deleted: 0 };
-    for await (const { key } of listObjects(store, partitionPrefix(catalogue), { signal })) {
+    for await (const key of listKeys(store, partitionPrefix(catalogue), { signal })) {
       found.listed++;
       const segment = parseObjectKey(key)?.segment;
       if (segment === undefined) continue;

@@ -18,7 +18,7 @@ import { Calls } from "../../../src/platform/node/buckets/calls.ts";
 import { UPLOADS } from "../../../src/platform/node/buckets/folder-files.ts";
 import { FolderThread, STEP_TIMEOUT_MS } from "../../../src/platform/node/buckets/folder-thread.ts";
 import { nodeObjectStores } from "../../../src/platform/node/buckets/object-stores.ts";
-import type { ObjectStore } from "../../../src/platform/object-store.ts";
+import { listKeys, type ObjectStore } from "../../../src/platform/object-store.ts";
 import {
   keysIn,
   objectStoreConformance,
@@ -118,6 +118,16 @@ test("a listing goes on although the store has forgotten its place", async (t) =
       keys.slice(limit),
     );
   }
+});
+
+test("a listing of keys does not read the sizes of the files", async (t) => {
+  const store = newFolder(t).open();
+  for (const key of ["a/0/1", "a/1", "b"]) await store.put(key, BYTES);
+  const keys: string[] = [];
+  for await (const key of listKeys(store, "a/")) keys.push(key);
+  assert.deepEqual(keys, ["a/0/1", "a/1"]);
+  const { objects } = await store.list("b", { keysOnly: true });
+  assert.deepEqual(objects, [{ key: "b", sizeBytes: NaN, modifiedMs: NaN }]);
 });
 
 test("a volume that hangs takes one thread, and its calls fail until it answers", async () => {

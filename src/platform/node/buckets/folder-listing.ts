@@ -11,6 +11,7 @@ import { MARKER, unlessMissing, UPLOADS } from "./folder-files.ts";
 
 /** Unfinished listings that keep their place, so that a large folder is not read again for each page. */
 const WALKS_MAX = 8;
+const UNKNOWN_STATS = { size: NaN, mtimeMs: NaN };
 
 interface Selection {
   readonly start: string;
@@ -32,7 +33,7 @@ export class FolderListing {
 
   async page(
     prefix: string,
-    { page = "", limit = LIST_PAGE_MAX, shallow = false }: ListOptions,
+    { page = "", limit = LIST_PAGE_MAX, shallow = false, keysOnly = false }: ListOptions,
   ): Promise<ObjectPage> {
     const start = this.#base + prefix;
     let after = page.slice(page.indexOf(" ") + 1);
@@ -49,7 +50,7 @@ export class FolderListing {
       const key = after.slice(this.#base.length);
       if (key.endsWith("/")) folders.push(key);
       else if (isPlainKey(key)) {
-        const file = await unlessMissing(stat(join(this.#root, after)));
+        const file = keysOnly ? UNKNOWN_STATS : await unlessMissing(stat(join(this.#root, after)));
         if (file !== undefined)
           objects.push({ key, sizeBytes: file.size, modifiedMs: Math.floor(file.mtimeMs) });
       }
