@@ -31,8 +31,8 @@ interface ExpiringTopic {
   readonly values: Map<number, string>;
   sent: number;
   deletionAskedTo: number;
-  /** Of the first acknowledged record that does not expire by time. */
-  firstNewOffset: number;
+  /** The offsets of the acknowledged records that do not expire by time. */
+  readonly newOffsets: number[];
   tiering: "on" | "going off" | "off" | "on again";
   state: "planned" | "created" | "being deleted" | "deleted";
 }
@@ -53,13 +53,14 @@ export class ExpiringTopics extends ClientActor {
   deletableTo(name: string): number {
     const topic = this.#topics.find((one) => one.name === name);
     if (topic === undefined) return 0;
-    const { sent, firstNewOffset } = topic;
+    const { sent, newOffsets, deletionAskedTo } = topic;
     const expiredTo = {
       bytes: sent - RETAINED_RECORDS,
-      time: Math.min(sent, firstNewOffset),
+      // A deleted record no longer keeps the old records behind it from expiring.
+      time: Math.min(sent, ...newOffsets.filter((offset) => offset >= deletionAskedTo)),
       none: 0,
     };
-    return Math.max(topic.deletionAskedTo, expiredTo[topic.retention]);
+    return Math.max(deletionAskedTo, expiredTo[topic.retention]);
   }
 
   /** Reads the topics of the cluster itself, or those of a restored one, whose logs may end earlier. */
@@ -151,7 +152,7 @@ export class ExpiringTopics extends ClientActor {
     const { offset } = await this.#producer!.send(topic.name, { value, timestamp });
     topic.values.set(offset, value);
     if (isOld) trace.reached("records that pass retention.ms");
-    else topic.firstNewOffset = Math.min(topic.firstNewOffset, offset);
+    else topic.newOffsets.push(offset);
   }
 
   /** Switching off gives up the records that are tiered by then (KIP-950). Later records stay, also when tiering is on again. */
@@ -184,7 +185,7 @@ export class ExpiringTopics extends ClientActor {
         values: new Map(),
         sent: 0,
         deletionAskedTo: 0,
-        firstNewOffset: Infinity,
+        newOffsets: [],
         tiering: "on",
         state: "planned",
       });
