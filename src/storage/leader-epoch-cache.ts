@@ -25,8 +25,8 @@ export interface LeaderEpochEntry {
 /**
  * The leader epochs of a log and the offset at which each began, both rising (KIP-101). The file
  * `leader-epoch-checkpoint` has the first epoch at once. Later ones are written by {@link persist},
- * which the log awaits before its recovery point passes them. After a crash, recovery finds missing
- * epochs in the batches above the recovery point.
+ * which the log awaits before its recovery point passes them. After a crash, recovery corrects the
+ * epochs by the batches above the recovery point.
  */
 export class LeaderEpochCache {
   readonly #disk: Disk;
@@ -121,6 +121,13 @@ export class LeaderEpochCache {
     kept.push({ epoch, startOffset });
     this.#replace(kept, Math.min(startOffset, firstDropped));
     if (!this.#fileHasEntries) this.#writeUnsynced();
+  }
+
+  /** If the entries give a record another epoch than its own, removes the wrong and later ones. */
+  dropContradicted(epoch: number, offset: number): void {
+    if ((this.epochOf(offset) ?? epoch) === epoch) return;
+    const wrong = this.#entries.find((entry) => entry.epoch > epoch || entry.startOffset > offset);
+    if (wrong !== undefined) this.truncateFromEnd(wrong.startOffset);
   }
 
   /** The epoch of an offset, or `undefined`. */

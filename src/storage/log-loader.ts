@@ -109,6 +109,7 @@ class Loading {
   readonly #suspects = new Set<LogSegment>();
   readonly #recovered: LogSegment[] = [];
   #recoveredBytes = 0;
+  #recoveredEpoch = 0;
   #logStartOffset = 0;
 
   constructor(environment: LogEnvironment, log: LogToLoad) {
@@ -307,10 +308,18 @@ class Loading {
       throw error;
     }
     segment.indexBatch(bytes, at, scan.position);
-    const epoch = magicAt(bytes, at) < 2 ? -1 : leaderEpochAt(bytes, at);
-    if (epoch >= 0 && epoch > (this.epochs.latestEpoch ?? -1))
-      this.epochs.assign(epoch, baseOffset);
+    if (magicAt(bytes, at) >= 2) this.#recoverEpoch(leaderEpochAt(bytes, at), scan);
     return true;
+  }
+
+  /** Batches above the recovery point overrule the epoch file, which may predate a truncation. */
+  #recoverEpoch(epoch: number, { baseOffset, lastOffset }: BatchScan): void {
+    // No checksum covers the epoch of a batch, so one that falls is not trusted.
+    if (epoch < this.#recoveredEpoch) return;
+    this.#recoveredEpoch = epoch;
+    const { wasClosed, recoveryPoint = 0 } = this.#log;
+    if (!wasClosed && lastOffset >= recoveryPoint) this.epochs.dropContradicted(epoch, lastOffset);
+    if (epoch > (this.epochs.latestEpoch ?? -1)) this.epochs.assign(epoch, baseOffset);
   }
 
   /**
@@ -430,7 +439,9 @@ class Loading {
     const epochsFrom = config.tiered ? this.epochs.entries[0]?.startOffset : undefined;
     const first = Math.min(this.#segments[0]!.baseOffset, epochsFrom ?? Infinity);
     this.#logStartOffset = Math.max(logStartOffset, first);
-    if (config.tiered) addEarlierEpochs(this.epochs, this.#segments, this.#logStartOffset);
+    // A crash may undo a rise of the log start that the epoch file already has.
+    if (config.tiered || !wasClosed)
+      addEarlierEpochs(this.epochs, this.#segments, this.#logStartOffset);
     if (config.tiered && !wasClosed) this.epochs.markUnsynced();
     this.epochs.truncateFromStart(this.#logStartOffset);
   }

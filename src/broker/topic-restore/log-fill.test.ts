@@ -90,11 +90,6 @@ const rows: Readonly<Record<string, Row>> = {
     after: "0 1 2 3 4",
     downloads: 0,
   },
-  "a record of a later leader stays": {
-    before: [storedBatches(0, [2])],
-    after: "0 3!",
-    downloads: 0,
-  },
   "deleted records do not return": {
     saved: { logStartOffset: 1, copyStartOffset: 1 },
     after: "1 2 3",
@@ -146,6 +141,15 @@ for (const [name, { before = [], packs = twoCopies(), saved, after, downloads }]
     }
   });
 }
+
+test("a record of a later leader stays, and the fill fails instead of leaving records out", async () => {
+  const host = new ReplicaHost();
+  const log = host.log();
+  const batches = storedBatches(0, [2]);
+  log.appendAsFollower(batches, 0);
+  await assert.rejects(fill(host, log, twoCopies()), /not from its recovery point/);
+  assert.deepEqual(contentOf(log), batches);
+});
 
 test("the abort of a transaction covers its tiered records, and does not fence its producer", async () => {
   const host = new ReplicaHost();

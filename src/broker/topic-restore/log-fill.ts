@@ -65,6 +65,12 @@ export class LogFill {
       this.#append(batch);
     };
     checkRunning(this.#signal);
+    if (log.logEndOffset < endOffset && this.hasOtherRecords) {
+      throw restoreStalled(
+        `${log.name} has records that are not from its recovery point`,
+        "Delete the unfinished topic, and restore it again.",
+      );
+    }
     // If compaction has removed the last records, a marker keeps the end of the log.
     if (log.logEndOffset < endOffset) abort(UNUSED_PRODUCER, endOffset - 1);
     for (const producer of log.activeProducers())

@@ -53,5 +53,6 @@ export function addEarlierEpochs(
       latest = Math.max(latest, epoch);
     }
   }
+  if (found.length === 0) return;
   epochs.replaceAll([...found, ...known.filter(({ epoch }) => epoch > latest)]);
 }
