@@ -15,6 +15,9 @@ import { Outages } from "./outages.ts";
 import { SeparateQuorum } from "./separate-quorum.ts";
 
 const POLL_MS = 100;
+/** Faults can follow each other faster than brokers start. They then pause, so that the run ends. */
+const FAULTS_WITHOUT_STEP_MAX = 20;
+const RECOVERY_PAUSE_MS = 30_000;
 const CUT_MS_MAX = 8000;
 const FULL_MS_MAX = 8000;
 /** Free space of a full volume, at most. */
@@ -79,11 +82,16 @@ export class ClusterNemesis {
   async #bringFaults(kinds: readonly ClusterFaultKind[]): Promise<void> {
     const scene = this.#scene;
     const random = this.#random;
+    let faultsWithoutStep = 0;
     while (!scene.isOver) {
+      const { steps } = scene;
+      if (faultsWithoutStep >= FAULTS_WITHOUT_STEP_MAX) await scene.sleep(RECOVERY_PAUSE_MS);
       await scene.sleep(random.fraction() * 2 * this.#plan.faultIntervalMs);
       if (scene.isOver) return;
       scene.observer.observe();
-      if (this.#waitingIncidents === 0) await this.#bring(random.pick(kinds));
+      if (this.#waitingIncidents > 0) continue;
+      await this.#bring(random.pick(kinds));
+      faultsWithoutStep = scene.steps === steps ? faultsWithoutStep + 1 : 0;
     }
   }
 
