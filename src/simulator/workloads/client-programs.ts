@@ -20,6 +20,7 @@ import { readRecordId, type RecordId } from "../history/sent-records.ts";
 import { replicationFactorOf } from "../knobs/cluster-plan.ts";
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { Scene } from "./scene.ts";
+import { untilSettled } from "./transactional-programs.ts";
 import { connectOn, type Workload } from "./workload.ts";
 
 const SETUP_HOST = "client-setup";
@@ -111,6 +112,7 @@ export class ClientPrograms implements Workload {
     const copied = this.#copiers.length > 0 ? this.#copied : undefined;
     await copied?.finished(kafka);
     await Promise.all(this.actors.map((actor) => actor.finish()));
+    await this.#untilMetadataHasSpread();
     await this.#audit(kafka);
     await copied?.check(kafka);
     if (this.#tableWriters.length > 0) await this.#compacted.check(kafka);
@@ -220,6 +222,16 @@ export class ClientPrograms implements Workload {
     }
     if (this.#sharers.length === 0) return undefined;
     return checkers.sharedRecords.missing(history.clients.topics);
+  }
+
+  /** A leader that has not yet heard of its successor names an old log end, as in Apache Kafka. */
+  #untilMetadataHasSpread(): Promise<void> {
+    const offsets = (): number[] =>
+      this.#scene.cluster.brokers.flatMap(({ node }) => node?.broker.image.provenance.offset ?? []);
+    const newest = Math.max(...offsets());
+    const findLag = (): string | undefined =>
+      Math.min(...offsets()) < newest ? `a broker lacks metadata offset ${newest}` : undefined;
+    return untilSettled(this.#scene, () => Promise.resolve(findLag()), "recovery");
   }
 
   /** Reads all topics again, and the committed offsets of all groups. */
