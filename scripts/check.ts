@@ -30,6 +30,15 @@ const steps: readonly Step[] = [
   programStep("types of the page", binary("tsc"), ["-p", "src/console/page"]),
   programStep("lint", binary("oxlint"), ["--type-aware", ...sourceFolders]),
   programStep("types of the shop's page", binary("tsc"), ["-p", "examples/stream-store/page"]),
+  // A type that is valid but cannot be named in a declaration file would fail only in `npm pack`.
+  programStep("declarations", binary("tsc"), [
+    "-p",
+    "tsconfig.build.json",
+    "--noCheck",
+    "--emitDeclarationOnly",
+    "--outDir",
+    ".cache/declarations",
+  ]),
   programStep("dependencies", binary("knip"), []),
   programStep("dependencies of the package", binary("knip"), ["--production"]),
 ];

@@ -15,7 +15,7 @@ import { PointUsage } from "./point-usage.ts";
 export async function repeatErasure(
   context: ErasureContext,
   written: ReadonlyMap<Item, number>,
-  signal = new AbortController().signal,
+  signal: AbortSignal = new AbortController().signal,
 ): Promise<void> {
   const { store, clock, policy } = context;
   const only = new Set(Array.from(written.keys(), ({ id }) => id));
