@@ -12,6 +12,8 @@ export class ClockSteps {
   readonly #scene: Scene;
   /** Hosts that are so far behind that they refuse the records of clients. */
   readonly #behind = new Map<SimHost, Excuse>();
+  /** The sum of each host's steps. It leaves out the operator's jumps, which are taken back. */
+  readonly #totalsMs = new Map<SimHost, number>();
 
   constructor(scene: Scene) {
     this.#scene = scene;
@@ -25,14 +27,16 @@ export class ClockSteps {
 
   /** Sets the clocks with which no record can be written. The others stay wrong. */
   heal(): void {
-    for (const host of this.#behind.keys()) this.#shift(host, -host.wallShiftMs);
+    for (const host of this.#behind.keys()) this.#shift(host, -this.#totalsMs.get(host)!);
   }
 
   #shift(host: SimHost, byMs: number): void {
     const { excuses } = this.#scene;
     host.shiftWallClock(byMs);
+    const totalMs = (this.#totalsMs.get(host) ?? 0) + byMs;
+    this.#totalsMs.set(host, totalMs);
     const excuse = this.#behind.get(host);
-    if (host.wallShiftMs >= -FUTURE_MS_MAX) {
+    if (totalMs >= -FUTURE_MS_MAX) {
       if (excuse !== undefined) excuses.end(excuse);
       this.#behind.delete(host);
     } else if (excuse === undefined) {
