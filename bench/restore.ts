@@ -11,6 +11,8 @@ import { printConditions, printTable, saveTable, valueText } from "./report.ts";
 
 const SEGMENTS = [1000, 10_000];
 const SEGMENTS_PER_ROUND = 20;
+/** A topic restore syncs 12 times for each segment, which takes minutes on a slow disk. */
+const COMMAND_TIMEOUT_MS = 3_600_000;
 
 /** A simulated broker writes the bucket, because a real one would spend minutes on syncs. */
 function writeBucket(tier: string, segments: number): Promise<void> {
@@ -36,7 +38,7 @@ async function measure(folder: string, segments: number): Promise<string[]> {
   const tier = join(folder, "bucket");
   await writeBucket(tier, segments);
   const startMs = performance.now();
-  const restored = await moldau(["restore", tier], { cwd: folder });
+  const restored = await moldau(["restore", tier], { cwd: folder, timeoutMs: COMMAND_TIMEOUT_MS });
   assert.equal(restored.code, 0, restored.stderr);
   const restoreMs = performance.now() - startMs;
   await using broker = await startBroker(["start", "--port=0", "--console=off", "--tier", tier], {
@@ -44,11 +46,8 @@ async function measure(folder: string, segments: number): Promise<string[]> {
   });
   const last = segments * RECORDS_PER_SEGMENT - 1;
   const run = async (line: string): Promise<string> => {
-    const { code, stdout, stderr } = await moldau([
-      ...line.split(" "),
-      "-b",
-      broker.ready.bootstrap,
-    ]);
+    const args = [...line.split(" "), "-b", broker.ready.bootstrap];
+    const { code, stdout, stderr } = await moldau(args, { timeoutMs: COMMAND_TIMEOUT_MS });
     assert.equal(code, 0, stderr);
     return stdout;
   };
@@ -73,6 +72,7 @@ export async function measureRestore(args: string[]): Promise<void> {
   for (const segments of SEGMENTS) {
     const scratch = scratchFolder();
     table.push(await measure(scratch.path, segments).finally(() => scratch.remove()));
+    console.log(`# ${table.at(-1)!.join(" | ")}`);
   }
   printTable(table);
   if (values.save) saveTable("restore", table);

@@ -20,6 +20,8 @@ const LOOK_MS = 20;
 
 export interface ProcessOptions extends Pick<CommandOptions, "input" | "env"> {
   readonly cwd?: string;
+  /** How long {@link moldau} lets the command run. */
+  readonly timeoutMs?: number;
 }
 
 /** Runs the command line as a process, to its end. Use it only to test signals, pipes or the start of the process. */
@@ -30,7 +32,7 @@ export function moldau(
   const child = spawn(process.execPath, [bin, ...args], {
     env: environment(options.env),
     cwd: options.cwd ?? root,
-    timeout: COMMAND_TIMEOUT_MS,
+    timeout: options.timeoutMs ?? COMMAND_TIMEOUT_MS,
   });
   child.stdin.on("error", () => undefined);
   child.stdin.end(options.input ?? "");
