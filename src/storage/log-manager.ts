@@ -556,6 +556,7 @@ export class LogManager {
 
   async #applyRetention(log: Log, isDiskFull = false): Promise<number> {
     const { clock, logger } = this.#environment;
+    if (isDiskFull) log.expireUncopied(clock.nowMs());
     if (log.config.tiered) await log.retention.prepare();
     let count = 0;
     while (!this.#isClosing) {

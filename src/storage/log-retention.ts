@@ -11,6 +11,7 @@ export class LogRetention {
   readonly #log: RetainedLog;
   readonly #segments: LogSegments;
   #awaitedSnapshot: number | undefined;
+  #canSaveStart = true;
 
   constructor(log: RetainedLog, segments: LogSegments) {
     this.#log = log;
@@ -36,7 +37,9 @@ export class LogRetention {
       // Recovery cannot rebuild epochs and producer state from records that have left the disk, so those are flushed first.
       const { highestOffset, retainedFrom } = log.tiering;
       const copiedTo = Math.min(highestOffset + 1, retainedFrom, log.safeRecoveryPoint);
-      const savedStart = isDiskFull ? Infinity : log.leaderEpochs.savedStartOffset;
+      // If even the reserve has no space for the log start, only a deletion can make some.
+      const savedStart =
+        isDiskFull && !this.#canSaveStart ? Infinity : log.leaderEpochs.savedStartOffset;
       const upTo = Math.max(copiedTo, Math.min(log.logStartOffset, savedStart));
       const countMax = Math.min(segmentsMax, this.#segments.floorIndex(upTo));
       // Reads from the object store are better than refused writes.
@@ -66,7 +69,7 @@ export class LogRetention {
     // The log directory handles a failure.
     if (!log.isOffline && log.safeRecoveryPoint < copiedTo)
       await log.flush({ complete: true }).catch(() => undefined);
-    if (this.#segments.length > 1) await log.tiering.saveLogStart();
+    if (this.#segments.length > 1) this.#canSaveStart = await log.tiering.saveLogStart();
   }
 
   /** Saves the producer snapshots for which {@link deletable} has kept segments, if any. Resolves with whether those may go now. */

@@ -471,7 +471,6 @@ export class Log implements TopicPartition {
   /** Deletes the segments that {@link retention} does not keep, from the oldest on. Returns how many. */
   deleteOldSegments(nowMs: number, segmentsMax = Infinity, isDiskFull = false): number {
     return this.#guard(0, () => {
-      if (isDiskFull) this.retention.expireUncopied(nowMs);
       const expired = this.retention.deletable(nowMs, segmentsMax, isDiskFull);
       if (expired === 0) return 0;
       // The active segment is replaced last: on a full disk the new one needs the space of the
@@ -484,6 +483,11 @@ export class Log implements TopicPartition {
       if (isReplaced) this.#flusher.flushInBackground();
       return count === expired ? count : count + this.deleteOldSegments(nowMs, 1, isDiskFull);
     });
+  }
+
+  /** Raises the start of a tiered log on a full disk; see {@link LogRetention.expireUncopied}. */
+  expireUncopied(nowMs: number): void {
+    this.#guard(undefined, () => this.retention.expireUncopied(nowMs));
   }
 
   /** Closes the active segment of a tiered log if it is past local retention. */

@@ -107,15 +107,39 @@ test("on a full disk all copied segments go, pinned ones too, and no others", as
   );
 });
 
+async function fillDisk(scene: TieredScene): Promise<void> {
+  const { disk } = scene.host;
+  disk.capacityBytes = disk.usedBytes;
+  scene.log.directory.survives(new DiskError("full", "write", "/data"));
+  await scene.settle();
+}
+
 test("on a full disk total retention takes segments that are not copied, once the tiered ones have expired", async () => {
   const scene = await TieredScene.filled({ retentionBytes: SEGMENT_BYTES });
   await scene.copiedUpTo(1);
-  scene.log.deleteOldSegments(0, Infinity, true);
+  await fillDisk(scene);
   assert.deepEqual(scene.offsets, [0, 2, 8]);
   scene.log.advanceLogStartOffset(2);
-  assert.equal(scene.log.deleteOldSegments(0, Infinity, true), 2);
-  assert.deepEqual(scene.offsets, [6, 6, 8]);
+  await fillDisk(scene);
+  assert.deepEqual(scene.offsets, [6, 6, 8], "they must go even without reserved space");
 });
+
+for (const cause of ["retention", "DeleteRecords"]) {
+  test(`a crash leaves no gap where ${cause} has freed a full disk of uncopied segments`, async () => {
+    const scene = await TieredScene.filled();
+    await scene.clock.wait(scene.log.flush({ complete: true }));
+    scene.manager.reserveSpace();
+    if (cause === "retention") scene.change({ retentionBytes: SEGMENT_BYTES });
+    else scene.log.advanceLogStartOffset(6);
+    await fillDisk(scene);
+    assert.deepEqual(scene.offsets, [6, 6, 8]);
+    scene.host.disk.syncDirectory(scene.log.folder);
+    scene.host.losePower();
+    scene.host.disk.capacityBytes = Infinity;
+    await scene.start();
+    assert.deepEqual(scene.offsets, [6, 6, 8]);
+  });
+}
 
 test("with remote.log.copy.disable total retention takes local records only after the tiered ones", async () => {
   const scene = await TieredScene.filled();

@@ -70,10 +70,19 @@ export class LogTiering {
 
   /**
    * Brings the log start to the disk, as the offset of the first leader epoch. If records below it were deleted earlier, a crash
-   * could leave a log with a gap. False if the disk refuses.
+   * could leave a log with a gap. On a full disk it uses the reserve. False if the disk refuses.
    */
-  saveLogStart(): Promise<boolean> {
-    return this.#onDisk(() => this.#log.leaderEpochs.persist());
+  async saveLogStart(): Promise<boolean> {
+    const { leaderEpochs, directory } = this.#log;
+    const { reserves } = this.#environment;
+    if (await this.#onDisk(() => leaderEpochs.persist())) return true;
+    return this.#onDisk(() => {
+      const reserveRest = reserves.hasSpare(directory) ? reserves.release(directory) : undefined;
+      // The call writes the bytes at once, and only their sync comes later.
+      const saving = leaderEpochs.persist();
+      reserveRest?.();
+      return saving;
+    });
   }
 
   /** Takes earlier records of the object store back into the log, which then starts with the first of these epochs. */
