@@ -9,7 +9,7 @@ export const FIXED_SEED = 1;
 /** Fewer garbage collections, on one thread, and less optimization of code that runs only briefly. */
 const NODE_OPTIONS = [
   "--min-semi-space-size=32",
-  "--initial-old-space-size=512",
+  "--initial-old-space-size=256",
   "--single-threaded-gc",
   "--invocation-count-for-turbofan=20000",
   // Otherwise each 64 MB of new buffers causes a full collection. Other versions may lack the flag.
