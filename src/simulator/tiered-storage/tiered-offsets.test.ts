@@ -16,6 +16,13 @@ function range(offset: number, epochs: number[], state: SegmentState = 1): Segme
 
 for (const [what, segments, deletableTo, lost] of [
   ["segments that overlap", [range(0, [0, 0]), range(1, [0, 0, 2])], 0, undefined],
+  [
+    "epochs that begin within a segment",
+    [{ ...range(1, [0, 0, 2]), startOffset: 0 }],
+    0,
+    undefined,
+  ],
+  ["such a segment of another history", [{ ...range(1, [1, 1, 2]), startOffset: 0 }], 0, 0],
   ["a gap", [range(0, [0]), range(2, [0, 2])], 0, 1],
   ["an unfinished copy", [range(0, [0, 0]), range(2, [0, 2], 0)], 0, 2],
   ["a segment that ends in another history", [range(0, [0, 0, 0, 0])], 0, 3],

@@ -33,14 +33,23 @@ export function firstLostOffset(
     const own = epochAt(log.leaderEpochs.entries, offset);
     const segment = finished.find(
       (one) =>
-        one.startOffset <= offset &&
-        offset <= one.endOffset &&
-        epochAt(one.leaderEpochs, offset).epoch === own.epoch,
+        one.startOffset <= offset && offset <= one.endOffset && hasSameRecord(one, log, offset),
     );
     if (segment === undefined) return offset;
     next = Math.min(segment.endOffset + 1, own.end, epochAt(segment.leaderEpochs, offset).end);
   }
   return undefined;
+}
+
+/**
+ * A segment has no epochs for records that were below the log start during its copy, and a crash can
+ * bring those records back. If two histories agree in a later record, they agree in these too.
+ */
+function hasSameRecord({ leaderEpochs }: SegmentRange, log: TieredLog, offset: number): boolean {
+  const compared = Math.max(offset, leaderEpochs[0]?.startOffset ?? offset);
+  return (
+    epochAt(leaderEpochs, compared).epoch === epochAt(log.leaderEpochs.entries, compared).epoch
+  );
 }
 
 function epochAt(
