@@ -116,3 +116,31 @@ node.test(
     assert.equal(acquired.ranges[0]?.firstOffset, 1);
   },
 );
+
+node.test(
+  "no record is locked while the fetch waits for the state of another partition",
+  async () => {
+    const groupId = "loading";
+    const topicIds = [await createJobs(node, "loaded"), await createJobs(node, "not-loaded")];
+    for (const topicId of topicIds) await initialize(node, { groupId, topicId, partition: 0 });
+    const loaded = await sharedOf(node, { groupId, topicId: topicIds[0]!, partition: 0 });
+    const { shareGroups } = node.broker;
+    const find = shareGroups.find.bind(shareGroups);
+    const state = Promise.withResolvers<void>();
+    shareGroups.find = (group, where) =>
+      where.topicId === topicIds[1]
+        ? state.promise.then(() => find(group, where))
+        : find(group, where);
+    // A session starts its turn at its second partition.
+    const topics = topicIds
+      .toReversed()
+      .map((topicId) => ({ topicId, partitions: [{ partitionIndex: 0 }] }));
+    const request = { groupId, memberId: "member", maxBytes: 1_000_000, maxRecords: 10, topics };
+    const response = node.send(shareFetchRequest, shareFetchResponse, 2, request);
+    await pause(node.world.clock, 1000);
+    assert.equal(loaded.hasRecords, true);
+    state.resolve();
+    assert.equal((await response).responses.length, 2);
+    assert.equal(loaded.hasRecords, false);
+  },
+);

@@ -175,8 +175,13 @@ async function fetchAll(
   const bucket = new BucketReads<SessionPartition>();
   let recordsLeft = request.maxRecords;
   let bytesLeft = request.maxBytes;
+  // All states are loaded before the first lock. If the client timed out while its locked records
+  // waited for the state of another partition, it would use up their deliveries without seeing them.
+  const found = [];
   for (const [key, where] of inTurn(session)) {
-    const partition = await finder.find(where);
+    found.push({ key, where, partition: await finder.find(where) });
+  }
+  for (const { key, where, partition } of found) {
     if (partition instanceof PendingRead) {
       bucket.add(where, partition);
       continue;
