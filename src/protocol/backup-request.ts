@@ -70,7 +70,7 @@ const describedPoint = struct("DescribedPoint", {
   name: string("0+"),
   timeMs: int64("0+"),
   isComplete: bool("0+"),
-  /** It leaves the bucket with the next point. */
+  /** Whether this point leaves the bucket with the next one. */
   isExpiring: bool("0+"),
   /** What is left of its retention. A point without events or holds may be thinned out earlier. */
   remainingMs: int64("0+"),

@@ -14,9 +14,9 @@ export interface HistoryPoint extends RecoveryPoint {
   readonly name: string;
   /** What happened between this point and the next. */
   readonly events: readonly HistoryEvent[];
-  /** It has records that the cluster has lost since. */
+  /** Whether the point has records that the cluster has lost since. */
   readonly hasLostRecords: boolean;
-  /** It leaves the bucket with the next point, and can no longer be held. */
+  /** Whether this point leaves the bucket with the next one, and can no longer be held. */
   readonly isExpiring: boolean;
   /** What is left of its retention. A point without events or holds may be thinned out earlier. */
   readonly remainingMs: number;

@@ -61,7 +61,7 @@ export function releaseHold(
   return store.delete(holdKey(hold), call);
 }
 
-/** It includes holds that have ended. A damaged hold lasts until its release. */
+/** The list includes holds that have ended. A damaged hold lasts until its release. */
 export async function listHolds(store: ObjectStore, call: CallOptions = {}): Promise<Hold[]> {
   const holds: Hold[] = [];
   for await (const { key } of listObjects(store, HOLDS_PREFIX, call)) {

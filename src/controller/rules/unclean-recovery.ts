@@ -91,7 +91,7 @@ function hasLedLast({ lastKnownElr, isr }: PartitionImage, brokerId: number): bo
   return lastKnownElr.includes(brokerId) || isr.includes(brokerId);
 }
 
-/** Of replicas whose logs are unknown: the last leader, else one that no reassignment has just added. */
+/** Chooses among replicas whose logs are unknown: the last leader, else one that no reassignment has just added. */
 function likeliest(partition: PartitionImage, ids: readonly number[]): number | undefined {
   return (
     ids.find((id) => hasLedLast(partition, id)) ??

@@ -19,7 +19,7 @@ export interface ExpiryFacts {
 export interface Expiry {
   /** At most one batch. */
   readonly unused: readonly RemoteSegment[];
-  /** They stay, because nothing but the log start says that they were deleted. */
+  /** These segments stay, because nothing but the log start says that they were deleted. */
   readonly unconfirmed: readonly RemoteSegment[];
 }
 
