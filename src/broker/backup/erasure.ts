@@ -9,6 +9,7 @@ import { describeKeptPoints } from "../../backup/history/described-points.ts";
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { StoredPoint } from "../../backup/points/kept-points.ts";
 import { MoldauError } from "../../core/errors.ts";
+import { pushAll } from "../../core/lists.ts";
 import type { BackupRequest } from "../../protocol/backup-request.ts";
 import { isInternalTopic, REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { BackupContext } from "./backup-context.ts";
@@ -100,7 +101,7 @@ export class Erasure {
       context.metadata.image.topicById(topicId) !== undefined;
     const warnings = await segments.run({ usage, hasTopic });
     await eraseUnusedBytes(context, { clean, usage }, signal);
-    if (isGeneral) warnings.push(...(await segments.warnOfUnknown({ usage, hasTopic })));
+    if (isGeneral) pushAll(warnings, await segments.warnOfUnknown({ usage, hasTopic }));
     return warnings;
   }
 
