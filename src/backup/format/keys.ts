@@ -4,6 +4,7 @@ import type { Uuid } from "../../core/uuid.ts";
 export const CLAIMS_PREFIX = "moldau/claims/";
 export const HEARTBEATS_PREFIX = "moldau/heartbeats/";
 export const POINTS_PREFIX = "moldau/points/";
+export const DRAFTS_PREFIX = "moldau/drafts/";
 export const HOLDS_PREFIX = "moldau/holds/";
 export const DATA_PREFIX = "moldau/data/";
 export const DAMAGED_PREFIX = "moldau/damaged/";
@@ -15,7 +16,7 @@ export const FIRST_GENERATION = 1;
 
 const CLAIM_KEY = /^moldau\/claims\/(\d{6})-([\w-]{22})$/;
 const NUMBERED_KEY =
-  /^moldau\/(?:points|data)\/(\d{6})-(\d{12})-([\w-]{22})\.(?:point|metadata|contents|part|pack)$/;
+  /^moldau\/(?:points|drafts|data)\/(\d{6})-(\d{12})-([\w-]{22})\.(?:point|draft|metadata|contents|part|pack)$/;
 
 /** Orders recovery points without a clock. */
 export interface PointNumber {
@@ -49,12 +50,16 @@ export function pointKey(number: PointNumber, id: string): string {
   return `${POINTS_PREFIX}${numberText(number)}-${id}.point`;
 }
 
+export function draftKey(number: PointNumber, id: string): string {
+  return `${DRAFTS_PREFIX}${numberText(number)}-${id}.draft`;
+}
+
 /** `number` is that of the point for which the object is written. Later points may use it too. */
 export function dataKey(number: PointNumber, id: string, kind: DataKind): string {
   return `${DATA_PREFIX}${numberText(number)}-${id}.${kind}`;
 }
 
-/** Of a point or a data object; `undefined` for any other key. */
+/** Parses the key of a point, a draft or a data object. Returns `undefined` for any other key. */
 export function parseNumberedKey(key: string): (PointNumber & { readonly id: string }) | undefined {
   const [, generation, sequence, id] = NUMBERED_KEY.exec(key) ?? [];
   if (id === undefined) return undefined;

@@ -55,7 +55,7 @@ test("no point is written after that of another broker, and nothing without the 
     assert.equal(scene.keys().length, 3);
   }));
 
-test("a point whose upload lands late does not displace the point that has replaced it", () =>
+test("the ids of the attempts with one number sort by time", () =>
   BucketScene.run(async (scene) => {
     const attempts: string[] = [];
     while (attempts.length < 10) {

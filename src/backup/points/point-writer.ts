@@ -8,7 +8,6 @@ import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { encodeObject } from "../format/framing.ts";
 import { pointKey, type PointNumber } from "../format/keys.ts";
 import type { LogDefaults } from "../format/log-defaults.ts";
-import { listPointKeys } from "../format/points.ts";
 import {
   contentsSchema,
   isComplete,
@@ -18,11 +17,11 @@ import {
   type StalePartition,
 } from "../format/schemas.ts";
 import type { TopicChange } from "../history/events.ts";
-import { BackupInterruptedError } from "../interruption.ts";
 import { inSlices } from "../slices.ts";
 import { DataWriter } from "./data-writer.ts";
 import type { PointListing, StoredPoint } from "./kept-points.ts";
 import { nextHistory, type HistoryPlan } from "./next-history.ts";
+import { publishPoint } from "./point-publication.ts";
 
 const ID_TIME_DIGITS = 9;
 
@@ -55,7 +54,7 @@ export async function writePoint(
   cut: ClusterCut,
   signal: AbortSignal,
 ): Promise<StoredPoint> {
-  const { store, clock, policy } = context;
+  const { store, clock } = context;
   const { generation, sequence, clusterId, previous, listing } = plan;
   const { timeMs, areTransactionsWhole } = cut;
   const previousKeys =
@@ -86,19 +85,13 @@ export async function writePoint(
     contentsKey: await writer.write("contents", contentsSchema, { parts }, signal),
     ...(await nextHistory(store, listing.newest, next, { signal })),
   };
-  const [lastKey] = await listPointKeys(store, { signal });
-  if (lastKey !== listing.lastKey)
-    throw new BackupInterruptedError("another broker has made a recovery point meanwhile");
-  const key = pointKey(plan, newPointId(context));
-  await policy.checkWritable();
-  await store.put(key, encodeObject(pointSchema, point), { signal });
-  return { key, point, parts };
+  const id = newPointId(context);
+  const bytes = encodeObject(pointSchema, point);
+  await publishPoint(context, { generation, sequence, id, bytes, lastKey: listing.lastKey }, signal);
+  return { key: pointKey(plan, id), point, parts };
 }
 
-/**
- * An upload that has failed may still land, after another point has got its number. The id begins
- * with the time, so that the later point stays the newest: a user may already rely on it.
- */
+/** The id begins with the time, so that the latest of the attempts with one number sorts last. */
 function newPointId({ clock, random }: TaskContext): string {
   const time = Math.floor(clock.nowMs()).toString(36).padStart(ID_TIME_DIGITS, "0");
   return time + randomUuid(random).slice(time.length);
