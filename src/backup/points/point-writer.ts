@@ -87,7 +87,11 @@ export async function writePoint(
   };
   const id = newPointId(context);
   const bytes = encodeObject(pointSchema, point);
-  await publishPoint(context, { generation, sequence, id, bytes, lastKey: listing.lastKey }, signal);
+  await publishPoint(
+    context,
+    { generation, sequence, id, bytes, lastKey: listing.lastKey },
+    signal,
+  );
   return { key: pointKey(plan, id), point, parts };
 }
 
