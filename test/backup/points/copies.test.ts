@@ -26,7 +26,7 @@ test("within the interval a point names the tiered segments and has a copy of th
     assert.deepEqual(tiered.cluster.warnings, []);
   }));
 
-test("a quiet cluster writes only heartbeats and points, and keeps three points", () =>
+test("a quiet cluster writes only heartbeats, points and their drafts, and keeps three points", () =>
   withBackup({}, async (tiered, backup) => {
     await backup.write("one");
     await backup.next(2);
@@ -35,7 +35,7 @@ test("a quiet cluster writes only heartbeats and points, and keeps three points"
       ({ operation, url }) => operation === "put" && folders.add(url.split("/").at(-2)),
     );
     await backup.next(3);
-    assert.deepEqual(folders, new Set(["heartbeats", "points"]));
+    assert.deepEqual(folders, new Set(["drafts", "heartbeats", "points"]));
     await tiered.until("old points are removed", () => backup.keys(".point").length === 3);
     assert.equal(backup.keys("moldau/data/").length, 4);
   }));
