@@ -33,3 +33,16 @@ export function folded(result: unknown): unknown {
   if (result !== undefined) return sync(result);
   throw new TypeError("the callback returned undefined instead of the new aggregate");
 }
+
+/** A callback of a table, as the operators call it. `readKey` decodes the key of the row. */
+export type RowCallback = (value: unknown, readKey: () => unknown) => unknown;
+
+/** A callback of a table, as a program declares it. */
+export type GivenRowCallback = (value: unknown, meta?: { readonly key: unknown }) => unknown;
+
+/** Passes the key only if the callback declares it, so that a default parameter keeps its value. */
+export function rowCallback(given: GivenRowCallback): RowCallback {
+  return given.length < 2
+    ? (value) => sync(given(value))
+    : (value, readKey) => sync(given(value, { key: readKey() }));
+}

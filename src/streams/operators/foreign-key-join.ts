@@ -3,7 +3,7 @@
  * after each change.
  */
 import type { ByteString } from "../state/byte-string.ts";
-import { sync } from "./callback.ts";
+import type { RowCallback } from "./callback.ts";
 import { isMissing, type Item } from "./item.ts";
 import type { Place, TaskContext } from "./operator.ts";
 import { Sender, type Route } from "./repartition.ts";
@@ -16,16 +16,17 @@ const SUBSCRIBE = "+";
 const CANCEL = "-";
 
 export interface ForeignKey {
-  readonly by: (value: unknown) => unknown;
+  readonly by: RowCallback;
   readonly codec: AnyCodec;
 }
 
 function foreignKeyOf(
   task: TaskContext,
   { by, codec }: ForeignKey,
+  item: Item,
   value: unknown,
 ): ByteString | null {
-  const key = isMissing(value) ? null : sync(by(value));
+  const key = isMissing(value) ? null : by(value, () => item.key);
   return isMissing(key) ? null : task.encodeKey(codec, key);
 }
 
@@ -38,8 +39,8 @@ export class Subscriber extends Sender {
   }
 
   override receive(item: Item): void {
-    const from = foreignKeyOf(this.task, this.#foreignKey, item.old?.());
-    const to = foreignKeyOf(this.task, this.#foreignKey, item.value);
+    const from = foreignKeyOf(this.task, this.#foreignKey, item, item.old?.());
+    const to = foreignKeyOf(this.task, this.#foreignKey, item, item.value);
     if (from !== null && from !== to) this.send(item, from, CANCEL + item.rawKey);
     if (to !== null) this.send(item, to, SUBSCRIBE + item.rawKey);
   }
@@ -82,7 +83,7 @@ export class ForeignKeyJoin extends JoinedTable {
     // A left row without a foreign key gets no response, so its own change stands for one.
     const [rightKey, right] = side === 0 ? [null, undefined] : (item.value as Pair);
     // The response for a former foreign key may arrive last, and would then replace the right result for good.
-    if (rightKey !== foreignKeyOf(this.task, this.#foreignKey, left)) return;
+    if (rightKey !== foreignKeyOf(this.task, this.#foreignKey, item, left)) return;
     this.writePair(item, left, right, item.time);
   }
 }

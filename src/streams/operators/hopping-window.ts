@@ -20,7 +20,7 @@ export class HoppingWindow extends WindowOperator<HoppingWindows> {
         this.#slot = slotOf(windows, start, end);
       }
       const row = this.store.get(item.rawKey, this.#slot);
-      const value = folded(fold.add(aggregateIn(fold, row), item.value));
+      const value = folded(fold.add(aggregateIn(fold, row), item.value, item));
       this.write(item, this.#slot, end, value, Math.max(item.time, row?.time ?? 0));
     }
     return first <= item.time;

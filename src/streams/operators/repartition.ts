@@ -1,15 +1,17 @@
+import { codecOf } from "../../client/topics/codec.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
-import { sync } from "./callback.ts";
+import { sync, type RowCallback } from "./callback.ts";
 import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import { utf8Of } from "./plain-data.ts";
-import type { RowCodec } from "./row-codec.ts";
+import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { inheritedHeaders } from "./sink.ts";
 import type { Callback } from "./stateless.ts";
 
-/** A repartition topic of the plan, with the codec of its values. */
+/** A repartition topic of the plan, with the codecs of its keys and values. */
 export interface Route {
   readonly topic: string;
+  readonly key: AnyCodec;
   readonly codec: RowCodec;
 }
 
@@ -49,30 +51,41 @@ export abstract class Sender extends Operator {
 
 export class KeyBy extends Sender {
   readonly #keyOf: Callback;
+  readonly #route: Route;
+  readonly #hasTextKeys: boolean;
 
   constructor(place: Place, route: Route, keyOf: Callback) {
     super(place, route);
     this.#keyOf = keyOf;
+    this.#route = route;
+    this.#hasTextKeys = route.key === codecOf("string");
   }
 
   override receive(item: Item): void {
-    this.send(item, textKey(this.#keyOf(item.value, item)), item.value);
+    this.send(item, this.#newKey(item), item.value);
+  }
+
+  #newKey(item: Item): ByteString | null {
+    const key = this.#keyOf(item.value, item);
+    if (this.#hasTextKeys) return textKey(key);
+    if (isMissing(sync(key))) return null;
+    return this.task.encodeKey(this.#route.key, key);
   }
 }
 
 /** Sends the change of a row to its old and its new group, as pairs of the values to remove and to add. */
 export class GroupChanges extends Sender {
-  readonly #keyOf: (value: unknown) => unknown;
+  readonly #keyOf: RowCallback;
 
-  constructor(place: Place, route: Route, keyOf: (value: unknown) => unknown) {
+  constructor(place: Place, route: Route, keyOf: RowCallback) {
     super(place, route);
     this.#keyOf = keyOf;
   }
 
   override receive(item: Item): void {
     const old = item.old?.() ?? null;
-    const from = old === null ? null : textKey(this.#keyOf(old));
-    const to = item.value === null ? null : textKey(this.#keyOf(item.value));
+    const from = old === null ? null : textKey(this.#keyOf(old, () => item.key));
+    const to = item.value === null ? null : textKey(this.#keyOf(item.value, () => item.key));
     if (from !== null && from !== to) this.send(item, from, [old, undefined]);
     // Within a group both travel together, so that no result lacks the row (KIP-904).
     if (to !== null) this.send(item, to, [from === to ? old : undefined, item.value]);

@@ -23,8 +23,8 @@ export class SessionWindow extends WindowOperator<SessionWindows> {
     const end = Math.max(time, (second ?? first)?.time ?? 0);
     if (this.closingTime(end) <= this.horizon) return false;
     let all = aggregateIn(fold, first);
-    if (second !== undefined) all = folded(fold.merge?.(all, aggregateIn(fold, second)));
-    all = folded(fold.add(all, item.value));
+    if (second !== undefined) all = folded(fold.merge?.(all, aggregateIn(fold, second), item));
+    all = folded(fold.add(all, item.value, item));
     const slot = slotOf(windows, start, end);
     for (const row of near) {
       if (row.slot !== slot) this.store.delete(key, row.slot);

@@ -4,8 +4,9 @@ import type { AnyTopic } from "../../client/topics/topic.ts";
 import type { NewField, NewHeader } from "../../records/build.ts";
 import { bytesOf } from "../state/byte-string.ts";
 import type { Output } from "../task/contract.ts";
+import { TIME_MS_MAX } from "../topology/windows.ts";
 import { sync } from "./callback.ts";
-import type { Item } from "./item.ts";
+import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec } from "./row-codec.ts";
 import type { Callback } from "./stateless.ts";
@@ -24,6 +25,8 @@ export function inheritedHeaders(headers: Headers): readonly NewHeader[] {
 export interface SinkSettings {
   readonly topic: AnyTopic;
   readonly headers?: Callback<HeadersInput> | undefined;
+  readonly key?: Callback | undefined;
+  readonly time?: Callback | undefined;
   /** Whether only the last update of each row in a commit is sent. */
   readonly coalesces: boolean;
 }
@@ -56,8 +59,6 @@ export class Sink extends Operator {
     if (item.value === null && !this.#allowsNull) {
       throw new TypeError("the value is null, but the topic is not declared with tombstones: true");
     }
-    if (item.rawKey === null && this.#isCompacted)
-      throw new TypeError("the key is null, but the topic is compacted");
     const headers = this.#headersOf(item);
     const output = this.#encode(item, headers);
     const row = this.#settings.coalesces
@@ -70,11 +71,13 @@ export class Sink extends Operator {
 
   #encode(item: Item, headers: readonly NewHeader[]): Output | Promise<Output> {
     const topic = this.#settings.topic.name;
-    const timestamp = item.time;
-    const key = this.#keyOf(item);
+    const timestamp = this.#timestamp(item);
+    const key = this.#encodeKey(item);
+    if (key === null && this.#isCompacted)
+      throw new TypeError("the key is null, but the topic is compacted");
     // The codec of the value may throw before anything waits for the key.
     if (key instanceof Promise) key.catch(() => undefined);
-    const value = this.#valueOf(item);
+    const value = this.#encodeValue(item);
     if (key instanceof Promise || value instanceof Promise) {
       const both = Promise.all([Promise.resolve(key), Promise.resolve(value)]);
       return both.then(([key, value]) => ({ topic, key, value, timestamp, headers }));
@@ -82,14 +85,26 @@ export class Sink extends Operator {
     return { topic, key, value, timestamp, headers };
   }
 
-  #keyOf({ rawKey, key }: Item): NewField | Promise<Uint8Array> {
+  #timestamp(item: Item): number {
+    if (this.#settings.time === undefined) return item.time;
+    const time = sync(this.#settings.time(item.value, item));
+    if (typeof time === "number" && time >= 0 && time <= TIME_MS_MAX) return Math.floor(time);
+    throw new RangeError(`time must return milliseconds since 1970, not ${String(time)}`);
+  }
+
+  #encodeKey(item: Item): NewField | Promise<Uint8Array> {
+    if (this.#settings.key !== undefined) {
+      const changed = sync(this.#settings.key(item.value, item));
+      return isMissing(changed) ? null : this.#key.encode(changed);
+    }
+    const { rawKey, key } = item;
     if (rawKey === null) return null;
     // Only text in ASCII is its own bytes.
     if (this.#keepsTextKeys && key === rawKey) return rawKey;
     return this.#key === this.place.keyCodec ? bytesOf(rawKey) : this.#key.encode(key);
   }
 
-  #valueOf({ value }: Item): NewField | Promise<Uint8Array> {
+  #encodeValue({ value }: Item): NewField | Promise<Uint8Array> {
     if (value === null) return null;
     // The codec reports a value that has no JSON form.
     return (this.#isPlainJson ? JSON.stringify(value) : undefined) ?? this.#value.encode(value);
@@ -99,7 +114,7 @@ export class Sink extends Operator {
     let headers = inheritedHeaders(item.headers);
     if (this.#settings.headers !== undefined) {
       const set = headersToWrite(sync(this.#settings.headers(item.value, item)));
-      headers = [...headers.filter(({ key }) => !set.some((one) => one.key === key)), ...set];
+      headers = [...headers.filter(({ key }) => !set.some((header) => header.key === key)), ...set];
     }
     for (const name of this.#requiredHeaders) {
       if (headers.some(({ key, value }) => key === name && value !== null)) continue;

@@ -35,7 +35,7 @@ export class SlidingWindow extends WindowOperator<SlidingWindows> {
       last = rows.get(start) ?? last;
       const before = last !== undefined && last.time >= start ? last : undefined;
       if (start >= first && start <= time) {
-        const value = folded(this.fold.add(aggregateIn(this.fold, before), item.value));
+        const value = folded(this.fold.add(aggregateIn(this.fold, before), item.value, item));
         this.#put(item, start, value, Math.max(time, before?.time ?? 0));
         isTaken ||= !this.#isClosed(start);
       } else if (start === time + 1 && before !== undefined && !rows.has(start)) {

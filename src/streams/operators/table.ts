@@ -1,7 +1,7 @@
 import { assert } from "../../core/assert.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { Row, Store } from "../state/state.ts";
-import { folded, sync } from "./callback.ts";
+import { folded, sync, type RowCallback } from "./callback.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import { decodePlainData } from "./plain-data.ts";
@@ -25,14 +25,17 @@ export interface TableReader {
 }
 
 /** Applies `filter` or `map` to the value of a row. Null stands for no row. */
-export type View = (value: unknown) => unknown;
+export type View = RowCallback;
+
+/** `add`, `remove` or `merge`. The item is the record that changes the aggregate. */
+export type FoldStep = (all: unknown, value: unknown, item: Item) => unknown;
 
 export interface Folding {
   readonly codec: RowCodec;
   readonly start: () => unknown;
-  readonly add: (all: unknown, value: unknown) => unknown;
-  readonly remove?: ((all: unknown, value: unknown) => unknown) | undefined;
-  readonly merge?: ((earlier: unknown, later: unknown) => unknown) | undefined;
+  readonly add: FoldStep;
+  readonly remove?: FoldStep | undefined;
+  readonly merge?: FoldStep | undefined;
 }
 
 /** The aggregate in a row, or a new one. */
@@ -49,7 +52,7 @@ export function valueIn(store: Store, key: ByteString, codec: RowCodec): unknown
 
 export function tableAt({ inputs }: Place, side: number): TableReader {
   const input = inputs[side];
-  assert(input !== undefined && isTable(input), "the input is a table");
+  assert(input !== undefined && isTable(input), "the input must be a table");
   return input;
 }
 
@@ -63,7 +66,7 @@ export function changeOf(item: Item, next: TableRow, old: Row | undefined, codec
   return change;
 }
 
-/** A table in a store. As it is, it keeps the last value of each key. */
+/** A table in a store. The base class keeps the last value of each key. */
 export class StoredTable extends Operator implements TableReader {
   protected readonly store: Store;
   readonly #codec: RowCodec;
@@ -107,21 +110,22 @@ export class Aggregate extends StoredTable {
   override receive(item: Item): void {
     if (!this.requireKey(item) || !this.requireValue(item)) return;
     const row = this.store.get(item.rawKey, "");
-    this.write(item, this.next(row, item.value), Math.max(item.time, row?.time ?? 0));
+    this.write(item, this.next(row, item), Math.max(item.time, row?.time ?? 0));
   }
 
-  protected next(row: Row | undefined, value: unknown): unknown {
-    return folded(this.fold.add(aggregateIn(this.fold, row), value));
+  protected next(row: Row | undefined, item: Item): unknown {
+    return folded(this.fold.add(aggregateIn(this.fold, row), item.value, item));
   }
 }
 
 /** Aggregates the pairs that `GroupChanges` sends. */
 export class Regroup extends Aggregate {
-  protected override next(row: Row | undefined, [removed, added]: Pair): unknown {
+  protected override next(row: Row | undefined, item: Item): unknown {
+    const [removed, added] = item.value as Pair;
     const { fold } = this;
     let all = row === undefined ? null : fold.codec.decode(row.value);
-    if (all !== null && removed !== undefined) all = folded(fold.remove?.(all, removed));
-    return added === undefined ? all : folded(fold.add(all ?? sync(fold.start()), added));
+    if (all !== null && removed !== undefined) all = folded(fold.remove?.(all, removed, item));
+    return added === undefined ? all : folded(fold.add(all ?? sync(fold.start()), added, item));
   }
 }
 
@@ -137,15 +141,16 @@ export class TableView extends Operator implements TableReader {
   }
 
   override receive(item: Item): void {
-    const change = item.with(this.#view(item.value));
-    change.old = () => this.#view(item.old?.() ?? null);
+    const readKey = (): unknown => item.key;
+    const change = item.with(this.#view(item.value, readKey));
+    change.old = () => this.#view(item.old?.() ?? null, readKey);
     this.forward(change);
   }
 
   read(key: ByteString, time?: number): TableRow | undefined {
     const row = this.#table.read(key, time);
     if (row === undefined) return undefined;
-    const value = this.#view(row.value);
+    const value = this.#view(row.value, () => this.task.decodeKey(this.place.keyCodec, key));
     return value === null ? undefined : { value, time: row.time };
   }
 

@@ -7,7 +7,7 @@ import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import { codecAt } from "../../client/topics/codec.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { InstanceView } from "../runtime/view.ts";
-import { byteString, type ByteString } from "../state/byte-string.ts";
+import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
 import type { QueryPlan } from "../topology/plan.ts";
@@ -114,8 +114,9 @@ export class Queries implements TableQueries {
     );
     const only = { key, slot: plan.slotOf(window) };
     const { rows } = await this.#reader.page({ store: plan.store, partition, only }, call);
-    const row = plan.rowOf(only, rows[0]?.value ?? null);
-    return row?.end === window?.end ? ((row?.value ?? undefined) as V | undefined) : undefined;
+    if (plan.isHidden(only)) return undefined;
+    const row = plan.rowOf(window?.key ?? wanted, only.slot, rows[0]?.value ?? null);
+    return row.end === window?.end ? ((row.value ?? undefined) as V | undefined) : undefined;
   }
 
   async *all<K, V>(table: Queryable<K, V>, options?: QueryOptions): AsyncGenerator<TableRow<K, V>> {
@@ -249,11 +250,10 @@ async function decoded<K, V>(
   stored: readonly StoredRow[],
 ): Promise<TableRow<K, V>[]> {
   const rows: TableRow<unknown, unknown>[] = [];
-  for (const one of stored) {
-    const row = plan.rowOf(one, one.value);
-    if (row === undefined) continue;
-    const { keyBytes, start, end, value } = row;
-    const key = await plan.keyCodec.decode(keyBytes);
+  for (const row of stored) {
+    if (plan.isHidden(row)) continue;
+    const key = await plan.keyCodec.decode(bytesOf(row.key));
+    const { start, end, value } = plan.rowOf(key, row.slot, row.value);
     rows.push({ key: plan.isWindowed ? { key, start, end } : key, value });
   }
   // The codecs of the table have decoded them.

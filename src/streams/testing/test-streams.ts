@@ -7,7 +7,7 @@ import { topic as declareTopic, type AnyTopic, type Topic } from "../../client/t
 import { planOf, type App } from "../app.ts";
 import { UsageError } from "../operators/callback.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
-import { byteString } from "../state/byte-string.ts";
+import { byteString, bytesOf } from "../state/byte-string.ts";
 import type { DroppedRecord } from "../task/contract.ts";
 import type { Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
@@ -125,7 +125,7 @@ class Driver {
         .stateOf(query.stage)
         .committed(query.store)
         .get(byteString(bytes), query.slotOf(window));
-    const found = row && query.rowOf(row, row.value);
+    const found = row && query.rowOf(window?.key ?? key, row.slot, row.value);
     return found?.end === window?.end ? (found?.value ?? undefined) : undefined;
   }
 
@@ -137,9 +137,10 @@ class Driver {
       .stateOf(query.stage)
       .committed(query.store)
       .range({ limit: Number.MAX_SAFE_INTEGER })) {
-      const row = query.rowOf(stored, stored.value);
-      if (row === undefined || row.value === null) continue;
-      const key = await query.keyCodec.decode(row.keyBytes);
+      if (query.isHidden(stored)) continue;
+      const key = await query.keyCodec.decode(bytesOf(stored.key));
+      const row = query.rowOf(key, stored.slot, stored.value);
+      if (row.value === null) continue;
       rows.push({
         key: query.isWindowed ? { key, start: row.start, end: row.end } : key,
         value: row.value,

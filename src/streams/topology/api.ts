@@ -1,4 +1,4 @@
-import type { Codec } from "../../client/topics/codec.ts";
+import type { Codec, CodecLike, InputOf, OutputOf } from "../../client/topics/codec.ts";
 import type { Headers, HeadersInput } from "../../client/topics/headers.ts";
 import type { Topic } from "../../client/topics/topic.ts";
 import type { SessionWindows, Windows } from "./windows.ts";
@@ -16,6 +16,22 @@ export interface Meta<K> {
   readonly topic: string | undefined;
   readonly partition: number | undefined;
   readonly offset: number | undefined;
+}
+
+/**
+ * The second argument of a table's callbacks. A callback gets it only if it declares the parameter,
+ * so each method also has an overload for functions with rest or default parameters.
+ */
+export interface RowMeta<K> {
+  readonly key: K;
+}
+
+/** The third argument of a fold's callbacks. A callback gets it if it declares the parameter. */
+export interface FoldMeta<K> {
+  /** The key of the aggregate. */
+  readonly key: K;
+  /** The event time of the record that changes the aggregate. */
+  readonly time: number;
 }
 
 /** The key of a window in a query. */
@@ -49,6 +65,11 @@ export interface Fold<V, A> {
   readonly add: (all: NoInfer<A>, value: V) => NoInfer<A>;
 }
 
+/** A {@link Fold} whose `add` may also take the key and the time. */
+export interface KeyedFold<V, A, K> extends Omit<Fold<V, A>, "add"> {
+  readonly add: (all: NoInfer<A>, value: V, meta: FoldMeta<K>) => NoInfer<A>;
+}
+
 /** Two records match if the time of the right one is from `beforeMs` before to `afterMs` after that of the left one. */
 export interface JoinWindow {
   readonly beforeMs: number;
@@ -61,6 +82,8 @@ export interface JoinWindow {
 export interface SinkOptions<K, V> {
   /** Headers to set. The record keeps its other headers. */
   readonly headers?: (value: V, meta: Meta<K>) => HeadersInput;
+  /** The timestamp to write, in milliseconds since 1970. Default: the event time of the record. */
+  readonly time?: (value: V, meta: Meta<K>) => number;
 }
 
 /** The state and the timer of one key in `process`. It is valid until the callback returns. */
@@ -109,18 +132,33 @@ export interface Stream<K, V> {
   merge<L extends K | null, W>(other: Stream<L, W>): Stream<K | L, V | W>;
   /** Sets the codec with which the next steps store values. Only instances of classes need one. */
   storedAs(codec: Codec<NonNullable<V>>): Stream<K, V>;
+  /** Changes the key to one of the codec `key`, such as `"int32"` or `customers.key`. */
+  keyBy<C extends CodecLike, N extends InputOf<C> | null>(
+    name: string,
+    keyOf: (value: V, meta: Meta<K>) => N,
+    options: { key: C; value?: Codec<NonNullable<V>>; partitions?: number },
+  ): Stream<(unknown extends OutputOf<C> ? N : OutputOf<C>) | Extract<N, null>, V>;
   /** Changes the key, and sends each record through a repartition topic to the task of that key. */
   keyBy<N extends string | null>(
     name: string,
     keyOf: (value: V, meta: Meta<K>) => N,
     options?: { value?: Codec<NonNullable<V>>; partitions?: number },
   ): Stream<string | Extract<N, null>, V>;
+  /** Keeps the key, and brings equal keys to one task, whatever partitions they were written to. */
+  repartition(
+    name: string,
+    options?: { value?: Codec<NonNullable<V>>; partitions?: number },
+  ): Stream<K, V>;
   /** Keeps only the first record of each key. The key is forgotten `withinMs` after that record, by default never. */
   distinct(name: string, options?: { withinMs?: number }): Stream<NonNullable<K>, V>;
   /** The last value of each key. Null deletes the key. */
   toTable(name: string): Table<NonNullable<K>, NonNullable<V>>;
   count(name: string): Table<NonNullable<K>, number>;
   /** If `add` returns null, the key is deleted. */
+  aggregate<A>(
+    name: string,
+    fold: KeyedFold<NonNullable<V>, A, NonNullable<K>>,
+  ): Table<NonNullable<K>, NonNullable<A>>;
   aggregate<A>(name: string, fold: Fold<NonNullable<V>, A>): Table<NonNullable<K>, NonNullable<A>>;
   /** `late` gets the records whose windows have all closed. Queries can read a closed window for `keepMs` (default 0). */
   window<W extends Windows>(
@@ -160,6 +198,11 @@ export interface Stream<K, V> {
     name: string,
     steps: ProcessSteps<NonNullable<K>, V, S, R>,
   ): Stream<NonNullable<K>, R>;
+  /** Writes each record with another key, without a repartition. */
+  to<N>(
+    topic: Topic<N, unknown, V, unknown>,
+    options: SinkOptions<K, V> & { key: (value: V, meta: Meta<K>) => NoInfer<N> | null },
+  ): void;
   to(topic: SinkTopic<K, V>, options?: SinkOptions<K, V>): void;
 }
 
@@ -169,9 +212,24 @@ export interface WindowedStream<K, V, W> {
   /** Sessions also need `merge`, for a record that connects two of them. */
   aggregate<A>(
     name: string,
+    fold: KeyedFold<V, A, K> &
+      (W extends SessionWindows
+        ? {
+            readonly merge: (
+              earlier: NoInfer<A>,
+              later: NoInfer<A>,
+              meta: FoldMeta<K>,
+            ) => NoInfer<A>;
+          }
+        : unknown),
+  ): WindowedTable<K, A>;
+  aggregate<A>(
+    name: string,
     fold: Fold<V, A> &
       (W extends SessionWindows
-        ? { readonly merge: (earlier: NoInfer<A>, later: NoInfer<A>) => NoInfer<A> }
+        ? {
+            readonly merge: (earlier: NoInfer<A>, later: NoInfer<A>) => NoInfer<A>;
+          }
         : unknown),
   ): WindowedTable<K, A>;
 }
@@ -195,8 +253,10 @@ export interface WindowedTable<K, V> extends Queryable<Windowed<K>, V> {
 
 /** The current value of each key. Its callbacks run again when a row is read, so they must depend on the row alone. */
 export interface Table<K, V> extends Queryable<K, V> {
-  filter<S extends V>(keep: (value: V) => value is S): Table<K, S>;
+  filter<S extends V>(keep: (value: V, meta: RowMeta<K>) => value is S): Table<K, S>;
+  filter(keep: (value: V, meta: RowMeta<K>) => boolean): Table<K, V>;
   filter(keep: (value: V) => boolean): Table<K, V>;
+  map<R>(change: (value: V, meta: RowMeta<K>) => Sync<R>): Table<K, NonNullable<R>>;
   map<R>(change: (value: V) => Sync<R>): Table<K, NonNullable<R>>;
   /** Sets the codec with which the next steps store values. Only instances of classes need one. */
   storedAs(codec: Codec<V>): Table<K, V>;
@@ -206,9 +266,19 @@ export interface Table<K, V> extends Queryable<K, V> {
   join<F, R>(
     name: string,
     other: Table<F, R>,
+    options: { by: (value: V, meta: RowMeta<K>) => NoInfer<F> | null | undefined },
+  ): Table<K, [V, R]>;
+  join<F, R>(
+    name: string,
+    other: Table<F, R>,
     options: { by: (value: V) => NoInfer<F> | null | undefined },
   ): Table<K, [V, R]>;
   leftJoin<R>(name: string, other: Table<K, R>): Table<K, [V, R | undefined]>;
+  leftJoin<F, R>(
+    name: string,
+    other: Table<F, R>,
+    options: { by: (value: V, meta: RowMeta<K>) => NoInfer<F> | null | undefined },
+  ): Table<K, [V, R | undefined]>;
   leftJoin<F, R>(
     name: string,
     other: Table<F, R>,
@@ -218,11 +288,25 @@ export interface Table<K, V> extends Queryable<K, V> {
   /** Aggregates the rows by another key. When a row changes, its old value is removed and its new value is added. */
   regroup<A>(
     name: string,
+    keyOf: (value: V, meta: RowMeta<K>) => string | null,
+    fold: KeyedFold<V, A, string> & {
+      readonly remove: (all: NoInfer<A>, value: V, meta: FoldMeta<string>) => NoInfer<A>;
+    },
+  ): Table<string, NonNullable<A>>;
+  regroup<A>(
+    name: string,
     keyOf: (value: V) => string | null,
-    fold: Fold<V, A> & { readonly remove: (all: NoInfer<A>, value: V) => NoInfer<A> },
+    fold: Fold<V, A> & {
+      readonly remove: (all: NoInfer<A>, value: V) => NoInfer<A>;
+    },
   ): Table<string, NonNullable<A>>;
   /** Each change, with null for a deletion. With `holdMs`, a change waits that long in stream time, and later ones replace it. */
   updates(options?: { name: string; holdMs: number }): Stream<K, V | null>;
+  /** Writes the rows with other keys. `key` must give a row and its deletion the same key. */
+  to<N>(
+    topic: Topic<N, unknown, V | null, unknown>,
+    options: SinkOptions<K, V | null> & { key: (value: V | null, meta: Meta<K>) => NoInfer<N> },
+  ): void;
   /** Writes the last change of each row in a commit. The topic must accept tombstones. */
   to(topic: SinkTopic<K, V | null>, options?: SinkOptions<K, V | null>): void;
 }
@@ -252,10 +336,15 @@ export interface Sources {
   /**
    * The last record of each key. With `historyMs` the table is versioned: the largest time wins, and `lookup` finds the
    * row that was valid at the time of its record. `value` is the codec of the stored rows; plain data needs none.
+   * `repartition` brings equal keys to one task, whatever partitions they were written to.
    */
   table<K, V>(
     topic: SourceTopic<K, V>,
-    options?: SourceOptions<V> & { historyMs?: number; value?: Codec<NonNullable<V>> },
+    options?: SourceOptions<V> & {
+      historyMs?: number;
+      repartition?: boolean;
+      value?: Codec<NonNullable<V>>;
+    },
   ): Table<K, NonNullable<V>>;
   /** Each instance loads the whole topic before it processes records, and then follows it. */
   globalTable<K, V>(

@@ -7,7 +7,6 @@ import { assert } from "../../core/assert.ts";
 import { isHiddenSlot } from "../operators/sliding-window.ts";
 import { isTimeSlot } from "../operators/timed-operator.ts";
 import { extentOf, slotOf } from "../operators/window.ts";
-import { bytesOf } from "../state/byte-string.ts";
 import type { StepDescription } from "./description.ts";
 import { allInputsOf, upstreamOf, type Graph, type Step } from "./graph.ts";
 import { QueryHandle } from "./handle.ts";
@@ -82,10 +81,10 @@ export function queryPlanOf(plan: Plan, table: object): QueryPlan {
     isWindowed: windows !== undefined,
     keyCodec: step.key,
     slotOf: (window) => (windows && window ? slotOf(windows, window.start, window.end) : ""),
-    rowOf({ key, slot }, bytes) {
-      if (isTimeSlot(slot) || (windows?.kind === "sliding" && isHiddenSlot(slot))) return undefined;
-      const value = bytes === null ? null : view(codec.decode(bytes));
-      return { keyBytes: bytesOf(key), ...(windows && extentOf(windows, slot)), value };
+    isHidden: ({ slot }) => isTimeSlot(slot) || (windows?.kind === "sliding" && isHiddenSlot(slot)),
+    rowOf(key, slot, bytes) {
+      const value = bytes === null ? null : view(codec.decode(bytes), () => key);
+      return { ...(windows && extentOf(windows, slot)), value };
     },
   };
 }
@@ -159,13 +158,16 @@ function storesOf(
 
 function stageNameOf(stages: readonly StagePlan[], step: Step): string {
   const stage = stages.find(({ steps }) => steps.includes(step));
-  assert(stage !== undefined, "each step is in a stage");
+  assert(stage !== undefined, "each step must be in a stage");
   return stage.name;
 }
 
 function repartitionOf(stages: readonly StagePlan[], receiver: Step): RepartitionPlan {
   const { remote: sender, topic, key, format } = receiver;
-  assert(sender?.name !== undefined && topic !== undefined, "a repartition topic has a sender");
+  assert(
+    sender?.name !== undefined && topic !== undefined,
+    "a repartition topic must have a sender",
+  );
   return {
     name: sender.id,
     step: sender.name,

@@ -3,7 +3,7 @@ import { callback, flag, text, unchecked, whole } from "../../client/options/kin
 import { declareOptions } from "../../client/options/options.ts";
 import { codecOf } from "../../client/topics/codec.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
-import { sync } from "../operators/callback.ts";
+import { rowCallback, type GivenRowCallback } from "../operators/callback.ts";
 import {
   ForeignKeyJoin,
   Subscriber,
@@ -62,7 +62,8 @@ const asyncOptions = declareOptions({
   concurrency: whole({ min: 1 }).or(16),
   timeoutMs: whole({ min: 1 }).or(30_000),
 });
-const keyByOptions = declareOptions({ value: codecOption, partitions: whole({ min: 1 }) });
+const repartitionOptions = declareOptions({ value: codecOption, partitions: whole({ min: 1 }) });
+const keyByOptions = declareOptions({ ...repartitionOptions.fields, key: codecOption });
 const distinctOptions = declareOptions({ withinMs: positiveMs });
 const windowOptions = declareOptions({
   late: unchecked<AnyTopic>("a topic"),
@@ -71,7 +72,7 @@ const windowOptions = declareOptions({
 const updatesOptions = declareOptions({ coalesce: flag().or(false) });
 const graceOptions = declareOptions({ name: text().required(), graceMs: requiredMs });
 const holdOptions = declareOptions({ name: text().required(), holdMs: requiredMs });
-const byOptions = declareOptions({ by: callback<ForeignKey["by"]>().required() });
+const byOptions = declareOptions({ by: callback<GivenRowCallback>().required() });
 const joinOptions = declareOptions({
   beforeMs: requiredMs,
   afterMs: requiredMs,
@@ -84,7 +85,9 @@ const processOptions = declareOptions({
   onTimer: callback(),
 });
 
-type By = Pick<ForeignKey, "by">;
+interface By {
+  readonly by: GivenRowCallback;
+}
 
 /** The part of a step that keeps one row for each key. */
 export function tableStore(codec: RowCodec): Pick<NewStep, "stores" | "format"> {
@@ -135,16 +138,21 @@ export class StreamHandle extends Handle {
   }
 
   keyBy(name: string, keyOf: Callback, options?: object): StreamHandle {
-    const { value, partitions } = keyByOptions.read(options);
+    const { key = textKeys, value, partitions } = keyByOptions.read(options);
     const codec = rowCodec(value, this.codec);
     const step = this.graph.repartition({
       sender: { kind: "keyBy", name, inputs: [this.step], key: this.step.key, partitions },
       create: (place, route) => new KeyBy(place, route, keyOf),
-      key: textKeys,
+      key: codecOf(key),
       value: codec,
     });
     checkCallback(keyOf, "keyBy");
     return this.#stream(step, codec);
+  }
+
+  repartition(name: string, options?: object): StreamHandle {
+    const settings = { ...repartitionOptions.read(options), key: this.step.key };
+    return this.keyBy(name, (_value, { key }) => key, settings);
   }
 
   distinct(name: string, options?: object): StreamHandle {
@@ -349,17 +357,19 @@ class WindowedTableHandle extends QueryHandle {
 }
 
 export class TableHandle extends QueryHandle {
-  filter(keep: View): TableHandle {
+  filter(keep: GivenRowCallback): TableHandle {
     checkCallback(keep, "filter");
-    return this.#view("filter", this.codec, (value) =>
-      value !== null && sync(keep(value)) ? value : null,
+    const keeps = rowCallback(keep);
+    return this.#view("filter", this.codec, (value, readKey) =>
+      value !== null && keeps(value, readKey) ? value : null,
     );
   }
 
-  map(change: View): TableHandle {
+  map(change: GivenRowCallback): TableHandle {
     checkCallback(change, "map");
-    return this.#view("map", plainCodec, (value) =>
-      value === null ? null : (sync(change(value)) ?? null),
+    const changed = rowCallback(change);
+    return this.#view("map", plainCodec, (value, readKey) =>
+      value === null ? null : (changed(value, readKey) ?? null),
     );
   }
 
@@ -381,12 +391,12 @@ export class TableHandle extends QueryHandle {
     return this.#join("outer", name, other, undefined);
   }
 
-  regroup(name: string, keyOf: View, given: GivenFold): TableHandle {
+  regroup(name: string, keyOf: GivenRowCallback, given: GivenFold): TableHandle {
     checkCallback(keyOf, "regroup");
     const fold = foldingOf(given, "remove");
     const changes = this.graph.repartition({
       sender: { kind: "send", name, suffix: "-changes", inputs: [this.step], key: this.step.key },
-      create: (place, route) => new GroupChanges(place, route, keyOf),
+      create: (place, route) => new GroupChanges(place, route, rowCallback(keyOf)),
       key: textKeys,
       value: pairCodec(this.codec, this.codec),
     });
@@ -420,7 +430,8 @@ export class TableHandle extends QueryHandle {
 
   #view(kind: "filter" | "map", codec: RowCodec, own: View): TableHandle {
     const before = this.rows.view;
-    const view: View = before === undefined ? own : (value) => own(before(value));
+    const view: View =
+      before === undefined ? own : (value, readKey) => own(before(value, readKey), readKey);
     const step = this.add({ kind, create: (place) => new TableView(place, own) });
     return new TableHandle(this.graph, step, codec, { ...this.rows, view });
   }
@@ -437,7 +448,7 @@ export class TableHandle extends QueryHandle {
       );
       return new TableHandle(this.graph, step, codec);
     }
-    const foreignKey = { ...byOptions.read(options), codec: other.step.key };
+    const foreignKey = { by: rowCallback(byOptions.read(options).by), codec: other.step.key };
     const step = this.add(
       {
         ...join,

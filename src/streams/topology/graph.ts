@@ -90,7 +90,7 @@ export class Graph {
     const remote = this.add({
       ...sender,
       topic,
-      create: (place) => create(place, { topic, codec: value }),
+      create: (place) => create(place, { topic, key, codec: value }),
     });
     const format = { value: value.name };
     return this.add({

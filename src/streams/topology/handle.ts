@@ -3,7 +3,9 @@ import { checkArgument, declareOptions } from "../../client/options/options.ts";
 import { isTypedTopic, type AnyTopic } from "../../client/topics/topic.ts";
 import { countCodec, rowCodec, type AnyCodec, type RowCodec } from "../operators/row-codec.ts";
 import { Sink, type SinkSettings } from "../operators/sink.ts";
-import type { Folding, View } from "../operators/table.ts";
+import type { Callback } from "../operators/stateless.ts";
+import type { Folding, FoldStep, View } from "../operators/table.ts";
+import type { FoldMeta } from "./api.ts";
 import type { Graph, NewStep, Step } from "./graph.ts";
 import { invalidTopology } from "./topology-error.ts";
 import type { Windows } from "./windows.ts";
@@ -18,7 +20,11 @@ export interface StoredRows {
 }
 
 export const codecOption = unchecked<AnyCodec>("a codec");
-const sinkOptions = declareOptions({ headers: callback<NonNullable<SinkSettings["headers"]>>() });
+const sinkOptions = declareOptions({
+  headers: callback<NonNullable<SinkSettings["headers"]>>(),
+  key: callback<Callback>(),
+  time: callback<Callback>(),
+});
 
 /** The output of a step, to which a program adds further steps. api.ts has the types that programs see. */
 export class Handle {
@@ -38,7 +44,7 @@ export class Handle {
     if (other !== undefined && keyFormatOf(other.key) !== keyFormatOf(key)) {
       throw invalidTopology(
         `the two sides of ${step.name ?? step.kind} have keys of the codecs ${key.name} and ${other.key.name}, so equal keys would not meet`,
-        "Declare both topics with the same codec for keys, or use keyBy.",
+        "Declare both topics with the same codec for keys, or convert one side with keyBy and its option key.",
       );
     }
     return this.graph.add({
@@ -50,12 +56,12 @@ export class Handle {
 
   protected addSink(topic: AnyTopic, options: object | undefined, coalesces: boolean): void {
     checkTopic(topic);
-    const { headers } = sinkOptions.read(options);
+    const callbacks = sinkOptions.read(options);
     this.add({
       kind: "sink",
       topic: topic.name,
       declared: topic,
-      create: (place) => new Sink(place, { topic, headers, coalesces }),
+      create: (place) => new Sink(place, { ...callbacks, topic, coalesces }),
     });
   }
 }
@@ -97,7 +103,22 @@ export const counting: Folding = {
   merge: (earlier, later) => Number(earlier) + Number(later),
 };
 
-export type GivenFold = Omit<Folding, "codec"> & { readonly value?: AnyCodec };
+type GivenFoldStep = (all: unknown, value: unknown, meta?: FoldMeta<unknown>) => unknown;
+
+export interface GivenFold {
+  readonly value?: AnyCodec;
+  readonly start: () => unknown;
+  readonly add: GivenFoldStep;
+  readonly remove?: GivenFoldStep;
+  readonly merge?: GivenFoldStep;
+}
+
+/** Passes the third argument only if the callback declares it. `add: Math.max` would return NaN. */
+function foldStep(fold: GivenFold, given: GivenFoldStep): FoldStep {
+  return given.length < 3
+    ? (all, value) => given.call(fold, all, value)
+    : (all, value, { key, time }) => given.call(fold, all, value, { key, time });
+}
 
 export function foldingOf(given: GivenFold, needs?: "merge" | "remove"): Folding {
   const required = callback().required();
@@ -110,5 +131,11 @@ export function foldingOf(given: GivenFold, needs?: "merge" | "remove"): Folding
   };
   declareOptions({ ...fields, ...(needs && { [needs]: required }) }).check(given);
   const { start, add, merge, remove, value } = given;
-  return { start, add, merge, remove, codec: rowCodec(value) };
+  return {
+    start,
+    add: foldStep(given, add),
+    merge: merge && foldStep(given, merge),
+    remove: remove && foldStep(given, remove),
+    codec: rowCodec(value),
+  };
 }

@@ -81,8 +81,6 @@ export interface Plan {
 
 /** A row of a table as a program sees it. Only windows have `start` and `end`. */
 export interface QueryRow {
-  /** For the `keyCodec` of the {@link QueryPlan}. */
-  readonly keyBytes: Buffer;
   readonly start?: number;
   readonly end?: number;
   /** Null if the row is deleted or fails a filter. */
@@ -101,6 +99,8 @@ export interface QueryPlan {
   readonly keyCodec: Codec<never, unknown>;
   /** The slot of a window. The key of a row is the bytes of the program's key, and a table's slot is empty. */
   slotOf(window?: { readonly start: number; readonly end: number }): ByteString;
-  /** Decodes a stored row or tombstone, and applies `filter` and `map`. `undefined` for a row of bookkeeping. */
-  rowOf(address: RowAddress, value: ByteString | null): QueryRow | undefined;
+  /** Whether a stored row is internal bookkeeping, which queries leave out. */
+  isHidden(address: RowAddress): boolean;
+  /** Decodes a stored row or tombstone, and applies `filter` and `map`. `key` is decoded. */
+  rowOf(key: unknown, slot: ByteString, value: ByteString | null): QueryRow;
 }

@@ -13,7 +13,12 @@ import { positiveMs } from "./windows.ts";
 
 const time = callback<(value: unknown) => number>();
 const streamOptions = declareOptions({ time, tombstones: flag().or(false) });
-const tableOptions = declareOptions({ time, historyMs: positiveMs, value: codecOption });
+const tableOptions = declareOptions({
+  time,
+  historyMs: positiveMs,
+  value: codecOption,
+  repartition: flag().or(false),
+});
 const globalOptions = declareOptions({ value: codecOption });
 
 /** Declares the sources of a program. The streams and the table of one topic share a step, so that it is read once. */
@@ -40,8 +45,11 @@ export class SourceSteps {
   }
 
   table(topic: AnyTopic, options?: object): TableHandle {
-    const { time, historyMs, value } = tableOptions.read(options);
-    const source = this.#shared({ topic, time });
+    const { time, historyMs, value, repartition } = tableOptions.read(options);
+    const source = repartition
+      ? this.stream(topic, { time, tombstones: true }).repartition(`${topic.name}-keys`, { value })
+          .step
+      : this.#shared({ topic, time });
     const codec = rowCodec(value, rowCodecOfSource(topic.value));
     if (historyMs === undefined)
       return new StreamHandle(this.graph, source, codec).toTable(topic.name);
