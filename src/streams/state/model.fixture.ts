@@ -103,7 +103,8 @@ export class ModelRun {
   }
 
   #put(): void {
-    const value = this.#random.bytes(this.#random.below(4)).toString("latin1");
+    const padding = this.#random.below(30) === 0 ? "large".repeat(200) : "";
+    const value = this.#random.bytes(this.#random.below(4)).toString("latin1") + padding;
     const row = {
       ...this.#address(),
       value,

@@ -1,12 +1,15 @@
 import type { DatabaseSync, SQLOutputValue, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { byteString, bytesOf, int64, type ByteString } from "./byte-string.ts";
+import { isLargeRow, LargeValues } from "./large-values.ts";
 import { damaged, stateErrorOf } from "./sqlite-errors.ts";
 import { isDamage, stateClosed } from "./state-error.ts";
 import type { Checkpoint, DueEntry, Slice, StoredRows, TaskFile } from "./state-folder.ts";
-import { NEVER, type Row, type RowRange, type SlotRange } from "./state.ts";
+import { NEVER, type Row, type RowAddress, type RowRange, type SlotRange } from "./state.ts";
 
 const FORMAT_VERSION = 1;
+/** A file gets this version with its first large value, so that older programs do not misread it. */
+const LARGE_VALUES_VERSION = 2;
 const PAGE_CACHE_KIB = 1024;
 
 /** Node binds an empty buffer as NULL unless it has memory behind it. */
@@ -35,14 +38,14 @@ export class SqliteFile implements TaskFile {
   }
 
   #setUp(): void {
-    // A power failure may take the last transactions, which the changelog still has, but cannot damage the file.
+    // A power failure cannot damage the file. It may lose the last writes, which the changelog has.
     this.#database.exec(`
       PRAGMA locking_mode = EXCLUSIVE;
       PRAGMA journal_mode = WAL;
       PRAGMA synchronous = NORMAL;
       PRAGMA cache_size = -${PAGE_CACHE_KIB}`);
     const version = Number(this.#database.prepare("PRAGMA user_version").get()?.["user_version"]);
-    if (version === FORMAT_VERSION) return;
+    if (version === FORMAT_VERSION || version === LARGE_VALUES_VERSION) return;
     if (version !== 0) throw damaged(this.path, `its format ${version} is unknown`);
     this.transaction(() =>
       this.#database.exec(`
@@ -72,11 +75,16 @@ export class SqliteFile implements TaskFile {
     this.transaction(() => {
       for (const { id, name } of this.#database.prepare("SELECT id, name FROM stores").all()) {
         if (names.includes(String(name))) continue;
-        this.#database.exec(
-          `DROP TABLE rows_${Number(id)}; DELETE FROM stores WHERE id = ${Number(id)}`,
-        );
+        this.#database.exec(`
+          DROP TABLE rows_${Number(id)};
+          DROP TABLE IF EXISTS values_${Number(id)};
+          DELETE FROM stores WHERE id = ${Number(id)}`);
       }
     });
+  }
+
+  markLargeValues(): void {
+    this.#database.exec(`PRAGMA user_version = ${LARGE_VALUES_VERSION}`);
   }
 
   close(): void {
@@ -142,9 +150,11 @@ type Statements = Record<keyof ReturnType<typeof statementsOf>, StatementSync>;
 class SqliteRows implements StoredRows {
   readonly #file: SqliteFile;
   readonly #sql: Statements;
+  readonly #largeValues: LargeValues;
 
   constructor(file: SqliteFile, database: DatabaseSync, id: number) {
     this.#file = file;
+    this.#largeValues = new LargeValues(database, id);
     const prepared = Object.entries(statementsOf(id)).map(([name, text]) => [
       name,
       database.prepare(text),
@@ -203,18 +213,9 @@ class SqliteRows implements StoredRows {
 
   write({ puts, deletes, checkpoint }: Slice): void {
     this.#file.transaction(() => {
-      for (const { key, slot } of deletes) this.#sql.delete.run(blob(key), blob(slot));
-      for (const row of puts) {
-        const due = row.due === NEVER ? null : row.due;
-        this.#sql.put.run(
-          blob(row.key),
-          blob(row.slot),
-          row.time,
-          due,
-          checksumOf(row),
-          blob(row.value),
-        );
-      }
+      if (puts.some(isLargeRow)) this.#file.markLargeValues();
+      for (const address of deletes) this.#delete(address);
+      for (const row of puts) this.#put(row);
       const text = JSON.stringify(checkpoint);
       this.#sql.setCheckpoint.run(text, crc32(text));
     });
@@ -223,8 +224,23 @@ class SqliteRows implements StoredRows {
   clear(): void {
     this.#file.transaction(() => {
       this.#sql.clear.run();
+      this.#largeValues.clear();
       this.#sql.setCheckpoint.run(null, null);
     });
+  }
+
+  #put(row: Row): void {
+    const [key, slot, bytes] = [blob(row.key), blob(row.slot), blob(row.value)];
+    this.#largeValues.release(key, slot);
+    const value = isLargeRow(row) ? this.#largeValues.add(bytes) : bytes;
+    const due = row.due === NEVER ? null : row.due;
+    this.#sql.put.run(key, slot, row.time, due, checksumOf(row), value);
+  }
+
+  #delete(address: RowAddress): void {
+    const [key, slot] = [blob(address.key), blob(address.slot)];
+    this.#largeValues.release(key, slot);
+    this.#sql.delete.run(key, slot);
   }
 
   #rowOf(key: ByteString, columns: Columns | SQLOutputValue[]): Row {
@@ -232,7 +248,7 @@ class SqliteRows implements StoredRows {
     const row = {
       key,
       slot: this.#bytes(slot),
-      value: this.#bytes(value),
+      value: this.#bytes(typeof value === "number" ? this.#largeValues.get(value) : value),
       time: Number(time),
       due: Number(due ?? NEVER),
     };

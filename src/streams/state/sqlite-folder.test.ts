@@ -66,7 +66,7 @@ test("on another host a folder keeps its rows and gets a new id", async (t) => {
 for (const [what, suffix, change] of [
   ["is no database", ".sqlite", (text) => "x".repeat(text.length)],
   ["is cut off", ".sqlite", (text) => text.slice(0, 5_000)],
-  ["has an unknown format", ".sqlite", (text) => `${text.slice(0, 63)}\x02${text.slice(64)}`],
+  ["has an unknown format", ".sqlite", (text) => `${text.slice(0, 63)}\x03${text.slice(64)}`],
   ["has a changed offset", ".sqlite", (text) => text.replace('{"0":1}', '{"0":9}')],
   ["is cut off", ".json", (text) => text.slice(0, 20)],
   ["has other fields", ".json", () => "{}"],
