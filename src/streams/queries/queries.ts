@@ -17,6 +17,7 @@ import { QueryError } from "./query-error.ts";
 import { StoreDirectory } from "./store-directory.ts";
 import { StoreReader } from "./store-reader.ts";
 import { watchGlobal, watchStore } from "./watch.ts";
+import { windowRange } from "./window-range.ts";
 
 export const queryOptions = declareOptions({
   /** How long to wait for a task that moves or is restored. Default 60,000. */
@@ -142,7 +143,7 @@ export class Queries implements TableQueries {
         remedy: "Use get.",
       });
     const { key, partition } = await this.#placeOf(plan, wanted);
-    const range = { from: { key, slot: "" }, before: { key: `${key}\0`, slot: "" } };
+    const range = windowRange(plan, key, { from, to });
     const found: WindowRow<V>[] = [];
     for await (const { rows } of this.#reader.pages(
       { store: plan.store, partition, ...range },

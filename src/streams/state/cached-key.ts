@@ -1,8 +1,8 @@
 import type { ByteString } from "./byte-string.ts";
 import { NEVER, type Row, type RowAddress } from "./state.ts";
 
-/** What V8 needs besides the characters, with the entries in maps, lists and the index of due times. */
-const KEY_BYTES = 222;
+/** The overhead in V8, including the entries in maps, lists and the index of due times. */
+const KEY_BYTES = 230;
 const CELL_BYTES = 130;
 const ROW_BYTES = 116;
 const DUE_BYTES = 72;
@@ -15,6 +15,10 @@ export const TAKEN = 2;
 export const UNWRITTEN = 4;
 
 const FEW_CELLS = 8;
+/** The cache keeps all rows of a key up to this number, and otherwise only the unwritten rows. */
+export const WHOLE_KEY_ROWS_MAX = 32;
+/** An insertion or removal moves at most this many cells. */
+export const CHUNK_CELLS_MAX = 256;
 
 export const NOT_STORED = -1;
 
@@ -64,12 +68,14 @@ export class Cell implements RowAddress {
   }
 }
 
-/** The cached rows of one key. Keys are cached whole, so that a scan or the look for a new window needs no file. */
+/** The cached rows of one key. Keys are cached whole, so that a scan or a miss reads no file. */
 export class CachedKey {
   readonly owner: KeyOwner;
   readonly key: ByteString;
-  /** Ordered by slot. */
+  /** The first chunk of cells, ordered by slot. Unless `hasManyCells`, there is no other chunk. */
   cells: Cell[] = [];
+  /** If there are later chunks, no chunk is empty. */
+  #laterChunks: Cell[][] | undefined = undefined;
   /** False if the key has too many rows, so that the file has rows without a cell. */
   isComplete = true;
   /** The number of cells with flags. While there is one, the key cannot be evicted. */
@@ -83,7 +89,7 @@ export class CachedKey {
   next: CachedKey | undefined = undefined;
   /** False once it is packed or evicted. */
   isCached = true;
-  /** Saves the way through `cells`, which with many keys is not in the processor's cache. */
+  /** Avoids a read of `cells`, which is a CPU cache miss if the store has many keys. */
   #lastFound: Cell | undefined = undefined;
 
   constructor(owner: KeyOwner, key: ByteString) {
@@ -92,52 +98,84 @@ export class CachedKey {
     this.memoryBytes = KEY_BYTES + key.length;
   }
 
-  /** The index of the first cell at or behind `slot`. */
-  indexOf(slot: ByteString): number {
+  get hasManyCells(): boolean {
+    return this.cells.length > WHOLE_KEY_ROWS_MAX || this.#laterChunks !== undefined;
+  }
+
+  get lastChunk(): number {
+    return this.#laterChunks?.length ?? 0;
+  }
+
+  chunk(index: number): Cell[] {
+    return index === 0 ? this.cells : this.#laterChunks![index - 1]!;
+  }
+
+  /** The index of the chunk in which a slot belongs. */
+  chunkIndex(slot: ByteString): number {
     let low = 0;
-    let high = this.cells.length;
+    let high = this.lastChunk;
     while (low < high) {
-      const middle = (low + high) >> 1;
-      const found = this.cells[middle]!.slot;
-      if (found === slot) return middle;
-      if (found < slot) low = middle + 1;
-      else high = middle;
+      const middle = (low + high + 1) >> 1;
+      if (this.chunk(middle)[0]!.slot <= slot) low = middle;
+      else high = middle - 1;
     }
     return low;
   }
 
-  /** The index of the first cell behind `slot`. */
-  indexAfter(slot: ByteString): number {
-    const at = this.indexOf(slot);
-    return this.cells[at]?.slot === slot ? at + 1 : at;
-  }
-
   find(slot: ByteString): Cell | undefined {
     if (this.#lastFound?.slot === slot) return this.#lastFound;
-    return (this.#lastFound = this.#search(slot));
-  }
-
-  #search(slot: ByteString): Cell | undefined {
-    if (this.cells.length < FEW_CELLS) {
-      // Most calls pass the very string that the cell has, so that no characters are compared.
-      for (let at = this.cells.length - 1; at >= 0; at--)
-        if (this.cells[at]!.slot === slot) return this.cells[at];
-      return undefined;
-    }
-    const cell = this.cells[this.indexOf(slot)];
-    return cell?.slot === slot ? cell : undefined;
+    return (this.#lastFound = findCell(this.chunk(this.chunkIndex(slot)), slot));
   }
 
   insert(cell: Cell): void {
-    const at = this.indexOf(cell.slot);
+    const index = this.chunkIndex(cell.slot);
+    const cells = this.chunk(index);
+    const at = indexFrom(cells, cell.slot);
     // An array that grows in place reserves 16 more elements, and most keys have one or two rows.
-    if (this.cells.length < FEW_CELLS) this.cells = this.cells.toSpliced(at, 0, cell);
-    else this.cells.splice(at, 0, cell);
+    if (index === 0 && cells.length < FEW_CELLS) this.cells = cells.toSpliced(at, 0, cell);
+    else cells.splice(at, 0, cell);
+    if (cells.length > CHUNK_CELLS_MAX)
+      (this.#laterChunks ??= []).splice(index, 0, cells.splice(CHUNK_CELLS_MAX / 2));
   }
 
   remove(cell: Cell): void {
     this.#lastFound = undefined;
-    if (this.cells[0] === cell) this.cells.shift();
-    else this.cells.splice(this.indexOf(cell.slot), 1);
+    const index = this.chunkIndex(cell.slot);
+    const cells = this.chunk(index);
+    if (cells[0] === cell) cells.shift();
+    else cells.splice(cells.indexOf(cell), 1);
+    const later = this.#laterChunks;
+    if (later === undefined || cells.length > 0) return;
+    if (index === 0) this.cells = later.shift()!;
+    else later.splice(index - 1, 1);
+    if (later.length === 0) this.#laterChunks = undefined;
   }
+}
+
+/** The index of the first cell at or after `slot`. */
+export function indexFrom(cells: readonly Cell[], slot: ByteString): number {
+  let low = 0;
+  let high = cells.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (cells[middle]!.slot < slot) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The index of the first cell after `slot`. */
+export function indexAfter(cells: readonly Cell[], slot: ByteString): number {
+  const at = indexFrom(cells, slot);
+  return cells[at]?.slot === slot ? at + 1 : at;
+}
+
+function findCell(cells: readonly Cell[], slot: ByteString): Cell | undefined {
+  if (cells.length < FEW_CELLS) {
+    // Most calls pass the very string that the cell has, so that no characters are compared.
+    for (let at = cells.length - 1; at >= 0; at--) if (cells[at]!.slot === slot) return cells[at];
+    return undefined;
+  }
+  const cell = cells[indexFrom(cells, slot)];
+  return cell?.slot === slot ? cell : undefined;
 }

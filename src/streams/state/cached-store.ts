@@ -9,6 +9,7 @@ import {
   sizeOfRow,
   TAKEN,
   UNWRITTEN,
+  WHOLE_KEY_ROWS_MAX,
   type KeyOwner,
 } from "./cached-key.ts";
 import { addressOfRecord, rowOfRecord, RowRecord, tombstoneOfRow } from "./changelog-record.ts";
@@ -20,7 +21,7 @@ import { NOWHERE } from "./key-table.ts";
 import { PackedKeys } from "./packed-keys.ts";
 import type { RowCache } from "./row-cache.ts";
 import { inSlices } from "./row-order.ts";
-import { scanCommitted, scanKey } from "./scans.ts";
+import { scanCommitted, scanKey, withinOneKey } from "./scans.ts";
 import type { Checkpoint, StoredRows } from "./state-folder.ts";
 import {
   NEVER,
@@ -28,16 +29,14 @@ import {
   type CommittedStore,
   type Row,
   type RowAddress,
+  type RowRange,
   type SlotRange,
   type Store,
   type StoreSpec,
 } from "./state.ts";
 import type { UndoLog } from "./undo-log.ts";
 
-/** Of a key with more rows than this, the cache keeps only those that the file lacks. */
-const WHOLE_KEY_ROWS_MAX = 32;
-
-/** A commit copies at most so many keys for each of its rows. */
+/** A commit copies the map of keys only if it has fewer keys than this for each changed row. */
 const MAP_COPY_RATIO = 4;
 
 const WHOLE_KEY: SlotRange = { limit: WHOLE_KEY_ROWS_MAX + 1 };
@@ -93,14 +92,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
       const cell = cached?.find(slot);
       return cell === undefined ? this.#uncachedRow(cached, slot) : cell.committed;
     },
-    range: (range) => {
-      const isOutdated = ({ key, slot }: Row): boolean =>
-        ((this.#peek(key)?.find(slot)?.flags ?? 0) & UNWRITTEN) !== 0;
-      const unwritten = this.#unwrittenRows();
-      const rows = scanCommitted({ stored: this.#stored, unwritten, isOutdated }, range);
-      this.#packAgain();
-      return rows;
-    },
+    range: (range) => this.#committedRange(range),
     offset: (partition) => this.#progress.offsets[partition],
     size: () => ({ rows: this.#progress.rows, bytes: this.#progress.bytes }),
   };
@@ -150,7 +142,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
 
   scan(key: ByteString, range: SlotRange = ALL_SLOTS): Row[] {
     const cached = this.#read(key);
-    return cached === undefined ? [] : scanKey(cached, this.#stored, range);
+    return cached === undefined ? [] : scanKey(cached, this.#stored, range, "row");
   }
 
   put(
@@ -161,10 +153,10 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     due: number = NEVER,
   ): void {
     const { slotBytes } = this.spec;
-    // A restore would give another row than this one.
-    assert(slotBytes === "any" || slot.length === slotBytes, "a slot has the length of its store");
-    assert(Number.isSafeInteger(time) && time >= 0, "the time of a row is a timestamp");
-    assert(due === NEVER || Number.isSafeInteger(due), "a due time is a whole number");
+    // Otherwise a restore would give a different row.
+    assert(slotBytes === "any" || slot.length === slotBytes, "a slot must fit its store");
+    assert(Number.isSafeInteger(time) && time >= 0, "the time of a row must be a timestamp");
+    assert(due === NEVER || Number.isSafeInteger(due), "a due time must be a whole number");
     const bytes = key.length + slot.length + value.length;
     if (bytes > this.#rowBytesMax) throw rowTooLarge(this.spec, bytes);
     const cell = this.#cellAt(key, slot);
@@ -194,7 +186,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   }
 
   takeChanges(): void {
-    assert(this.#taken.length === 0, "the previous changes were committed or aborted");
+    assert(this.#taken.length === 0, "the previous changes must be committed or aborted");
     this.#taken = this.#changed;
     this.#changed = [];
     for (const cell of this.#taken) {
@@ -244,7 +236,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   restore(record: ChangelogRecord): void {
     assert(
       this.#changed.length + this.#taken.length === 0,
-      "a store is restored without changes of its own",
+      "a store must have no changes while it is restored",
     );
     const { key, slot } = addressOfRecord(this.spec, record.key);
     const cell = this.#cellAt(key, slot);
@@ -308,7 +300,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   }
 
   pack(cached: CachedKey): boolean {
-    if (!cached.isCached || cached.cells.length > WHOLE_KEY_ROWS_MAX) return false;
+    if (!cached.isCached || cached.hasManyCells) return false;
     const isNeedless = this.#hasAllKeys && cached.isComplete && cached.cells.length === 0;
     if (!isNeedless && !this.#packed.add(cached)) return false;
     if (this.#packed.size === 1) this.#cache.packedKeys.add(this.#packed);
@@ -350,6 +342,21 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     cached.isCached = false;
     this.#keys.delete(cached.key);
     this.#cache.remove(cached);
+  }
+
+  #committedRange(range: RowRange): Row[] {
+    const slots = withinOneKey(range);
+    if (slots !== undefined) {
+      const cached = this.#read(slots.key);
+      const rows = cached === undefined ? [] : scanKey(cached, this.#stored, slots, "committed");
+      return rows.filter(({ slot }) => slot !== slots.to);
+    }
+    const isOutdated = ({ key, slot }: Row): boolean =>
+      ((this.#peek(key)?.find(slot)?.flags ?? 0) & UNWRITTEN) !== 0;
+    const unwritten = this.#unwrittenRows();
+    const rows = scanCommitted({ stored: this.#stored, unwritten, isOutdated }, range);
+    this.#packAgain();
+    return rows;
   }
 
   *#unwrittenRows(): Generator<UnwrittenRow> {
@@ -462,7 +469,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     this.#written = checkpoint;
     for (const cell of cells) {
       cell.storedBytes = cell.committed === undefined ? NOT_STORED : sizeOfRow(cell.committed);
-      if (cell.parent.cells.length > WHOLE_KEY_ROWS_MAX) cell.parent.isComplete = false;
+      if (cell.parent.hasManyCells) cell.parent.isComplete = false;
       this.#unflag(cell, UNWRITTEN);
     }
     this.#packAgain();
@@ -505,7 +512,7 @@ function rowTooLarge({ name, changelog }: StoreSpec, bytes: number): MoldauError
     `a row of the store "${name}" has ${bytes} bytes, but its changelog takes at most ${changelog?.rowBytesMax}`,
     {
       code: "ROW_TOO_LARGE",
-      remedy: `Keep less state for one key, or raise max.message.bytes of the topic "${changelog?.topic}" and start the program again.`,
+      remedy: `Keep less in one row, for example with the maps and lists of process, or raise max.message.bytes of the topic "${changelog?.topic}" and start the program again.`,
     },
   );
 }

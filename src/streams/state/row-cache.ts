@@ -19,7 +19,7 @@ export class RowCache implements PackedMemory {
   readonly bytesMax: number;
   readonly segmentBytes: number;
   readonly hashSeed: number;
-  /** Those of all open stores. */
+  /** The packed keys of all open stores. */
   readonly packedKeys = new Set<PackedKeys>();
   packedBytes = 0;
   pinnedPackedBytes = 0;
@@ -113,7 +113,7 @@ export class RowCache implements PackedMemory {
     } else if (!cached.owner.pack(cached)) cached.owner.evict(cached);
   }
 
-  /** Shrinks the store that can free the most, if that is more than this. */
+  /** Shrinks the store that can free the most, if it can free more than `aboveBytes`. */
   #shrinkPacked(aboveBytes: number): boolean {
     let largest: PackedKeys | undefined;
     for (const keys of this.packedKeys)

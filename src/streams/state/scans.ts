@@ -1,26 +1,63 @@
-import type { CachedKey, Cell } from "./cached-key.ts";
+import type { ByteString } from "./byte-string.ts";
+import { indexAfter, indexFrom, type CachedKey, type Cell } from "./cached-key.ts";
 import { addressAfter, byAddress, isInRange } from "./row-order.ts";
 import type { StoredRows } from "./state-folder.ts";
 import type { Row, RowRange, SlotRange } from "./state.ts";
 
-/** The current rows of a key. A cell hides the row of the file at its address. */
-export function scanKey(cached: CachedKey, stored: StoredRows, range: SlotRange): Row[] {
-  const { from, to, reverse = false, limit = Infinity } = range;
-  const start = from === undefined ? 0 : cached.indexOf(from);
-  const end = to === undefined ? cached.cells.length : cached.indexAfter(to);
-  const rows: Row[] = [];
-  let passed = 0;
-  for (; passed < end - start && rows.length < limit; passed++) {
-    const { row } = cached.cells[reverse ? end - 1 - passed : start + passed]!;
-    if (row !== undefined) rows.push(row);
-  }
+/** Steps read the current version of a cell, and queries read the committed one. */
+type Version = "row" | "committed";
+
+/** The rows of one key. A cell hides the row of the file at its address. */
+export function scanKey(
+  cached: CachedKey,
+  stored: StoredRows,
+  range: SlotRange,
+  version: Version,
+): Row[] {
+  const rows = scanCells(cached, range, version);
   if (cached.isComplete) return rows;
-  const deleted = passed - rows.length;
-  for (const row of stored.scan(cached.key, { from, to, reverse, limit: limit + deleted })) {
-    if (cached.find(row.slot) === undefined) rows.push(row);
+  const { reverse = false, limit = Infinity } = range;
+  // If the cells fill the result, only the rows before the last of them can still get into it.
+  const end = rows[limit - 1]?.slot;
+  const narrowed = end === undefined ? range : { ...range, [reverse ? "from" : "to"]: end };
+  const all = rows.concat(scanUncached(cached, stored, narrowed)).sort(byAddress);
+  return (reverse ? all.reverse() : all).slice(0, limit);
+}
+
+function scanCells(cached: CachedKey, range: SlotRange, version: Version): Row[] {
+  const { from, to, reverse = false, limit = Infinity } = range;
+  const first = from === undefined ? 0 : cached.chunkIndex(from);
+  const last = to === undefined ? cached.lastChunk : cached.chunkIndex(to);
+  const rows: Row[] = [];
+  for (let chunks = 0; chunks <= last - first && rows.length < limit; chunks++) {
+    const index = reverse ? last - chunks : first + chunks;
+    const cells = cached.chunk(index);
+    const start = from === undefined || index > first ? 0 : indexFrom(cells, from);
+    const end = to === undefined || index < last ? cells.length : indexAfter(cells, to);
+    for (let passed = 0; passed < end - start && rows.length < limit; passed++) {
+      const cell = cells[reverse ? end - 1 - passed : start + passed]!;
+      const row = version === "row" ? cell.row : cell.committed;
+      if (row !== undefined) rows.push(row);
+    }
   }
-  rows.sort(byAddress);
-  return (reverse ? rows.reverse() : rows).slice(0, limit);
+  return rows;
+}
+
+/** The first rows of the file that no cell hides: at least `limit`, if there are that many. */
+function scanUncached(cached: CachedKey, stored: StoredRows, range: SlotRange): Row[] {
+  const { limit: wanted = Infinity } = range;
+  for (let limit = wanted + 1; ; limit *= 4) {
+    const page = stored.scan(cached.key, { ...range, limit });
+    const rows = page.filter(({ slot }) => cached.find(slot) === undefined);
+    if (page.length < limit || rows.length >= wanted) return rows;
+  }
+}
+
+/** If a range lies within one key, returns that key and its slots, with `before` as the last one. */
+export function withinOneKey(range: RowRange): (SlotRange & { key: ByteString }) | undefined {
+  const { from, before, limit } = range;
+  if (from === undefined || from.key !== before?.key) return undefined;
+  return { key: from.key, from: from.slot, to: before.slot, limit };
 }
 
 export interface CommittedRows {
@@ -40,7 +77,7 @@ export function scanCommitted(source: CommittedRows, range: RowRange): Row[] {
     if (page.length < limit) break;
     from = addressAfter(page.at(-1)!);
   }
-  // The unwritten rows have no order. Narrowing the range as the result fills up avoids sorting all of them.
+  // The unwritten rows have no order. Narrowing the range avoids sorting all of them.
   let wanted = range;
   for (const { committed } of source.unwritten) {
     if (committed === undefined || !isInRange(committed, wanted)) continue;

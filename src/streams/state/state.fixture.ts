@@ -3,7 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Clock } from "../../platform/clock.ts";
+import { CachedStore } from "./cached-store.ts";
+import { MemoryFolder } from "./memory-folder.ts";
+import { RowCache } from "./row-cache.ts";
 import type { ChangelogRecord, StoreSpec, TaskState } from "./state.ts";
+import { UndoLog } from "./undo-log.ts";
 
 export const changelog = {
   topic: "shop-sales-changelog",
@@ -69,4 +73,22 @@ export function commit(task: TaskState): ChangelogRecord[] {
     },
   ]);
   return records;
+}
+
+/** A store without a task, so that a test decides when its rows are written. */
+export function openStore(cacheBytes = Infinity) {
+  const stored = new MemoryFolder("one").open().open("task").store("sales");
+  const cache = new RowCache({ bytesMax: cacheBytes, hashSeed: 0 });
+  const store = new CachedStore(sales, { stored, cache, undoLog: new UndoLog(), nowMs: 0 });
+  return {
+    store,
+    stored,
+    cache,
+    commit: (): void => {
+      store.takeChanges();
+      store.commit();
+    },
+    /** Returns the number of slices. */
+    write: (sliceRows = 1_000): number => [...store.write(sliceRows)].length,
+  };
 }
