@@ -2,7 +2,7 @@ import { int32, int64, int64At, type ByteString } from "../state/byte-string.ts"
 import type { Row } from "../state/state.ts";
 import type { SlidingWindows } from "../topology/windows.ts";
 import { folded } from "./callback.ts";
-import type { KeyedItem } from "./item.ts";
+import type { Item, KeyedItem } from "./item.ts";
 import { aggregateIn } from "./table.ts";
 import { LAST } from "./timed-operator.ts";
 import { slotOf, WindowOperator } from "./window.ts";
@@ -24,9 +24,9 @@ export function isHiddenSlot(slot: ByteString): boolean {
 export class SlidingWindow extends WindowOperator<SlidingWindows> {
   protected add(item: KeyedItem): boolean {
     const { time } = item;
-    if (this.#isClosed(time)) return false;
+    if (this.isClosed(time)) return false;
     const first = Math.max(0, time - this.windows.sizeMs);
-    const rows = this.#windowsAround(item, first);
+    const rows = this.windowsAround(item, first);
     const starts = new Set([first, time + 1]);
     for (const [start, row] of rows) starts.add(start).add(row.time + 1);
     let isTaken = false;
@@ -37,7 +37,7 @@ export class SlidingWindow extends WindowOperator<SlidingWindows> {
       if (start >= first && start <= time) {
         const value = folded(this.fold.add(aggregateIn(this.fold, before), item.value, item));
         this.#put(item, start, value, Math.max(time, before?.time ?? 0));
-        isTaken ||= !this.#isClosed(start);
+        isTaken ||= !this.isClosed(start);
       } else if (start === time + 1 && before !== undefined && !rows.has(start)) {
         this.#put(item, start, aggregateIn(this.fold, before), before.time);
       }
@@ -53,32 +53,46 @@ export class SlidingWindow extends WindowOperator<SlidingWindows> {
     return horizon - this.windows.sizeMs;
   }
 
+  /** Returns the row of a window with all its records, if a subclass defers some of them. */
+  protected complete(row: Row): Row {
+    return row;
+  }
+
+  /** False for a closed window that is only kept for queries. */
+  protected takesRecords(row: Row): boolean {
+    return isHiddenSlot(row.slot) || this.awaitsClosing(row);
+  }
+
+  protected override itemOf(row: Row): Item | undefined {
+    return super.itemOf(this.complete(row));
+  }
+
   protected override retire(row: Row): void {
-    super.retire(row);
+    super.retire(this.complete(row));
     if (!this.awaitsClosing(row)) return;
     const start = int64At(row.slot, 0);
     if (this.store.get(row.key, int64(start) + HIDDEN) === undefined)
       this.#hide(row.key, start, row.value, row.time);
   }
 
-  /** By their starts: the windows from `first` to just after the record, and their predecessor. */
-  #windowsAround({ rawKey: key, time }: KeyedItem, first: number): Map<number, Row> {
+  /** The windows from `first` to just after the record, and their predecessor, by start time. */
+  protected windowsAround({ rawKey: key, time }: KeyedItem, first: number): Map<number, Row> {
     const from = int64(first);
     const before = this.store.scan(key, { to: from, reverse: true, limit: 1 });
     const rows = new Map<number, Row>();
     for (const row of before.concat(this.store.scan(key, { from, to: int64(time + 1) + LAST }))) {
-      if (isHiddenSlot(row.slot) || this.awaitsClosing(row)) rows.set(int64At(row.slot, 0), row);
+      if (this.takesRecords(row)) rows.set(int64At(row.slot, 0), row);
     }
     return rows;
   }
 
-  #isClosed(start: number): boolean {
+  protected isClosed(start: number): boolean {
     return start + this.windows.sizeMs < this.horizon;
   }
 
   #put(item: KeyedItem, start: number, value: unknown, time: number): void {
     const end = start + this.windows.sizeMs;
-    if (this.#isClosed(start)) this.#hide(item.rawKey, start, this.fold.codec.encode(value), time);
+    if (this.isClosed(start)) this.#hide(item.rawKey, start, this.fold.codec.encode(value), time);
     else this.write(item, slotOf(this.windows, start, end), end, value, time);
   }
 

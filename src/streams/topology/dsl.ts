@@ -26,6 +26,7 @@ import {
   type RowCodec,
 } from "../operators/row-codec.ts";
 import { SessionWindow } from "../operators/session-window.ts";
+import { SlidingCount } from "../operators/sliding-count.ts";
 import { SlidingWindow } from "../operators/sliding-window.ts";
 import { Filter, FlatMap, MapValues, Merge, type Callback } from "../operators/stateless.ts";
 import { JOIN_SLOT_BYTES, StreamJoin } from "../operators/stream-join.ts";
@@ -300,6 +301,8 @@ export class StreamHandle extends Handle {
       settings: { graceMs, keepMs },
       create(place) {
         if (windows.kind === "session") return new SessionWindow(place, { windows, fold, keepMs });
+        if (windows.kind === "sliding" && fold === counting)
+          return new SlidingCount(place, { windows, fold, keepMs });
         if (windows.kind === "sliding") return new SlidingWindow(place, { windows, fold, keepMs });
         return new HoppingWindow(place, { windows, fold, keepMs });
       },
