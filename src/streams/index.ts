@@ -29,6 +29,7 @@ export type {
   WindowedTable,
   WindowResult,
 } from "./topology/api.ts";
+export type { ListState, MapKey, MapRange, MapState } from "./topology/collections.ts";
 export type {
   StepDescription,
   StepKind,

@@ -27,6 +27,9 @@ const names = {
   revenuePerMinute: results,
   unpaidOrders: results,
   scoredPayments: results,
+  visits: orders,
+  pageStatistics: results,
+  recentVisits: results,
   score: (payment: object) => Promise.resolve({ ...payment, isScored: true }),
 };
 
@@ -104,6 +107,22 @@ test("a large payment is suspicious only within a minute after a tiny one", asyn
   await driver.restart();
   await driver.send(payments, pay("b", 61_000, 60_000));
   assert.deepEqual(await resultsOf(driver), [["a", { amount: 60_000, isScored: true }]]);
+});
+
+test("a page counts each visitor once, and keeps its three longest visits", async () => {
+  const driver = await driverOf("streams-maps");
+  for (const [at, seconds] of [9, 10, 1, 10, 2].entries())
+    await driver.send(orders, { key: "home", value: { visitor: "abcbd"[at], seconds } });
+  const expected = { visitors: 4, longest: ["b", "b", "a"] };
+  assert.deepEqual((await resultsOf(driver)).at(-1), ["home", expected]);
+});
+
+test("a list counts the visits in the minute that ends at each visit", async () => {
+  const driver = await driverOf("streams-lists");
+  for (const timestamp of [0, 60_000, 60_001, 60_001, 200_000])
+    await driver.send(orders, { key: "home", value: {}, timestamp });
+  const counts = (await driver.read(results)).map(({ value }) => value);
+  assert.deepEqual(counts, [1, 2, 2, 3, 1]);
 });
 
 test("three lines load a compacted topic", async () => {

@@ -1,8 +1,17 @@
 import { int64, type ByteString } from "../state/byte-string.ts";
 import type { Row, Store } from "../state/state.ts";
 import type { Cell, ProcessSteps } from "../topology/api.ts";
+import type { ListState, MapKey, MapState } from "../topology/collections.ts";
 import { TIME_MS_MAX } from "../topology/windows.ts";
 import { sync, UsageError } from "./callback.ts";
+import {
+  clearCollections,
+  isGarbageSlot,
+  sweepGarbage,
+  type KeyScope,
+} from "./cell/collection-rows.ts";
+import { StoredList, StoredMap } from "./cell/collections.ts";
+import { EmittedValues } from "./cell/emitted-values.ts";
 import { encodeItem, Item } from "./item.ts";
 import type { Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
@@ -74,7 +83,8 @@ export class Process extends TimedOperator {
     return Math.max(this.reached, this.taskTime);
   }
 
-  protected itemOf(row: Row): Item {
+  protected itemOf(row: Row): Item | undefined {
+    if (isGarbageSlot(row.slot)) return undefined;
     if (row.slot === STREAM_TIMER)
       return this.newItem(row, `${row.time}-${row.due / 2}`, null, row.due / 2);
     if (row.slot !== WALL_TIMER) return this.storedItem(row, this.#shared.input);
@@ -84,6 +94,7 @@ export class Process extends TimedOperator {
 
   protected override retire(row: Row): void {
     if (row.slot === WALL_TIMER) this.#shared.wallTimers?.delete(row.key, row.slot);
+    else if (isGarbageSlot(row.slot)) sweepGarbage(this.store, row);
     else super.retire(row);
   }
 
@@ -94,12 +105,13 @@ export class Process extends TimedOperator {
   #call(item: Item, key: ByteString, timer: Row | undefined): void {
     const { steps } = this.#shared;
     const cell = new KeyCell(this.#shared, item, key, timer);
-    let results: readonly unknown[];
+    let emitted: EmittedValues;
     try {
       sync(timer === undefined ? steps.onRecord(item.value, cell) : steps.onTimer?.(cell));
     } finally {
-      results = cell.end();
+      emitted = cell.end();
     }
+    const results = emitted.take();
     // Later steps run outside the callback, where it cannot catch their errors.
     for (let index = 0; index < results.length; index++)
       this.forward(item.branch(index, results[index]));
@@ -109,7 +121,8 @@ export class Process extends TimedOperator {
 class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
   readonly #key: ByteString;
   readonly #firedTimer: Row | undefined;
-  readonly #results: unknown[] = [];
+  readonly #results = new EmittedValues();
+  #scope: KeyScope | undefined;
   #shared: Shared | undefined;
 
   constructor(shared: Shared, item: Item, key: ByteString, firedTimer: Row | undefined) {
@@ -135,13 +148,22 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
     store.put(this.#key, STATE, state.encode(sync(value)), this.time);
   }
 
+  map<K extends MapKey, V>(name: string): MapState<K, V> {
+    return new StoredMap(this.#collections(), name);
+  }
+
+  list<V>(name: string): ListState<V> {
+    return new StoredList(this.#collections(), name);
+  }
+
   delete(): void {
+    clearCollections(this.#collections());
     this.#remove(this.#use().store, STATE);
   }
 
   emit(value: unknown): void {
     this.#use();
-    this.#results.push(sync(value));
+    this.#results.add(sync(value));
   }
 
   wakeAt(time: number, clock: "stream" | "wall" = "stream"): void {
@@ -170,9 +192,14 @@ class KeyCell extends Item implements Cell<unknown, unknown, unknown> {
     this.#remove(wallTimers, WALL_TIMER);
   }
 
-  end(): readonly unknown[] {
+  end(): EmittedValues {
     this.#shared = undefined;
     return this.#results;
+  }
+
+  #collections(): KeyScope {
+    this.#scope ??= { key: this.#key, time: this.time, changes: 0, store: () => this.#use().store };
+    return this.#scope;
   }
 
   #remove(store: Store | undefined, slot: ByteString): void {

@@ -1,6 +1,7 @@
 import type { Codec, CodecLike, InputOf, OutputOf } from "../../client/topics/codec.ts";
 import type { Headers, HeadersInput } from "../../client/topics/headers.ts";
 import type { Topic } from "../../client/topics/topic.ts";
+import type { ListState, MapKey, MapState } from "./collections.ts";
 import type { SessionWindows, Windows } from "./windows.ts";
 
 /** What a callback gets besides the value. */
@@ -93,8 +94,13 @@ export interface Cell<K, S, R> extends Meta<K> {
   /** A copy of the state. Call `set` to keep a change. */
   get(): S | undefined;
   set(state: S): void;
-  /** Deletes the state. The timer stays. */
+  /** The key's map with this name. It is empty at first. */
+  map<E extends MapKey = MapKey, V = unknown>(name: string): MapState<E, V>;
+  /** The key's list with this name. It is empty at first. */
+  list<V = unknown>(name: string): ListState<V>;
+  /** Deletes the state, and all maps and lists of the key. The timer stays. */
   delete(): void;
+  /** Emits a copy of plain data. An instance of a class must not be changed afterwards. */
   emit(value: R): void;
   /** Sets the key's only timer, by default in stream time. It survives restarts. */
   wakeAt(time: number, clock?: "stream" | "wall"): void;

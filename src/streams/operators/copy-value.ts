@@ -1,0 +1,39 @@
+/**
+ * Makes a deep copy of plain data. Instances of classes are shared, because their private fields
+ * cannot be copied. `copies` gets each object that was reached with its copy, or with itself.
+ */
+export function copyValue(value: unknown, copies?: Map<object, object>): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  return copies?.get(value) ?? copyObject(value, copies ?? new Map());
+}
+
+function copyObject(value: object, copies: Map<object, object>): object {
+  const copy = shallowCopy(value);
+  copies.set(value, copy);
+  if (copy === value || copy instanceof Uint8Array) return copy;
+  if (Array.isArray(copy)) {
+    for (let at = 0; at < copy.length; at++) copy[at] = copyValue(copy[at], copies);
+  } else if (value instanceof Map && copy instanceof Map) {
+    for (const [key, item] of value) copy.set(copyValue(key, copies), copyValue(item, copies));
+  } else if (value instanceof Set && copy instanceof Set) {
+    for (const item of value) copy.add(copyValue(item, copies));
+  } else {
+    const fields = copy as Record<string, unknown>;
+    for (const name of Object.keys(fields)) fields[name] = copyValue(fields[name], copies);
+  }
+  return copy;
+}
+
+/** The copy of a `Map` or `Set` is still empty. */
+function shallowCopy(value: object): object {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype === null) return Object.assign(Object.create(null), value);
+  // This also holds for the plain objects of another realm, such as a test runner's sandbox.
+  if (Object.getPrototypeOf(prototype) === null) return { ...value };
+  if (Array.isArray(value)) return value.slice();
+  if (prototype === Map.prototype) return new Map();
+  if (prototype === Set.prototype) return new Set();
+  if (prototype === Date.prototype) return new Date(Number(value));
+  if (Buffer.isBuffer(value)) return Buffer.from(value);
+  return value instanceof Uint8Array ? value.slice() : value;
+}
