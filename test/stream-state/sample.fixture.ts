@@ -3,19 +3,16 @@
  * format, run `node test/stream-state/sample.fixture.ts NAME`. The samples of older formats stay as they are.
  */
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, relative } from "node:path";
-import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
+import { join } from "node:path";
 import { json, topic } from "../../src/client/index.ts";
 import { hopping, session, sliding, streams, type Stream } from "../../src/streams/index.ts";
-import { testBroker, type TestBroker } from "../../src/testing/index.ts";
+import type { TestBroker } from "../../src/testing/index.ts";
+import { openBroker, pack, START_MS } from "./sample-files.fixture.ts";
 
 export const SAMPLES = join(import.meta.dirname, "..", "fixtures", "stream-state");
-const START_MS = 1_800_000_000_000;
 const HOUR_MS = 3_600_000;
-/** Files that the broker or the instance makes again. */
-const MADE_AGAIN = /^instance\.|^\.space-reserve$|index$/;
 
 const [orders, payments, prices, owners] = [
   source("orders"),
@@ -135,18 +132,6 @@ function timersOf(ordered: Stream<string | null, string>) {
   });
 }
 
-function openBroker(folder: string, startMs: number): Promise<TestBroker> {
-  return testBroker({
-    clock: "virtual",
-    seed: 1,
-    clusterId: "c2FtcGxlLW9mLXN0cmVhbQ",
-    startMs,
-    settings: { "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1 },
-    disk: "directory",
-    path: join(folder, "broker"),
-  });
-}
-
 /** Each event is processed before the next, so that the results do not depend on timing. */
 async function send(broker: TestBroker, events: readonly Event[]): Promise<void> {
   const producer = (await broker.connect()).producer();
@@ -197,30 +182,11 @@ async function runFirstHalf(folder: string): Promise<void> {
   );
 }
 
-/** Writes those files of a sample into a folder whose paths match. */
-export function unpack(sample: string, folder: string, paths: RegExp): void {
-  const files: Record<string, string> = JSON.parse(
-    brotliDecompressSync(readFileSync(join(SAMPLES, sample, "files.json.br"))).toString(),
-  );
-  for (const [path, content] of Object.entries(files).filter(([name]) => paths.test(name))) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), content, "hex");
-  }
-}
-
 async function record(sample: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "moldau-sample-"));
   await runFirstHalf(folder);
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && !MADE_AGAIN.test(entry.name))
-    .map(({ parentPath, name }) => join(parentPath, name))
-    .map((path) => [relative(folder, path), readFileSync(path, "hex")]);
+  pack(folder, join(SAMPLES, sample));
   const continued = await continueSample(folder);
-  mkdirSync(join(SAMPLES, sample));
-  writeFileSync(
-    join(SAMPLES, sample, "files.json.br"),
-    brotliCompressSync(JSON.stringify(Object.fromEntries(files))),
-  );
   writeFileSync(join(SAMPLES, sample, "results.txt"), `${continued.results.join("\n")}\n`);
   rmSync(folder, { recursive: true });
 }

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { openStateFolder } from "../../src/streams/state/sqlite-folder.ts";
 import { temporaryFolder } from "../../src/streams/state/state.fixture.ts";
-import { continueSample, SAMPLES, unpack } from "./sample.fixture.ts";
+import { continueSample, SAMPLES } from "./sample.fixture.ts";
+import { unpack } from "./sample-files.fixture.ts";
 
 for (const sample of readdirSync(SAMPLES)) {
   const expected = readFileSync(join(SAMPLES, sample, "results.txt"), "utf8")
@@ -13,7 +14,7 @@ for (const sample of readdirSync(SAMPLES)) {
 
   test(`a program goes on with the manifest, offsets, changelogs and repartition records of ${sample}`, async (t) => {
     const folder = temporaryFolder(t);
-    unpack(sample, folder, /^broker/);
+    unpack(join(SAMPLES, sample), folder, /^broker/);
     assert.deepEqual((await continueSample(folder)).results, expected);
   });
 
@@ -21,7 +22,7 @@ for (const sample of readdirSync(SAMPLES)) {
     const folder = temporaryFolder(t);
     // The folder gets its identity first, because the rows of a copied folder are discarded.
     (await openStateFolder({ path: join(folder, "state"), program: "sample" })).close();
-    unpack(sample, folder, /./);
+    unpack(join(SAMPLES, sample), folder, /./);
     const files = readdirSync(join(folder, "state", "sample"));
     const { results, warnings } = await continueSample(folder);
     assert.deepEqual(results, expected);
