@@ -30,7 +30,7 @@ abstract class Holder extends TimedOperator {
 export class HoldUpdates extends Holder {
   override receive(item: Item): void {
     if (!this.requireKey(item)) return;
-    this.observe(item.time);
+    this.time.observe(item.time);
     const since = this.store.get(item.rawKey, ONLY_SLOT)?.due ?? item.time;
     this.store.put(item.rawKey, ONLY_SLOT, encodeItem(item, this.codec), item.time, since);
   }
@@ -42,7 +42,7 @@ export class Delay extends Holder {
     if (!this.requireValue(item)) return;
     const { rawKey, time } = item;
     if (rawKey === null) return this.forward(item);
-    this.observe(time);
+    this.time.observe(time);
     this.store.put(
       rawKey,
       this.nextSlot(rawKey, int64(time)),

@@ -1,6 +1,7 @@
 import type { HoppingWindows } from "../topology/windows.ts";
 import { folded } from "./callback.ts";
 import type { KeyedItem } from "./item.ts";
+import type { StreamTime } from "./stream-time.ts";
 import { aggregateIn } from "./table.ts";
 import { slotOf, WindowOperator } from "./window.ts";
 
@@ -12,7 +13,9 @@ export class HoppingWindow extends WindowOperator<HoppingWindows> {
 
   protected add(item: KeyedItem): boolean {
     const { windows, fold } = this;
-    const first = this.earliestResult(Math.max(item.time, this.horizon));
+    const first = firstOpenWindow(windows, item.time, this.time);
+    const isLate = first > item.time;
+    if (isLate) return false;
     for (let start = first; start <= item.time; start += windows.everyMs) {
       const end = start + windows.sizeMs;
       if (start !== this.#start) {
@@ -23,16 +26,23 @@ export class HoppingWindow extends WindowOperator<HoppingWindows> {
       const value = folded(fold.add(aggregateIn(fold, row), item.value, item));
       this.write(item, this.#slot, end, value, Math.max(item.time, row?.time ?? 0));
     }
-    return first <= item.time;
+    return true;
   }
 
   protected closingTime(end: number): number {
     return end;
   }
 
-  /** The start of the first window that ends after this time. */
-  protected override earliestResult(time: number): number {
-    const { sizeMs, everyMs } = this.windows;
-    return Math.max(0, (Math.floor((time - sizeMs) / everyMs) + 1) * everyMs);
+  protected override earliestResult(closedUpTo: number): number {
+    return firstWindowEndingAfter(this.windows, closedUpTo);
   }
+}
+
+/** The start of the first open window that ends after a record. It may also start after it. */
+function firstOpenWindow(windows: HoppingWindows, recordTime: number, time: StreamTime): number {
+  return firstWindowEndingAfter(windows, Math.max(recordTime, time.closedUpTo));
+}
+
+function firstWindowEndingAfter({ sizeMs, everyMs }: HoppingWindows, time: number): number {
+  return Math.max(0, (Math.floor((time - sizeMs) / everyMs) + 1) * everyMs);
 }

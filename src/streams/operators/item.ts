@@ -1,4 +1,5 @@
 import { Headers } from "../../client/topics/headers.ts";
+import { MoldauError } from "../../core/errors.ts";
 import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { Row } from "../state/state.ts";
 import { decodePlainData, encodePlainData } from "./plain-data.ts";
@@ -98,6 +99,11 @@ export function encodeItem({ origin, path, value }: Item, codec: RowCodec): Byte
     head.push([origin.topic, origin.partition, origin.offset, headers]);
   }
   return `${encodePlainData(head)}\n${encodeOptional(codec, value)}`;
+}
+
+/** Whether an item could not be stored because its value needs a codec or is too large. */
+export function isUnstorable(thrown: unknown): thrown is MoldauError {
+  return thrown instanceof MoldauError && ["MALFORMED", "ROW_TOO_LARGE"].includes(thrown.code);
 }
 
 export function decodeItem(row: Row, key: unknown, codec: RowCodec): Item {

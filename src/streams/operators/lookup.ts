@@ -22,7 +22,7 @@ export class Lookup extends Operator {
     super.updateTime();
     const input = this.place.inputs[0];
     // The history is longer than the grace period, so it covers the records that still wait there.
-    this.#stream.limit = input instanceof Delay ? (input.place.inputs[0]?.limit ?? -1) : this.limit;
+    this.#stream.limit = input instanceof Delay ? input.time.limit : this.bounds.limit;
   }
 
   override receive(item: Item): void {

@@ -1,9 +1,11 @@
 import { MoldauError } from "../../core/errors.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { ByteString } from "../state/byte-string.ts";
+import type { TimeBounds } from "../task/contract.ts";
 import type { Item } from "./item.ts";
 import { Operator, type Job, type Place } from "./operator.ts";
 import { Queue } from "./queue.ts";
+import { holdBefore } from "./stream-time.ts";
 
 /** The records that the step takes for each call that may run. A commit waits for all of them. */
 const RECORDS_PER_CALL_MAX = 4;
@@ -18,9 +20,7 @@ interface Call {
   readonly item: Item;
   readonly sequence: number;
   /** The time of the input when the record came. Later steps see it until the result has left. */
-  readonly limit: number;
-  readonly reached: number;
-  readonly taskTime: number;
+  readonly bounds: TimeBounds;
   nextOfKey: Call | undefined;
   outcome: PromiseSettledResult<unknown> | undefined;
 }
@@ -49,14 +49,12 @@ export class MapAsync extends Operator {
   }
 
   override receive(item: Item): void {
-    const { limit, reached, taskTime } = this.place.inputs[0] ?? this;
+    const { bounds } = this.place.inputs[0] ?? this;
     const { sequence } = this.task;
     this.#added.push({
       item,
       sequence,
-      limit,
-      reached,
-      taskTime,
+      bounds: { ...bounds },
       nextOfKey: undefined,
       outcome: undefined,
     });
@@ -69,9 +67,8 @@ export class MapAsync extends Operator {
   override updateTime(): void {
     const call = this.#inOrder.first;
     if (call === undefined) return super.updateTime();
-    this.reached = call.reached;
-    this.taskTime = call.taskTime;
-    this.limit = Math.min(call.limit, Math.max(call.item.time, call.taskTime, call.reached));
+    Object.assign(this.bounds, call.bounds);
+    holdBefore(this.bounds, Math.max(call.item.time, call.bounds.reached));
   }
 
   /** Starts the calls of a job that has succeeded. */

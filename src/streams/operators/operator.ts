@@ -5,6 +5,7 @@ import type { Store } from "../state/state.ts";
 import type { Output, UpdatedRow, StepCounters } from "../task/contract.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import type { AnyCodec } from "./row-codec.ts";
+import { UNKNOWN_BOUNDS, type OutputBounds } from "./stream-time.ts";
 
 /** What the operators of a task share. */
 export interface TaskContext {
@@ -62,11 +63,7 @@ export interface Edge {
 export class Operator {
   readonly place: Place;
   readonly counters: StepCounters = { records: 0, late: 0, skipped: 0, failed: 0 };
-  /** The `TimeBounds` of the output. */
-  limit = -1;
-  reached = -1;
-  /** The largest time that the task has taken from the topics before this step, even if a filter dropped the record. */
-  taskTime = -1;
+  readonly bounds: OutputBounds = { ...UNKNOWN_BOUNDS };
   protected readonly task: TaskContext;
   protected readonly edges: Edge[] = [];
 
@@ -83,19 +80,19 @@ export class Operator {
     this.forward(item);
   }
 
-  /** Takes over the time of the inputs. */
+  /** Derives the bounds of the output from those of the inputs. */
   updateTime(): void {
     let limit = Infinity;
     let reached = -1;
-    let taskTime = -1;
-    for (const input of this.place.inputs) {
-      limit = Math.min(limit, input.limit);
-      reached = Math.max(reached, input.reached);
-      taskTime = Math.max(taskTime, input.taskTime);
+    let drained = Infinity;
+    for (const { bounds } of this.place.inputs) {
+      limit = Math.min(limit, bounds.limit);
+      reached = Math.max(reached, bounds.reached);
+      drained = Math.min(drained, bounds.drained);
     }
-    this.limit = limit;
-    this.reached = reached;
-    this.taskTime = taskTime;
+    this.bounds.limit = limit;
+    this.bounds.reached = reached;
+    this.bounds.drained = drained;
   }
 
   /** An operator with state in memory saves it before each job, and goes back to it if the job fails. */

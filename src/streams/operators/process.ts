@@ -12,7 +12,7 @@ import {
 } from "./cell/collection-rows.ts";
 import { StoredList, StoredMap } from "./cell/collections.ts";
 import { EmittedValues } from "./cell/emitted-values.ts";
-import { encodeItem, Item } from "./item.ts";
+import { encodeItem, isUnstorable, Item } from "./item.ts";
 import type { Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
 import { TimedOperator } from "./timed-operator.ts";
@@ -64,23 +64,33 @@ export class Process extends TimedOperator {
   override receive(item: Item): void {
     if (!this.requireKey(item)) return;
     const { rawKey: key, time } = item;
-    this.observe(time);
-    if (time <= this.horizon && this.store.firstDue(recordDue(time)) === undefined) {
+    this.time.observe(time);
+    if (time <= this.time.closedUpTo && this.store.firstDue(recordDue(time)) === undefined) {
       return this.#call(item, key, undefined);
     }
     const slot = this.nextSlot(key, WAITING + int64(time));
-    this.store.put(key, slot, encodeItem(item, this.#shared.input), time, recordDue(time));
+    try {
+      this.store.put(key, slot, encodeItem(item, this.#shared.input), time, recordDue(time));
+    } catch (thrown) {
+      if (time > this.time.closedUpTo || !isUnstorable(thrown)) throw thrown;
+      this.#fireUpTo(time);
+      this.#call(item, key, undefined);
+    }
+  }
+
+  /** A record that cannot be stored cannot wait for the due timers, so they fire in its job. */
+  #fireUpTo(time: number): void {
+    for (let row; (row = this.store.firstDue(recordDue(time))) !== undefined;) {
+      const job = this.take(row);
+      job?.run(job.item);
+    }
   }
 
   override firstDue(): Row | undefined {
     return (
-      this.store.firstDue(recordDue(this.horizon)) ??
+      this.store.firstDue(recordDue(this.time.closedUpTo)) ??
       this.#shared.wallTimers?.firstDue(this.task.clock.nowMs())
     );
-  }
-
-  protected override timeWithoutRecords(): number {
-    return Math.max(this.reached, this.taskTime);
   }
 
   protected itemOf(row: Row): Item | undefined {
@@ -89,7 +99,12 @@ export class Process extends TimedOperator {
       return this.newItem(row, `${row.time}-${row.due / 2}`, null, row.due / 2);
     if (row.slot !== WALL_TIMER) return this.storedItem(row, this.#shared.input);
     // With the time of the wall clock, a result would close all later windows during a replay.
-    return this.newItem(row, `${row.time}-w${row.due}`, null, Math.max(row.time, this.horizon));
+    return this.newItem(
+      row,
+      `${row.time}-w${row.due}`,
+      null,
+      Math.max(row.time, this.time.closedUpTo),
+    );
   }
 
   protected override retire(row: Row): void {

@@ -13,7 +13,7 @@ export class SessionWindow extends WindowOperator<SessionWindows> {
     const { windows, fold } = this;
     const { rawKey: key, time } = item;
     // A closed session is never merged, because its records would be in two final results.
-    const from = int64(Math.max(0, Math.max(time, this.horizon) - windows.gapMs));
+    const from = int64(Math.max(0, Math.max(time, this.time.closedUpTo) - windows.gapMs));
     // Open sessions are more than the gap apart, so a record reaches at most two.
     const near = this.store
       .scan(key, { from, to: LAST_END, limit: 2 })
@@ -21,7 +21,7 @@ export class SessionWindow extends WindowOperator<SessionWindows> {
     const [first, second] = near;
     const start = first === undefined ? time : Math.min(time, int64At(first.slot, 8));
     const end = Math.max(time, (second ?? first)?.time ?? 0);
-    if (this.closingTime(end) <= this.horizon) return false;
+    if (this.closingTime(end) <= this.time.closedUpTo) return false;
     let all = aggregateIn(fold, first);
     if (second !== undefined) all = folded(fold.merge?.(all, aggregateIn(fold, second), item));
     all = folded(fold.add(all, item.value, item));
@@ -38,7 +38,7 @@ export class SessionWindow extends WindowOperator<SessionWindows> {
     return end + this.windows.gapMs + 1;
   }
 
-  protected override earliestResult(horizon: number): number {
-    return horizon - this.windows.gapMs;
+  protected override earliestResult(closedUpTo: number): number {
+    return closedUpTo - this.windows.gapMs;
   }
 }

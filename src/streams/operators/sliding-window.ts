@@ -49,8 +49,8 @@ export class SlidingWindow extends WindowOperator<SlidingWindows> {
     return end + 1;
   }
 
-  protected override earliestResult(horizon: number): number {
-    return horizon - this.windows.sizeMs;
+  protected override earliestResult(closedUpTo: number): number {
+    return closedUpTo - this.windows.sizeMs;
   }
 
   /** Returns the row of a window with all its records, if a subclass defers some of them. */
@@ -87,7 +87,7 @@ export class SlidingWindow extends WindowOperator<SlidingWindows> {
   }
 
   protected isClosed(start: number): boolean {
-    return start + this.windows.sizeMs < this.horizon;
+    return start + this.windows.sizeMs < this.time.closedUpTo;
   }
 
   #put(item: KeyedItem, start: number, value: unknown, time: number): void {
@@ -99,6 +99,6 @@ export class SlidingWindow extends WindowOperator<SlidingWindows> {
   /** The copy is needed until the window that starts just after its end has closed. */
   #hide(key: ByteString, start: number, value: ByteString, time: number): void {
     const due = this.closingTime(start + 2 * this.windows.sizeMs + 1);
-    if (due > this.horizon) this.store.put(key, int64(start) + HIDDEN, value, time, due);
+    if (due > this.time.closedUpTo) this.store.put(key, int64(start) + HIDDEN, value, time, due);
   }
 }

@@ -9,6 +9,7 @@ import { sync } from "./callback.ts";
 import { isMissing, Item } from "./item.ts";
 import { Operator, type Edge, type Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
+import { withoutLimit } from "./stream-time.ts";
 import { StoredTable } from "./table.ts";
 import { VersionedTable } from "./versioned-table.ts";
 
@@ -23,7 +24,7 @@ export function undecodedItem(record: ConsumerRecord): Item {
 
 /** The first operator behind a topic. The processor sets its time. */
 export abstract class Input extends Operator {
-  override limit = Infinity;
+  override readonly bounds = withoutLimit();
 
   override updateTime(): void {}
 

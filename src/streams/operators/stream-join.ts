@@ -45,8 +45,8 @@ export class StreamJoin extends TimedOperator {
     if (item.rawKey === null && own.isOuter) return this.forward(alone(own, item));
     if (!this.requireKey(item)) return;
     const { rawKey: key, time } = item;
-    this.observe(time);
-    if (time < this.horizon) {
+    this.time.observe(time);
+    if (time < this.time.closedUpTo) {
       this.task.drop(
         "late",
         this,
@@ -55,7 +55,7 @@ export class StreamJoin extends TimedOperator {
       );
     }
     const partners = this.store.scan(key, {
-      from: other.tag + int64(Math.max(0, Math.max(time, this.horizon) - other.reachMs)),
+      from: other.tag + int64(Math.max(0, Math.max(time, this.time.closedUpTo) - other.reachMs)),
       to: other.tag + int64(time + own.reachMs) + LAST,
     });
     const isWaiting = own.isOuter && partners.length === 0;
@@ -85,8 +85,8 @@ export class StreamJoin extends TimedOperator {
     if (this.#left.isOuter) this.holdBack(this);
   }
 
-  protected override earliestResult(horizon: number): number {
-    return horizon - Math.max(this.#left.reachMs, this.#right.isOuter ? this.#right.reachMs : 0);
+  protected override earliestResult(closedUpTo: number): number {
+    return closedUpTo - Math.max(this.#left.reachMs, this.#right.isOuter ? this.#right.reachMs : 0);
   }
 
   protected itemOf(row: Row): Item | undefined {

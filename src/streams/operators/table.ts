@@ -21,7 +21,7 @@ export interface TableReader {
   /** Whether versions that were valid at this time may have been deleted. */
   hasForgotten?(time: number): boolean;
   /** Keeps the versions that the records which are still on their way to `stream` need. */
-  keepFor?(stream: Pick<Operator, "limit">): void;
+  keepFor?(stream: { readonly limit: number }): void;
 }
 
 /** Applies `filter` or `map` to the value of a row. Null stands for no row. */
@@ -158,7 +158,7 @@ export class TableView extends Operator implements TableReader {
     return this.#table.hasForgotten?.(time) ?? false;
   }
 
-  keepFor(stream: Pick<Operator, "limit">): void {
+  keepFor(stream: { readonly limit: number }): void {
     this.#table.keepFor?.(stream);
   }
 }

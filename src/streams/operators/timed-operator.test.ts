@@ -11,6 +11,7 @@ import {
   type Windows,
 } from "../index.ts";
 import { a, append, b, out, records, show, Task, written } from "../task/task.fixture.ts";
+import { UNKNOWN_BOUNDS } from "./stream-time.ts";
 
 const size = { sizeMs: 10, graceMs: 5 };
 const gap = { gapMs: 10, graceMs: 5 };
@@ -185,7 +186,7 @@ for (const [name, step] of Object.entries(timedSteps)) {
     step(app).to(out);
     const [ordered, shuffled] = [1, 173].map((stride) => {
       const task = new Task(app, { dropped: ({ reason }) => assert.fail(reason) });
-      if (stride > 1) task.processor.setTime("a", { limit: -1, reached: -1 });
+      if (stride > 1) task.processor.setTime("a", UNKNOWN_BOUNDS);
       for (let sent = 0; sent < count; sent++) {
         const index = (sent * stride) % count;
         const hasB = name === "join" || name.startsWith("lookup");
@@ -208,3 +209,28 @@ for (const [name, step] of Object.entries(timedSteps)) {
     assert.deepEqual(shuffled, ordered);
   });
 }
+
+test("a record that a filter drops fires no timer, even if its time is far ahead", async () => {
+  const app = streams("app");
+  app
+    .stream(a)
+    .filter((value) => value !== "bad")
+    .distinct("seen", { withinMs: 600 })
+    .to(out);
+  const run = testStreams(app);
+  await run.send(a, ...records("bad@3000 x@1 y@2 z@601"));
+  assert.deepEqual(await written(run), ["x", "z"]);
+});
+
+test("due timers fire before a record whose value cannot be stored", async () => {
+  const app = streams("app");
+  app
+    .stream(a)
+    .map((value) => new Error(value))
+    .distinct("seen", { withinMs: 10 })
+    .map(({ message }) => message)
+    .to(out);
+  const run = testStreams(app);
+  await run.send(a, ...records("x@1 y@10 z@11"));
+  assert.deepEqual(await written(run), ["x", "z"]);
+});

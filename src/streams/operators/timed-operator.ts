@@ -1,12 +1,13 @@
-import { bytesOf, int32, int32At, int64, int64At, type ByteString } from "../state/byte-string.ts";
+import { bytesOf, int32, int32At, type ByteString } from "../state/byte-string.ts";
 import type { Row, Store } from "../state/state.ts";
 import { decodeItem, Item } from "./item.ts";
 import { Operator, type Job, type Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
+import { StreamTime } from "./stream-time.ts";
 
 /** The largest sequence number in a slot. */
 export const LAST = int32(-1);
-/** A time and a sequence number. */
+/** The length of a slot that consists of a time and a sequence number. */
 export const TIMED_SLOT_BYTES = 12;
 
 interface Timing {
@@ -16,66 +17,51 @@ interface Timing {
   readonly store?: string;
 }
 
-/** The row with a step's time has the empty key and a slot of bytes 255, which no other slot starts with. */
+/** The row with a step's time has the empty key, and only its slot starts with the byte 255. */
 export function isTimeSlot(slot: ByteString): boolean {
   return slot.startsWith("\xff");
 }
 
 /** An operator with a stream time, and with rows that become due as that time passes. */
 export abstract class TimedOperator extends Operator {
-  /**
-   * Stream time less the grace period. It is stored and never falls, so that neither a restart nor a longer grace period
-   * opens a closed window again.
-   */
-  horizon: number;
+  readonly time: StreamTime;
   protected readonly store: Store;
-  readonly #graceMs: number;
   readonly #timeSlot: ByteString;
-  /** The largest time that the step knows of. Stream time stays behind it while the input has a limit. */
-  #seen: number;
-  #inputLimit = -1;
-  #markedSeen = -1;
-  #markedHorizon = -1;
-  #saved: ByteString;
+  #savedTime: ByteString;
 
   constructor(place: Place, { graceMs, slotBytes, store = place.id }: Timing) {
     super(place);
     this.store = place.task.store(store);
-    this.#graceMs = graceMs;
     this.#timeSlot = "\xff".repeat(slotBytes);
-    this.#saved = this.store.get("", this.#timeSlot)?.value ?? int64(-1) + int64(-1);
-    this.horizon = int64At(this.#saved, 0);
-    this.#seen = int64At(this.#saved, 8);
+    this.time = new StreamTime(graceMs, this.store.get("", this.#timeSlot)?.value);
+    this.#savedTime = this.time.encode();
   }
 
   override updateTime(): void {
     super.updateTime();
-    this.#inputLimit = this.limit;
-    this.#advanceTo(Math.max(this.#seen, this.timeWithoutRecords()));
+    this.advanceTime();
   }
 
   override mark(): void {
-    this.#markedSeen = this.#seen;
-    this.#markedHorizon = this.horizon;
+    this.time.mark();
   }
 
   override undo(): void {
-    this.#seen = this.#markedSeen;
-    this.horizon = this.#markedHorizon;
+    this.time.undo();
   }
 
   saveTime(): void {
-    const value = int64(this.horizon) + int64(this.#seen);
-    if (value === this.#saved) return;
-    this.store.put("", this.#timeSlot, value, Math.max(0, this.#seen));
-    this.#saved = value;
+    const value = this.time.encode();
+    if (value === this.#savedTime) return;
+    this.store.put("", this.#timeSlot, value, Math.max(0, this.time.newestRecord));
+    this.#savedTime = value;
   }
 
   firstDue(): Row | undefined {
-    return this.store.firstDue(this.horizon);
+    return this.store.firstDue(this.time.closedUpTo);
   }
 
-  /** Takes a due row out of the index. That is no part of the job, so that a job that fails does not come again. */
+  /** Takes a due row out of the index before its job, so that a failed job is not repeated. */
   take(row: Row): Job | undefined {
     const item = this.itemOf(row);
     this.retire(row);
@@ -83,28 +69,27 @@ export abstract class TimedOperator extends Operator {
     return {
       operator: this,
       item,
-      run: (one) => this.fire(one, row),
+      run: (decoded) => this.fire(decoded, row),
       again: () => this.itemOf(row) ?? item,
     };
   }
 
-  /** Keeps the time of `output` behind the results that this step has yet to emit, so that they are not late there. */
-  holdBack(output: Operator): void {
-    if (!output.place.feedsTime) return;
+  /** Keeps the time of `output` behind the results to come, so that they are not late there. */
+  holdBack({ place, bounds }: Operator): void {
+    if (!place.feedsTime) return;
+    const { closedUpTo, limit, graceMs } = this.time;
     const isEmpty = this.store.firstDue(Number.MAX_SAFE_INTEGER) === undefined;
-    const earliest = Math.max(-1, this.earliestResult(this.horizon));
-    output.reached = output.taskTime = earliest;
-    // The limit stays finite, which tells the receivers of a repartition that results can be held back.
-    const open = Math.min(
-      this.earliestResult(this.#inputLimit - this.#graceMs),
-      Number.MAX_SAFE_INTEGER,
-    );
-    output.limit = isEmpty ? Math.max(earliest, open) : earliest;
+    const earliest = Math.max(-1, this.earliestResult(closedUpTo));
+    // A finite limit tells the receivers of a repartition that results can be held back.
+    const earliestNew = Math.min(this.earliestResult(limit - graceMs), Number.MAX_SAFE_INTEGER);
+    bounds.limit = isEmpty ? Math.max(earliest, earliestNew) : earliest;
+    bounds.reached = earliest;
+    bounds.drained = this.bounds.drained;
   }
 
-  /** The smallest time of a result that is emitted after this horizon. */
-  protected earliestResult(horizon: number): number {
-    return horizon;
+  /** The smallest time of a result that can be emitted once the step is closed up to this time. */
+  protected earliestResult(closedUpTo: number): number {
+    return closedUpTo;
   }
 
   /** The result of a due row, if it has one. It changes nothing. */
@@ -118,25 +103,13 @@ export abstract class TimedOperator extends Operator {
     this.forward(item);
   }
 
-  protected timeWithoutRecords(): number {
-    return this.reached;
+  /** Applies the bounds of the inputs to stream time. */
+  protected advanceTime(): void {
+    this.time.limit = this.bounds.limit;
+    this.time.advanceTo(this.bounds.reached);
   }
 
-  protected timeLimit(): number {
-    return this.#inputLimit;
-  }
-
-  protected observe(time: number): void {
-    if (time <= this.#seen) return;
-    this.#seen = time;
-    this.#advanceTo(time);
-  }
-
-  #advanceTo(time: number): void {
-    this.horizon = Math.max(this.horizon, Math.min(time, this.timeLimit()) - this.#graceMs);
-  }
-
-  /** `prefix` and a sequence number after those that the key has with this prefix. */
+  /** Appends the next free sequence number of the key to `prefix`. */
   protected nextSlot(key: ByteString, prefix: ByteString): ByteString {
     const [last] = this.store.scan(key, {
       from: prefix,

@@ -1,7 +1,7 @@
 import { int64, type ByteString } from "../state/byte-string.ts";
 import type { Row, Store } from "../state/state.ts";
 import { isMissing, type Item } from "./item.ts";
-import type { Operator, Place } from "./operator.ts";
+import type { Place } from "./operator.ts";
 import { decodeOptional, encodeOptional, type RowCodec } from "./row-codec.ts";
 import { changeOf, type TableReader, type TableRow } from "./table.ts";
 import { TimedOperator } from "./timed-operator.ts";
@@ -16,7 +16,7 @@ const LAST_VERSION = int64(Number.MAX_SAFE_INTEGER);
 export class VersionedTable extends TimedOperator implements TableReader {
   readonly #current: Store;
   readonly #codec: RowCodec;
-  readonly #streams: Pick<Operator, "limit">[] = [];
+  readonly #streams: { readonly limit: number }[] = [];
 
   constructor(place: Place, codec: RowCodec, historyMs: number) {
     const { suffix, slotBytes } = HISTORY_STORE;
@@ -32,7 +32,7 @@ export class VersionedTable extends TimedOperator implements TableReader {
       this.task.drop("late", this, item, "it is older than the history of the table");
       return;
     }
-    this.observe(time);
+    this.time.observe(time);
     const current = this.#current.get(key, "");
     if (current === undefined || current.time > time) {
       const [next = current] = this.store.scan(key, {
@@ -65,21 +65,19 @@ export class VersionedTable extends TimedOperator implements TableReader {
   }
 
   hasForgotten(time: number): boolean {
-    return time < this.horizon;
+    return time < this.time.closedUpTo;
   }
 
-  keepFor(stream: Pick<Operator, "limit">): void {
+  keepFor(stream: { readonly limit: number }): void {
     this.#streams.push(stream);
   }
 
-  protected override timeLimit(): number {
-    let limit = super.timeLimit();
+  /** Only the records of the table move its time, and the slowest stream limits it. */
+  protected override advanceTime(): void {
+    let { limit } = this.bounds;
     for (const stream of this.#streams) limit = Math.min(limit, stream.limit);
-    return limit;
-  }
-
-  protected override timeWithoutRecords(): number {
-    return -1;
+    this.time.limit = limit;
+    this.time.advanceTo(-1);
   }
 
   protected itemOf(): undefined {

@@ -24,7 +24,7 @@ export function slotBytesOf({ kind }: Windows): number {
   return kind === "session" ? 16 : TIMED_SLOT_BYTES;
 }
 
-/** As in the changelogs of Kafka Streams. */
+/** The slot of a window has the same format as in the changelogs of Kafka Streams. */
 export function slotOf({ kind }: Windows, start: number, end: number): ByteString {
   return kind === "session" ? int64(end) + int64(start) : int64(start) + FIRST;
 }
@@ -67,7 +67,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
 
   override receive(item: Item): void {
     if (!this.requireKey(item) || !this.requireValue(item)) return;
-    this.observe(item.time);
+    this.time.observe(item.time);
     if (this.add(item)) return;
     this.task.drop("late", this, item, "its window has closed");
     this.forward(item, this.#lateEdges);
@@ -76,7 +76,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
   /** Returns whether an open window took the record. */
   protected abstract add(item: KeyedItem): boolean;
 
-  /** The horizon at which a window with this end closes. */
+  /** The value of `closedUpTo` at which a window with this end closes. */
   protected abstract closingTime(end: number): number;
 
   protected awaitsClosing(row: Row): boolean {
@@ -119,7 +119,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
 
   protected override retire(row: Row): void {
     const until = row.due + this.#keepMs;
-    if (until > this.horizon && this.awaitsClosing(row))
+    if (until > this.time.closedUpTo && this.awaitsClosing(row))
       this.store.put(row.key, row.slot, row.value, row.time, until);
     else super.retire(row);
   }

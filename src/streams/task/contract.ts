@@ -30,6 +30,11 @@ export interface TimeBounds {
   readonly limit: number;
   /** Stream time advances to this without a record, as far as `limit` allows. -1 if unknown. */
   readonly reached: number;
+  /**
+   * The senders have processed all input that existed when this time was first seen. Unlike `limit`,
+   * it does not wait for results that only further input can release, such as open windows.
+   */
+  readonly drained: number;
 }
 
 /** Counts of one step since its task was created. */

@@ -85,20 +85,21 @@ export class TaskProcessor implements Processor {
     this.#work(false);
   }
 
-  setTime(topic: string, { limit, reached }: TimeBounds): void {
+  setTime(topic: string, bounds: TimeBounds): void {
     const { input } = this.#readerOf(topic);
     this.#isStale = true;
     // These bounds speak of the records after the one that is still waiting, and could make that one late.
-    if (this.#isBusy) return void this.#laterBounds.set(topic, { limit, reached });
-    input.limit = Math.floor(limit);
-    input.reached = Math.floor(reached);
+    if (this.#isBusy) return void this.#laterBounds.set(topic, bounds);
+    input.bounds.limit = Math.floor(bounds.limit);
+    input.bounds.reached = Math.floor(bounds.reached);
+    input.bounds.drained = bounds.drained;
   }
 
   sentTime(topic: string): TimeBounds {
     const sender = this.#operators.find((one) => one instanceof Sender && one.topic === topic);
     assert(sender instanceof Sender, "the task writes this repartition topic", { topic });
     if (!this.#isBusy) this.#firstWithDueRow(this.#operators);
-    return { limit: sender.limit, reached: Math.max(sender.sent, sender.reached) };
+    return { ...sender.bounds, reached: Math.max(sender.sent, sender.bounds.reached) };
   }
 
   run(mode?: "settle"): void {
@@ -151,15 +152,7 @@ export class TaskProcessor implements Processor {
     }
     const job = new RecordJob(input, record, decoded, ++this.#sequence);
     if (reader.followsCalls) this.#deferred.push(job);
-    else this.#schedule(job);
-  }
-
-  #schedule(job: RecordJob): void {
-    this.#next = job;
-    if (job.item.time <= job.operator.taskTime) return;
-    job.operator.taskTime = job.item.time;
-    // Timers fire before the record that makes them due.
-    if (this.#processSteps.length + this.#asyncSteps.length > 0) this.#isStale = true;
+    else this.#next = job;
   }
 
   #work(settles: boolean): void {
@@ -236,7 +229,7 @@ export class TaskProcessor implements Processor {
     const job = this.#deferred.first;
     if (job === undefined || job.sequence > this.#oldestCall()) return false;
     this.#deferred.shift();
-    this.#schedule(job);
+    this.#next = job;
     return true;
   }
 

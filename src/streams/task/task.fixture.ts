@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { topic } from "../../client/topics/topic.ts";
 import { promisesSettled } from "../../simulator/sim-clock.ts";
 import { planOf, type App } from "../app.ts";
+import { withoutLimit } from "../operators/stream-time.ts";
 import { memoryTaskState } from "../state/memory-task-state.ts";
 import type { Store } from "../state/state.ts";
 import { recordOf } from "../testing/local-tasks.ts";
@@ -79,7 +80,7 @@ export class Task {
   }
 
   reach(time: number): void {
-    this.processor.setTime("a", { limit: Infinity, reached: time });
+    this.processor.setTime("a", withoutLimit(time));
     do this.processor.run();
     while (this.processor.hasWork);
   }

@@ -163,7 +163,7 @@ export class LocalTasks {
     for (const [topic, next] of times) {
       const { limit, reached } = this.#bounds.get(topic) ?? { limit: Infinity, reached: -1 };
       hasNews ||= limit !== next.limit || reached !== next.reached;
-      this.setTime(topic, { limit: Math.min(limit, next.limit), reached });
+      this.setTime(topic, { limit: Math.min(limit, next.limit), reached, drained: -1 });
     }
     for (const output of outputs) {
       const record = this.append(output);

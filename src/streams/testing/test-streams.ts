@@ -7,6 +7,7 @@ import { topic as declareTopic, type AnyTopic, type Topic } from "../../client/t
 import { planOf, type App } from "../app.ts";
 import { UsageError } from "../operators/callback.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
+import { withoutLimit } from "../operators/stream-time.ts";
 import { byteString, bytesOf } from "../state/byte-string.ts";
 import type { DroppedRecord } from "../task/contract.ts";
 import type { Queryable, Windowed } from "../topology/api.ts";
@@ -205,8 +206,7 @@ class Driver {
   }
 
   #reach(time: number): Promise<void> {
-    for (const topic of this.#sources)
-      this.#tasks.setTime(topic, { limit: Infinity, reached: time });
+    for (const topic of this.#sources) this.#tasks.setTime(topic, withoutLimit(time));
     return this.#tasks.settle();
   }
 }

@@ -1,6 +1,7 @@
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import { largest } from "../../../core/lists.ts";
 import { changelogLoss } from "../../manifest/refusal.ts";
+import { UNKNOWN_BOUNDS, withoutLimit } from "../../operators/stream-time.ts";
 import type { ChangelogOffset, ChangelogRecord, TaskState } from "../../state/state.ts";
 import type { Output, Processor, TimeBounds } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
@@ -92,7 +93,7 @@ export class ActiveTask {
     );
     this.#busyAtMs = context.cluster.platform.clock.monotonicMs();
     for (const { topic, isInformed } of inputs)
-      if (!isInformed) processor.setTime(topic, { limit: -1, reached: -1 });
+      if (!isInformed) processor.setTime(topic, UNKNOWN_BOUNDS);
   }
 
   get committedOffsets(): InputOffset[] {
@@ -181,7 +182,7 @@ export class ActiveTask {
     if (sources.some((input) => !input.start.isTable && input.position < endOf(input))) return;
     for (const input of sources) {
       input.isIdle = true;
-      input.expect(endOf(input), { limit: Infinity, reached: Math.floor(wallMs - idleMs) });
+      input.expect(endOf(input), withoutLimit(Math.floor(wallMs - idleMs)));
     }
   }
 
@@ -217,9 +218,9 @@ export class ActiveTask {
 
   /** A receiver may not have seen the time that the former owner has reached. */
   #sentTime(topic: string): TimeBounds {
-    const { limit, reached } = this.processor.sentTime(topic);
+    const bounds = this.processor.sentTime(topic);
     const before = this.inputs.map(({ start }) => start.metadata?.sent[shortKey(topic)]?.[1] ?? -1);
-    return { limit, reached: largest(before, reached) };
+    return { ...bounds, reached: largest(before, bounds.reached) };
   }
 
   /**

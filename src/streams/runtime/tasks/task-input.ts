@@ -85,13 +85,13 @@ export class TaskInput {
   }
 
   /** Notes bounds that hold from an offset on. */
-  expect(offset: number, { limit, reached }: TimeBounds): void {
-    if (!this.isInformed && limit === Infinity)
-      this.#pending.push({ offset: 0, limit, reached: -1 });
+  expect(offset: number, bounds: TimeBounds): void {
+    if (!this.isInformed && bounds.limit === Infinity)
+      this.#pending.push({ ...bounds, offset: 0, reached: -1 });
     this.isInformed = true;
     if (this.#pending.length >= PENDING_BOUNDS_MAX)
       this.#pending = this.#pending.filter((_, index) => index % 2 === 0);
-    this.#pending.push({ offset, limit, reached });
+    this.#pending.push({ ...bounds, offset });
   }
 
   /** The newest bounds that have come to hold since the last call. */

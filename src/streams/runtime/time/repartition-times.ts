@@ -96,7 +96,7 @@ export class RepartitionTimes {
       const ownTime = report?.isIdle === false ? report.reached : -1;
       limit = Math.min(limit, report?.limit ?? -1, Math.max(ownTime, sender.passedTime));
     }
-    return { limit, reached };
+    return { limit, reached, drained: -1 };
   }
 
   #reportOf({ inputs }: Sender, commitOf: CommitOf): Report | undefined {
@@ -107,6 +107,7 @@ export class RepartitionTimes {
     return {
       limit: limit ?? Infinity,
       reached,
+      drained: -1,
       leaderEpochSum,
       isIdle: all.every((one) => one?.idle === true),
     };

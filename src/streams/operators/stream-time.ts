@@ -1,0 +1,80 @@
+/** The kinds of time of a step. The README of `streams` has an example with numbers. */
+import { int64, int64At, type ByteString } from "../state/byte-string.ts";
+import type { TimeBounds } from "../task/contract.ts";
+
+/** The bounds of a step's output. They change in place, because they are updated for each record. */
+export type OutputBounds = { -readonly [Name in keyof TimeBounds]: number };
+
+/** The bounds of a repartition topic until its senders have reported their times. */
+export const UNKNOWN_BOUNDS: TimeBounds = { limit: -1, reached: -1, drained: -1 };
+
+/** The bounds of a topic whose records are taken in the order in which they were written. */
+export function withoutLimit(reached = -1): OutputBounds {
+  return { limit: Infinity, reached, drained: Infinity };
+}
+
+/** Tells the later steps that a record with this time is still to come. */
+export function holdBefore(bounds: OutputBounds, time: number): void {
+  bounds.limit = Math.min(bounds.limit, time);
+  bounds.drained = Math.min(bounds.drained, time - 1);
+}
+
+/** The stream time of one step in one partition. */
+export class StreamTime {
+  /** The largest time of a record that has reached the step. */
+  newestRecord = -1;
+  /** Stream time may not pass this, because other tasks may still send records from this time on. */
+  limit = -1;
+  /**
+   * Stream time less the grace period. It is stored and never falls, so that neither a restart nor
+   * a longer grace period opens a closed window again.
+   */
+  closedUpTo = -1;
+  readonly graceMs: number;
+  #markedNewestRecord = -1;
+  #markedClosedUpTo = -1;
+
+  constructor(graceMs: number, stored: ByteString | undefined) {
+    this.graceMs = graceMs;
+    if (stored === undefined) return;
+    this.closedUpTo = int64At(stored, 0);
+    this.newestRecord = int64At(stored, 8);
+  }
+
+  /** Stream time, or -1 if it has not passed the first grace period. */
+  get now(): number {
+    return this.closedUpTo < 0 ? -1 : this.closedUpTo + this.graceMs;
+  }
+
+  /** Whether the limit keeps stream time behind the newest record. */
+  get isHeldBack(): boolean {
+    return this.newestRecord - this.graceMs > this.closedUpTo;
+  }
+
+  /** Notes the time of a record that has reached the step. */
+  observe(time: number): void {
+    if (time <= this.newestRecord) return;
+    this.newestRecord = time;
+    this.advanceTo(time);
+  }
+
+  /** Advances to `time` or to the newest record, as far as the limit allows. */
+  advanceTo(time: number): void {
+    const now = Math.min(Math.max(time, this.newestRecord), this.limit);
+    this.closedUpTo = Math.max(this.closedUpTo, now - this.graceMs);
+  }
+
+  mark(): void {
+    this.#markedNewestRecord = this.newestRecord;
+    this.#markedClosedUpTo = this.closedUpTo;
+  }
+
+  undo(): void {
+    this.newestRecord = this.#markedNewestRecord;
+    this.closedUpTo = this.#markedClosedUpTo;
+  }
+
+  encode(): ByteString {
+    return int64(this.closedUpTo) + int64(this.newestRecord);
+  }
+}
