@@ -152,6 +152,7 @@ export type {
 } from "./admin/streams-groups.ts";
 export type {
   InstanceStatus,
+  StreamFailure,
   StreamFigures,
   StreamInstance,
   StreamProgram,

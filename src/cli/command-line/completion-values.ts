@@ -12,6 +12,7 @@ import { Problem } from "../terminal/problem.ts";
 import { ProfileStore } from "../connection/profile-store.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { isInternalTopic } from "../../console/shared/internal-topics.ts";
+import { findTopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 
 /** A word that the shell can offer. */
 export interface Candidate {
@@ -53,8 +54,9 @@ export async function valuesOf(
 const questions: Readonly<Partial<Record<Named, (cluster: Cluster) => Promise<Candidate[]>>>> = {
   async topics(cluster) {
     const topics = await listTopics(cluster, { includeInternal: false });
+    const owners = await findTopicOwners(cluster, { all: topics.map(({ name }) => name) });
     return topics
-      .filter((topic) => !isInternalTopic(topic))
+      .filter((topic) => !isInternalTopic(topic, owners.get(topic.name)))
       .map(({ name, partitions }) => ({
         word: name,
         about: `${partitions.length} partitions`,

@@ -5,6 +5,7 @@ import { isInternalTopic } from "../../console/shared/internal-topics.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
 import { matching, namesMatching, notFound, parsePartitions } from "../parsing/name-patterns.ts";
+import { findTopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 
 /** The topic names of a command: the arguments, or with `--regex` the names that match them. */
 export async function topicNames(
@@ -33,8 +34,14 @@ export async function matchingTopics(
   { internal }: { readonly internal: boolean },
 ): Promise<string[]> {
   const topics = await listTopics(cluster, { includeInternal: true });
-  return matching(topics, patterns, ({ name }) => name)
-    .filter((topic) => internal || !isInternalTopic(topic) || patterns.includes(topic.name))
+  const found = matching(topics, patterns, ({ name }) => name);
+  const wanted = found.map(({ name }) => name);
+  if (internal) return wanted;
+  const owners = await findTopicOwners(cluster, { all: topics.map(({ name }) => name), wanted });
+  return found
+    .filter(
+      (topic) => !isInternalTopic(topic, owners.get(topic.name)) || patterns.includes(topic.name),
+    )
     .map(({ name }) => name);
 }
 

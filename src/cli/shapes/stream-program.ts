@@ -19,6 +19,13 @@ const task = object(
     partition: integer(""),
     role: text("active, restoring or standby"),
     restoreLag: optional(integer("changelog records left to read")),
+    streamTime: optional(integer("milliseconds since 1970")),
+    heldBackBy: optional(
+      object(
+        { topic: text(""), partition: integer("") },
+        "partition for which the stream time waits",
+      ),
+    ),
   },
   "",
 );
@@ -52,10 +59,23 @@ const step = object(
   "",
 );
 
+const failure = object(
+  {
+    atMs: integer(""),
+    message: text(""),
+    code: optional(text("")),
+    remedy: optional(text("")),
+    step: optional(text("")),
+    recordId: optional(text("such as orders-0@17")),
+  },
+  "error of the last instance of a stopped program",
+);
+
 export const streamProgram = object(
   {
     name: text(""),
     state: text("running, rebalancing, restoring, stopped, resetting or unknown"),
+    failure: optional(failure),
     instances: list(instance, ""),
     steps: list(step, "the topology"),
     figures,

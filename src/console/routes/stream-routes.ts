@@ -16,8 +16,8 @@ const CALL = { timeoutMs: 10_000 };
 /** Programs of `moldau/streams`. Nothing is kept, so the brokers check the user's rights for each request. */
 export function streamRoutes(app: Hono, { kafka: { cluster } }: ConsoleState): void {
   const rowOf = async (found: FoundProgram): Promise<ProgramRow> => {
-    const { name, state, figures, instances } = await describeFound(cluster, found, CALL);
-    return { name, state, figures, instances: instances.length };
+    const { name, state, figures, failure, instances } = await describeFound(cluster, found, CALL);
+    return { name, state, figures, failure, instances: instances.length };
   };
 
   app.get("/api/streams", async (context) => {

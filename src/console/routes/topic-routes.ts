@@ -26,6 +26,7 @@ import type { ConsoleState } from "../state/console-state.ts";
 import { topicRowOf } from "../state/topic-row.ts";
 import { object, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
 import { isDryRun, planned, plannedOrDone } from "../http/dry-run.ts";
+import { topicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 
 const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
@@ -197,6 +198,7 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     name,
     topicId: described.topicId ?? "",
     isInternal: described.isInternal,
+    program: live === undefined ? (await topicOwners(cluster, [name])).get(name) : live.program,
     partitions: partitionRows.map(({ replicas, isr, startOffset = 0, endOffset }) =>
       endOffset === undefined
         ? { replicas, isr, startOffset, endOffset: 0, isUnknown: true }

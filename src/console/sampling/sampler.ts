@@ -8,6 +8,8 @@ import { GroupSampler } from "./group-sampler.ts";
 import { TopicSampler } from "./topic-sampler.ts";
 import type { RecentChanges } from "./recent-changes.ts";
 import { AuthorizationError } from "../../client/errors.ts";
+import type { TopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
+import { OwnerSampler } from "./owner-sampler.ts";
 
 /** Two samples a second while a page is open, otherwise one in five seconds for the history of groups. */
 const WATCHED_EVERY_MS = 500;
@@ -40,6 +42,7 @@ export interface SamplerOptions {
   ) => Promise<RecentChanges>;
   readonly onSample: (sample: ClusterSample) => void;
   readonly onRetention: (retention: Retentions) => void;
+  readonly onOwners: (owners: TopicOwners) => void;
   /** The cluster did not answer. The sampler tries again. */
   readonly onTrouble: (reason: string) => void;
 }
@@ -47,6 +50,7 @@ export interface SamplerOptions {
 /** Fetches topics, offsets and groups of a cluster regularly. */
 export class Sampler {
   readonly #options: SamplerOptions;
+  readonly #owners: OwnerSampler;
   readonly #topics: TopicSampler;
   readonly #groups: GroupSampler;
   #timer: Timer | undefined;
@@ -59,6 +63,7 @@ export class Sampler {
 
   constructor(options: SamplerOptions) {
     this.#options = options;
+    this.#owners = new OwnerSampler(options.kafka.cluster);
     this.#topics = new TopicSampler(options.kafka);
     this.#groups = new GroupSampler(options.kafka);
   }
@@ -120,16 +125,18 @@ export class Sampler {
   }
 
   async #sample(): Promise<void> {
-    const { clock, recentChanges, onSample } = this.#options;
+    const { clock, recentChanges, onOwners, onSample } = this.#options;
     const beganMs = clock.nowMs();
     const moved = await recentChanges(this.#sampledMs, this.#everyMs, this.#watchers > 0);
     const [topics, groups] = await Promise.all([
       this.#topics.sample(moved),
       this.#groups.sample(moved),
     ]);
+    const atMs = clock.nowMs();
+    onOwners(await this.#owners.sample(this.#topics.names));
     // Set after success only: the next sample then covers the time of a failed one too.
     this.#sampledMs = beganMs;
-    if (!this.#isClosed) onSample({ atMs: clock.nowMs(), topics, groups });
+    if (!this.#isClosed) onSample({ atMs, topics, groups });
   }
 
   /** Fetches the settings of new topics, and regularly those of all topics. */

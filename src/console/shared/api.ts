@@ -341,6 +341,8 @@ export interface TopicRow extends NoteRevision {
   readonly name: string;
   readonly topicId: string;
   readonly isInternal: boolean;
+  /** The stream program that owns this internal topic. */
+  readonly program?: string;
   readonly partitions: number;
   readonly replicationFactor: number;
   readonly records?: number;

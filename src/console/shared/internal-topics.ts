@@ -27,21 +27,35 @@ const LOSSES: ReadonlyMap<string, string> = new Map([
   [NOTES_TOPIC, "holds the descriptions and labels of all topics."],
 ]);
 
-/** Whether a topic belongs to the brokers, the schema registry or the console. Brokers mark only their own as internal. */
-export function isInternalTopic(topic: {
-  readonly name: string;
-  readonly isInternal?: boolean;
-}): boolean {
-  return topic.isInternal === true || LOSSES.has(topic.name);
+/**
+ * Whether a topic belongs to the brokers, the schema registry, the console or a stream program.
+ * Brokers mark only their own topics as internal. `program` is the stream program that owns it.
+ */
+export function isInternalTopic(
+  topic: { readonly name: string; readonly isInternal?: boolean },
+  program: string | undefined,
+): boolean {
+  return topic.isInternal === true || program !== undefined || LOSSES.has(topic.name);
 }
 
 /** Says what deleting a topic or its records destroys; `undefined` for the topics of applications. */
-export function lossOf(topic: string): string | undefined {
-  const loss = LOSSES.get(topic);
+export function lossOf(topic: string, program: string | undefined): string | undefined {
+  const loss = program === undefined ? LOSSES.get(topic) : lossOfProgram(topic, program);
   return loss === undefined ? undefined : `${topic} ${loss}`;
 }
 
+function lossOfProgram(topic: string, program: string): string {
+  const loss = topic.endsWith("-status")
+    ? `holds the status of the stream program ${program}. Without it the program is not listed until its next start.`
+    : `holds state of the stream program ${program}. Without it the program cannot continue with its results.`;
+  return `${loss} To remove the program, use moldau streams delete ${program}.`;
+}
+
 /** The same for a change of settings: another cleanup policy lets the broker delete old records. */
-export function lossBySettings(topic: string, settings: readonly string[]): string | undefined {
-  return settings.includes("cleanup.policy") ? lossOf(topic) : undefined;
+export function lossBySettings(
+  topic: string,
+  settings: readonly string[],
+  program: string | undefined,
+): string | undefined {
+  return settings.includes("cleanup.policy") ? lossOf(topic, program) : undefined;
 }

@@ -12,6 +12,7 @@ import { roundedRate, topicRowOf, type TopicFacts } from "./topic-row.ts";
 import { LagLimits } from "./lag-limits.ts";
 import { oldestOf, type NextRecord } from "./record-times.ts";
 import { LagTable, topicsOf, type Lags, type TopicReading } from "./group-lag.ts";
+import type { TopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 
 /** Facts that are fetched less often, because they cost more and change less. */
 interface SlowFacts {
@@ -19,9 +20,15 @@ interface SlowFacts {
   readonly sizes: ReadonlyMap<string, number> | "not allowed";
   readonly retention: Retentions;
   readonly notes: ListedNotes;
+  readonly owners: TopicOwners;
 }
 
-const NO_FACTS: SlowFacts = { sizes: new Map(), retention: new Map(), notes: new Map() };
+const NO_FACTS: SlowFacts = {
+  sizes: new Map(),
+  retention: new Map(),
+  notes: new Map(),
+  owners: new Map(),
+};
 /** Period over which rates are calculated: long enough to be steady, short enough to follow changes. */
 const RATE_WINDOW_MS = 3000;
 const TREND_WINDOW_MS = 10_000;
@@ -149,6 +156,10 @@ export class ClusterView {
     this.#facts = { ...this.#facts, retention };
   }
 
+  learnOwners(owners: TopicOwners): void {
+    if (owners !== this.#facts.owners) this.#facts = { ...this.#facts, owners };
+  }
+
   noteOf(topic: string): ListedNote | undefined {
     return this.#facts.notes.get(topic);
   }
@@ -232,6 +243,7 @@ export class ClusterView {
       inBytes: Math.max(0, bytes.perSecond),
       retention: this.#facts.retention.get(topic.name),
       note: this.#facts.notes.get(topic.name),
+      program: this.#facts.owners.get(topic.name),
       ...reading,
     };
     const row = topicRowOf(producedBytes === undefined ? withEstimatedBytes(facts) : facts);

@@ -147,6 +147,7 @@ export class ConsoleState {
       },
       onSample: (sample) => this.#take(sample),
       onRetention: (retention) => this.view.learnRetention(retention),
+      onOwners: (owners) => this.view.learnOwners(owners),
       onTrouble: (reason) => {
         this.live.publishTrouble(reason, this.#health);
         this.brokers().catch(() => undefined);

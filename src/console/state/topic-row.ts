@@ -8,6 +8,8 @@ export interface TopicFacts {
   readonly name: string;
   readonly topicId: string;
   readonly isInternal: boolean;
+  /** The stream program that owns the topic. */
+  readonly program?: string | undefined;
   readonly partitions: readonly Pick<
     PartitionSample,
     "replicas" | "isr" | "startOffset" | "endOffset" | "isUnknown"
@@ -26,7 +28,7 @@ export interface TopicFacts {
 
 /** The row of a topic in lists, in live events and on the topic's own page. */
 export function topicRowOf(facts: TopicFacts): TopicRow {
-  const { partitions, retention, sizeBytes, inBytes, lag } = facts;
+  const { partitions, retention, sizeBytes, inBytes, lag, program } = facts;
   let records = 0;
   let underReplicated = 0;
   for (const { startOffset, endOffset, replicas, isr } of partitions) {
@@ -36,7 +38,8 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
   return {
     name: facts.name,
     topicId: facts.topicId,
-    isInternal: isInternalTopic(facts),
+    isInternal: isInternalTopic(facts, program),
+    ...(program === undefined ? {} : { program }),
     partitions: partitions.length,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
     ...(partitions.some(({ isUnknown }) => isUnknown) ? {} : { records }),

@@ -25,7 +25,7 @@ export const SETTINGS = {
   changelog: { ...data, "cleanup.policy": "compact", "delete.retention.ms": DAY_MS },
   repartition: { ...data, "cleanup.policy": "delete", "retention.ms": -1, "retention.bytes": -1 },
   manifest: { "cleanup.policy": "compact", "segment.bytes": 1024 * 1024 },
-  status: { "cleanup.policy": "compact,delete", "retention.ms": DAY_MS, "segment.ms": 600_000 },
+  status: { "cleanup.policy": "compact,delete", "retention.ms": 7 * DAY_MS, "segment.ms": 600_000 },
 } as const;
 
 /** The settings whose change would lose or alter records. */

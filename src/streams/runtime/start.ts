@@ -59,7 +59,7 @@ async function run(
   const instance: Instance = new Instance({
     ...parts,
     endpoint: endpoint?.address,
-    onStopped: (cause) => Promise.allSettled([queries.close(cause), publisher.close()]),
+    onStopped: (cause) => Promise.allSettled([queries.close(cause), publisher.close(cause)]),
   });
   const queries = new Queries(instance, endpoint);
   const publisher = new StatusPublisher(instance);

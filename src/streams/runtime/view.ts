@@ -23,6 +23,9 @@ export interface TaskView {
   readonly inputs: readonly InputLag[];
   /** The offsets of its changelogs that it has not read; `undefined` if that is unknown. */
   readonly restoreLag: number | undefined;
+  readonly streamTime?: number | undefined;
+  /** The partition for which the stream time waits. */
+  readonly heldBackBy?: TopicPartition | undefined;
 }
 
 /** What queries and the status see of a running instance. */

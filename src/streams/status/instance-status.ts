@@ -1,12 +1,16 @@
 import { sumOf } from "../../client/admin/stream-programs/program-status.ts";
 import type {
   InstanceStatus,
+  StreamFailure,
   StreamFigures,
   StreamStep,
 } from "../../client/admin/stream-programs/program-types.ts";
 import type { InstanceView, TaskView } from "../runtime/view.ts";
 import type { StepDescription } from "../topology/description.ts";
+import { messageOf, MoldauError } from "../../core/errors.ts";
+import { StepError } from "../task/failure.ts";
 
+const MESSAGE_LENGTH_MAX = 2_000;
 const UNCOUNTED = { records: 0, late: 0, skipped: 0, failed: 0 } as const;
 const UNITS = [
   ["d", 86_400_000],
@@ -60,15 +64,26 @@ export function statusOf(
     atMs: view.kafka.cluster.platform.clock.nowMs(),
     phase,
     endpoint: active && view.ownerOf(active.stage, active.partition)?.endpoint,
-    tasks: tasks.map(({ stage, partition, role, restoreLag }) => ({
+    tasks: tasks.map(({ stage, partition, role, restoreLag, streamTime, heldBackBy }) => ({
       stage,
       partition,
       role,
       restoreLag,
+      ...(streamTime !== undefined && streamTime >= 0 && { streamTime }),
+      ...(heldBackBy && { heldBackBy }),
     })),
     programTasks: plan.stages.reduce((sum, { name }) => sum + view.tasksOf(name), 0),
     steps,
     figures: totalsOf(steps),
+  };
+}
+
+export function describeFailure(error: unknown, nowMs: number): StreamFailure {
+  return {
+    atMs: Math.floor(nowMs),
+    message: messageOf(error).slice(0, MESSAGE_LENGTH_MAX),
+    ...(error instanceof MoldauError && { code: error.code, remedy: error.remedy }),
+    ...(error instanceof StepError && { step: error.step, recordId: error.recordId }),
   };
 }
 

@@ -1,14 +1,20 @@
 import { statusTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import { STATUS_EVERY_MS } from "../../client/admin/stream-programs/program-status.ts";
-import type { InstanceStatus } from "../../client/admin/stream-programs/program-types.ts";
+import type {
+  InstanceStatus,
+  StreamFailure,
+} from "../../client/admin/stream-programs/program-types.ts";
 import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { InstanceView } from "../runtime/view.ts";
-import { statusOf } from "./instance-status.ts";
+import { atMost } from "../runtime/conditions.ts";
+import { describeFailure, statusOf } from "./instance-status.ts";
 
 /** The first status comes early, so that a new program soon appears with its topology. */
 const FIRST_STATUS_MS = 1_000;
+/** Closing waits this long for the last status. */
+const LAST_STATUS_MS_MAX = 2_000;
 
 /** Measures rates, and writes the status of an instance regularly. A failure to write never stops the program. */
 export class StatusPublisher {
@@ -19,6 +25,7 @@ export class StatusPublisher {
   #counts = new Map<string, number>();
   #countedMs: number;
   #rates: Map<string, number> | undefined;
+  #failure: StreamFailure | undefined;
   #isSending = false;
   #hasWarned = false;
 
@@ -30,13 +37,18 @@ export class StatusPublisher {
   }
 
   status(): InstanceStatus {
-    return statusOf(this.#view, this.#rates);
+    const failure = this.#failure;
+    return { ...statusOf(this.#view, this.#rates), ...(failure && { failure }) };
   }
 
-  async close(): Promise<void> {
+  /** Writes a last status, which tells an instance that has failed from one that was closed. */
+  async close(error: unknown): Promise<void> {
+    const { kafka, plan } = this.#view;
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#rates = undefined;
+    if (error !== undefined) this.#failure = describeFailure(error, this.#clock.nowMs());
+    if (plan.stages.length > 0) await atMost(kafka.cluster, LAST_STATUS_MS_MAX, this.#publish());
     await this.#dropProducer();
   }
 

@@ -34,6 +34,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { ConfigRow } from "../../shapes/config.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { lossBySettings } from "../../../console/shared/internal-topics.ts";
+import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 
 /** `moldau config describe`. */
 export function runDescribe(
@@ -244,6 +245,7 @@ function change(
           ? lossBySettings(
               name,
               differences.map(({ field }) => field),
+              (await topicOwners(cluster, [name])).get(name),
             )
           : undefined,
     };

@@ -1,8 +1,16 @@
-import type { StreamFigures } from "../../../client/admin/stream-programs/program-types.ts";
+import type {
+  StreamFailure,
+  StreamFigures,
+  StreamTask,
+} from "../../../client/admin/stream-programs/program-types.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import type { GroupDescriptionItem } from "../../shapes/group.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import {
+  formatStreamTime,
+  slowestTasks,
+} from "../../../client/admin/stream-programs/stream-times.ts";
 
 type Program = NonNullable<GroupDescriptionItem["program"]>;
 type Instance = Program["instances"][number];
@@ -49,6 +57,26 @@ const instanceColumns: readonly Column<Instance>[] = [
   { title: "endpoint", of: ({ endpoint }) => endpoint, wide: true },
 ];
 
+const timeColumns: readonly Column<StreamTask>[] = [
+  { title: "stage", of: ({ stage }) => stage, shrinks: true },
+  { title: "slowest task", of: ({ partition }) => partition, right: true },
+  { title: "stream time", of: ({ streamTime }) => formatStreamTime(streamTime) },
+  {
+    title: "held back by",
+    of: ({ heldBackBy }) => heldBackBy && `${heldBackBy.topic}-${heldBackBy.partition}`,
+  },
+];
+
+function formatFailure({ atMs, code, message, remedy }: StreamFailure): string {
+  const lines = [
+    `The last instance failed at ${formatStreamTime(atMs)}${code === undefined ? "" : ` with ${code}`}:`,
+    `  ${message}`,
+    ...(remedy === undefined ? [] : [`  ${remedy}`]),
+  ];
+  // A message may quote a record, whose control characters must not reach the terminal.
+  return lines.map((line) => `${line.replaceAll(/\p{Cc}/gu, " ")}\n`).join("");
+}
+
 /** The steps and instances of a program of `moldau/streams`, below its group. */
 export function programText(
   terminal: Terminal,
@@ -56,7 +84,8 @@ export function programText(
   wide: boolean,
 ): string {
   if (program === undefined) return "";
-  const { name, state, steps, instances } = program;
+  const { name, state, steps, instances, failure } = program;
+  const times = slowestTasks(instances);
   const { bold } = paintFor(terminal, terminal.stdout);
   const advice =
     state === "resetting"
@@ -64,9 +93,13 @@ export function programText(
       : "";
   return [
     `\n${bold("Program of moldau/streams")}  ${state}${advice}\n`,
+    ...(failure === undefined ? [] : [formatFailure(failure)]),
     ...(steps.length === 0
       ? []
       : [renderTable(terminal, { items: steps, columns: stepColumns }, wide)]),
+    ...(times.length === 0
+      ? []
+      : [renderTable(terminal, { items: times, columns: timeColumns }, wide)]),
     ...(instances.length === 0
       ? []
       : [renderTable(terminal, { items: instances, columns: instanceColumns }, wide)]),

@@ -25,8 +25,14 @@ import type { SchemaDecoder } from "../../records/schema-decoder.ts";
 import { readerGone } from "../../records/pipe-reader.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
-import { matchingTopics, partitionNumbersOf, partitionsOf } from "../../resources/topics.ts";
+import {
+  allTopicNames,
+  matchingTopics,
+  partitionNumbersOf,
+  partitionsOf,
+} from "../../resources/topics.ts";
 import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
+import { findTopicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 
 /** Output is written in pieces of this size. */
 const WRITE_BYTES = 64 * 1024;
@@ -260,6 +266,7 @@ export async function read(
   const uncommitted = asked.uncommitted || fetching.isolation === "read_uncommitted";
   const reading = { ...asked, uncommitted };
   const topics = await topicsToRead(cluster, reading);
+  const matches = reading.regex ? await withoutInternal(cluster, reading) : reading.matches;
   const until = await endsOf(cluster, reading, topics);
   const consumer = new Consumer(
     cluster,
@@ -275,7 +282,7 @@ export async function read(
     const reader = new RecordReader(
       consumer,
       { ...reading.limits, until },
-      reading.regex ? withoutInternal(reading) : reading.matches,
+      matches,
       signal,
       reading.prepare,
     );
@@ -304,9 +311,11 @@ export async function read(
 }
 
 /** The pattern of a consumer leaves out only the brokers' own topics. */
-function withoutInternal({ topics, matches }: Reading): Matches {
+async function withoutInternal(cluster: Cluster, { topics, matches }: Reading): Promise<Matches> {
+  const owners = await findTopicOwners(cluster, { all: await allTopicNames(cluster) });
   return (record) =>
-    (!isInternalTopic({ name: record.topic }) || topics.includes(record.topic)) &&
+    (!isInternalTopic({ name: record.topic }, owners.get(record.topic)) ||
+      topics.includes(record.topic)) &&
     (matches?.(record) ?? true);
 }
 

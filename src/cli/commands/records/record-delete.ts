@@ -18,6 +18,7 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { partitionsOf } from "../../resources/topics.ts";
 import { lossOf } from "../../../console/shared/internal-topics.ts";
+import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 
 interface Deletion extends Change, TopicPartition {
   readonly before: number;
@@ -45,6 +46,10 @@ export function run(
         : (await partitionsOf(cluster, args)).map((partition) => ({ ...partition, at }));
     const bounds = await logBounds(cluster, queries);
     const positions = await resolvePositions(cluster, queries);
+    const owners = await topicOwners(
+      cluster,
+      positions.map(({ topic }) => topic),
+    );
     const changes = positions.map(({ topic, partition, offset }, index): Deletion => {
       const first = bounds[index]?.first ?? 0;
       const count = offset - first;
@@ -59,7 +64,7 @@ export function run(
         topic,
         partition,
         before: offset,
-        loss: lossOf(topic),
+        loss: lossOf(topic, owners.get(topic)),
         ...(count <= 0 ? { settled: { result: "unchanged" }, differences: [] } : {}),
       };
     });

@@ -26,6 +26,7 @@ import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { lossBySettings, lossOf } from "../../../console/shared/internal-topics.ts";
 import { groupBy } from "../../../client/partitions.ts";
 import { tellUndo } from "./undo-note.ts";
+import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 
 const UNKNOWN = "unknown";
 
@@ -184,8 +185,11 @@ export async function runAlter(
   return withCluster(terminal, options, async (cluster) => {
     const names = await topicNames(cluster, args, options);
     const { topics, missing } = await findTopics(cluster, names, options, "alter");
+    const owners = await topicOwners(cluster, names);
     const changes = await Promise.all(
-      topics.map((topic) => alterationOf(cluster, topic, partitions, configs)),
+      topics.map((topic) =>
+        alterationOf(cluster, topic, partitions, configs, owners.get(topic.name)),
+      ),
     );
     const isDry = options["dry-run"];
     const checked = isDry ? await alter(cluster, changes, true) : [];
@@ -208,6 +212,7 @@ async function alterationOf(
   topic: TopicDescription,
   partitions: number | undefined,
   configs: readonly ConfigChange[],
+  program: string | undefined,
 ): Promise<Alteration> {
   const resource = { type: ConfigResourceType.topic, name: topic.name };
   const names = configs.map(({ name }) => name);
@@ -236,10 +241,11 @@ async function alterationOf(
     partitions: grows ? partitions : undefined,
     configs: changed,
     loss: grows
-      ? lossOf(topic.name)
+      ? lossOf(topic.name, program)
       : lossBySettings(
           topic.name,
           changed.map(({ name }) => name),
+          program,
         ),
     ...(differences.length === 0 ? { settled: { result: "unchanged" } } : {}),
   };
@@ -285,13 +291,20 @@ export function runDelete(
   return withCluster(terminal, options, async (cluster) => {
     const names = await topicNames(cluster, args, options);
     const { topics, missing } = await findTopics(cluster, names, options, "delete");
+    const owners = await topicOwners(cluster, names);
     const counts = await recordCounts(cluster, topics);
     const changes = topics.map(({ name, partitions }): Change => {
       const differences = [
         difference("partitions", partitions.length, null),
         difference("records", counts.get(name) ?? UNKNOWN, null),
       ];
-      return { kind: "topic", name, action: "delete", differences, loss: lossOf(name) };
+      return {
+        kind: "topic",
+        name,
+        action: "delete",
+        differences,
+        loss: lossOf(name, owners.get(name)),
+      };
     });
     const shown = topics.map(({ name }) => name).join(", ");
     let deleted: readonly TopicDescription[] = [];
@@ -352,6 +365,7 @@ export function runEmpty(
   return withCluster(terminal, options, async (cluster) => {
     const names = await topicNames(cluster, args, options);
     const found = await findTopics(cluster, names, options, "empty");
+    const owners = await topicOwners(cluster, names);
     const topics = found.topics.map((topic) => withPartitions(topic, numbers));
     const counts = await recordCounts(cluster, topics);
     const changes = topics.map(({ name, partitions }): Emptying => {
@@ -361,7 +375,7 @@ export function runEmpty(
         name,
         action: "empty",
         differences: [difference("records", count, 0)],
-        loss: lossOf(name),
+        loss: lossOf(name, owners.get(name)),
         partitions: partitions.map(({ partition }) => partition),
         ...(count === 0 ? { settled: { result: "unchanged" } } : {}),
       };

@@ -20,6 +20,7 @@ import { type Column, renderTable } from "../../output/table.ts";
 import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
+import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 
 /** `moldau topic describe`. */
 export function run(
@@ -31,11 +32,12 @@ export function run(
     const names = await topicNames(cluster, args, options);
     const items: TopicDescriptionItem[] = [];
     const topics = await describeTopics(cluster, names);
+    const owners = await topicOwners(cluster, names);
     for (const outcome of topics) {
       if (outcome.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") {
         throw await missingTopic(cluster, outcome.name);
       }
-      items.push(await itemOf(cluster, valueOf(outcome)));
+      items.push(await itemOf(cluster, valueOf(outcome), owners.get(outcome.name)));
     }
     if (options.output === "csv") {
       await printItems(terminal, options, csvListing(items));
@@ -80,7 +82,11 @@ function isTiered({ partitions }: TopicDescriptionItem): boolean {
   return partitions.some(({ localStartOffset }) => localStartOffset !== undefined);
 }
 
-async function itemOf(cluster: Cluster, topic: TopicDescription): Promise<TopicDescriptionItem> {
+async function itemOf(
+  cluster: Cluster,
+  topic: TopicDescription,
+  program: string | undefined,
+): Promise<TopicDescriptionItem> {
   const { name, topicId } = topic;
   const led = topic.partitions
     .filter(({ leader }) => leader !== null)
@@ -118,7 +124,7 @@ async function itemOf(cluster: Cluster, topic: TopicDescription): Promise<TopicD
   return {
     topic: name,
     topicId,
-    internal: isInternalTopic(topic),
+    internal: isInternalTopic(topic, program),
     partitions,
     configs: Object.fromEntries(set),
     configsError: configs[0]?.error?.message ?? null,

@@ -12,6 +12,10 @@ import { optionalResponse } from "../../terminal/problem.ts";
 import type { TopicRow } from "../../shapes/topic.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
+import {
+  findTopicOwners,
+  type TopicOwners,
+} from "../../../client/admin/stream-programs/topic-owners.ts";
 
 /** `moldau topic list`. */
 export function run(
@@ -21,17 +25,21 @@ export function run(
 ): Promise<ExitCode> {
   const sort = options.sort ?? "name";
   return withCluster(terminal, options, async (cluster) => {
-    // The names of internal topics begin with an underscore, so such a pattern asks for them.
+    // The names of most internal topics begin with an underscore, so such a pattern asks for them.
     const asked = patterns.filter((pattern) => pattern.startsWith("_")).map(wholeName);
-    const isShown = (topic: TopicDescription): boolean =>
-      options.internal || !isInternalTopic(topic) || asked.some((one) => one.test(topic.name));
     const needsSizes = outputFormat(terminal, options) !== "id" || sort === "size";
     const [topics, sizes] = await Promise.all([
       listTopics(cluster, { includeInternal: true }),
       needsSizes ? topicSizes(cluster) : undefined,
     ]);
+    const owners = await findTopicOwners(cluster, { all: topics.map(({ name }) => name) });
+    const isShown = (topic: TopicDescription): boolean =>
+      options.internal ||
+      !isInternalTopic(topic, owners.get(topic.name)) ||
+      patterns.includes(topic.name) ||
+      asked.some((pattern) => pattern.test(topic.name));
     const rows = matching(topics.filter(isShown), patterns, ({ name }) => name)
-      .map((topic) => rowOf(topic, sizes))
+      .map((topic) => rowOf(topic, sizes, owners))
       .filter((row) => !options.unhealthy || row.underReplicated + row.leaderless > 0)
       .sort(orders[sort]);
     await printItems(terminal, options, topicListing(rows, patterns));
@@ -45,14 +53,18 @@ const orders: Readonly<Record<string, (a: TopicRow, b: TopicRow) => number>> = {
   partitions: (a, b) => b.partitions - a.partitions,
 };
 
-function rowOf(topic: TopicDescription, sizes: ReadonlyMap<string, number> | undefined): TopicRow {
+function rowOf(
+  topic: TopicDescription,
+  sizes: ReadonlyMap<string, number> | undefined,
+  owners: TopicOwners,
+): TopicRow {
   const { name, topicId, partitions, replicationFactor } = topic;
   return {
     topic: name,
     topicId,
     partitions: partitions.length,
     replicas: replicationFactor,
-    internal: isInternalTopic(topic),
+    internal: isInternalTopic(topic, owners.get(name)),
     sizeBytes: sizes?.get(name) ?? null,
     underReplicated: partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length,
     leaderless: partitions.filter(({ leader }) => leader === null).length,

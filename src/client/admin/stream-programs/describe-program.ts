@@ -54,9 +54,11 @@ export async function describeFound(
     const { phase = "unknown", endpoint, tasks, figures = {} } = statuses[index] ?? {};
     return { memberId, clientId, host, phase, endpoint, tasks, figures };
   });
+  const failure = state === "stopped" ? newest?.failure : undefined;
   return {
     name,
     state,
+    ...(failure && { failure }),
     instances,
     steps,
     figures: figuresOfAll(counted.map((one) => one?.figures ?? {})),

@@ -14,6 +14,16 @@ const task = declareData({
   partition: count(0).required(),
   role: text().required(),
   restoreLag: count(0),
+  streamTime: count(0),
+  heldBackBy: declareData({ topic: text().required(), partition: count(0).required() }),
+});
+const failure = declareData({
+  atMs: count(0).required(),
+  message: text().required(),
+  code: text(),
+  remedy: text(),
+  step: text(),
+  recordId: text(),
 });
 const step = declareData({
   id: text().required(),
@@ -35,6 +45,7 @@ const status = declareData({
   endpoint: text(),
   tasks: listOf(task).required(),
   programTasks: count(0).required(),
+  failure,
   steps: listOf(step).required(),
   figures,
 });

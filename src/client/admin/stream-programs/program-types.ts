@@ -46,6 +46,22 @@ export interface StreamTask {
   readonly role: string;
   /** Records of the changelogs that it has yet to read. */
   readonly restoreLag?: number | undefined;
+  /** The stream time in milliseconds. It is missing if no step uses time, or no record has set it. */
+  readonly streamTime?: number | undefined;
+  /** The partition for which the stream time waits. */
+  readonly heldBackBy?: { readonly topic: string; readonly partition: number } | undefined;
+}
+
+/** The error that has stopped an instance. */
+export interface StreamFailure {
+  readonly atMs: number;
+  readonly message: string;
+  readonly code?: string | undefined;
+  readonly remedy?: string | undefined;
+  /** The step that has failed, if the error is a `StepError`. */
+  readonly step?: string | undefined;
+  /** The record at which the step has failed, such as `orders-0@17`. */
+  readonly recordId?: string | undefined;
 }
 
 /** The status of one instance. */
@@ -59,6 +75,8 @@ export interface InstanceStatus {
   readonly tasks: readonly StreamTask[];
   /** The number of tasks in the whole program. */
   readonly programTasks: number;
+  /** Present once an error has stopped the instance. */
+  readonly failure?: StreamFailure | undefined;
   readonly steps: readonly StreamStep[];
   readonly figures: StreamFigures;
 }
@@ -78,6 +96,8 @@ export interface StreamProgram {
   readonly name: string;
   /** `resetting`: a reset has begun and not ended. `unknown`: an instance does not report. */
   readonly state: "running" | "rebalancing" | "restoring" | "stopped" | "resetting" | "unknown";
+  /** Present if the program is stopped because its last instance has failed. */
+  readonly failure?: StreamFailure | undefined;
   readonly instances: readonly StreamInstance[];
   /** The topology of the newest status; empty if there is none. */
   readonly steps: readonly StreamStep[];

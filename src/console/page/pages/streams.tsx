@@ -17,6 +17,7 @@ import { apiPath, useFresh } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
+import { FailureNotice, StreamTimes } from "../parts/streams/standstill.tsx";
 
 const REFRESH_MS = 2000;
 
@@ -29,6 +30,10 @@ const notices: Partial<Record<StreamProgram["state"], string>> = {
     "An instance does not report. It may have just started or been killed, or it may not write to the status topic.",
 };
 
+function shownState({ state, failure }: Pick<StreamProgram, "state" | "failure">): string {
+  return failure === undefined ? state : "failed";
+}
+
 function PhaseBadge({ of }: { of: string }): JSX.Element {
   return (
     <span class={`badge ${of === "running" ? "good" : of === "stopped" ? "" : "warn"}`}>{of}</span>
@@ -38,7 +43,7 @@ function PhaseBadge({ of }: { of: string }): JSX.Element {
 /** The programs of `moldau/streams`. */
 export function Programs(): JSX.Element {
   const { value, problem } = useFresh<readonly ProgramRow[]>(apiPath(["streams"]), REFRESH_MS);
-  const rows = value?.map(({ name, state, instances, figures, isNotAllowed }) => ({
+  const rows = value?.map(({ name, state, instances, figures, failure, isNotAllowed }) => ({
     key: name,
     figures,
     isNotAllowed,
@@ -47,7 +52,13 @@ export function Programs(): JSX.Element {
         <td>
           <NameLink href={linkTo(["streams", name])} name={name} />
         </td>
-        <td>{isNotAllowed === true ? <Unknown isNotAllowed /> : <PhaseBadge of={state} />}</td>
+        <td>
+          {isNotAllowed === true ? (
+            <Unknown isNotAllowed />
+          ) : (
+            <PhaseBadge of={shownState({ state, failure })} />
+          )}
+        </td>
         <td>
           <Figure of={instances} as={format.count} isNotAllowed={isNotAllowed} />
         </td>
@@ -83,7 +94,7 @@ export function Program({ name }: { name: string }): JSX.Element {
     <Page
       title={name}
       crumbs={<a href="#/streams">Streams</a>}
-      badge={value && <PhaseBadge of={problem === undefined ? value.state : "unknown"} />}
+      badge={value && <PhaseBadge of={problem === undefined ? shownState(value) : "unknown"} />}
       actions={
         value && (
           <>
@@ -104,11 +115,16 @@ export function Program({ name }: { name: string }): JSX.Element {
   );
 }
 
-function Details({ of: { state, figures, steps, instances } }: { of: StreamProgram }): JSX.Element {
+function Details({
+  of: { state, figures, steps, instances, failure },
+}: {
+  of: StreamProgram;
+}): JSX.Element {
   const chosen = steps.find(({ id }) => id === route.value.query.get("step"));
   const notice = notices[state];
   return (
     <>
+      {failure === undefined ? null : <FailureNotice failure={failure} />}
       {notice === undefined ? (
         <FigureFacts of={figures} />
       ) : (
@@ -131,6 +147,7 @@ function Details({ of: { state, figures, steps, instances } }: { of: StreamProgr
           <TopologyPicture steps={steps} />
         )}
       </Card>
+      <StreamTimes instances={instances} />
       {instances.length === 0 ? null : <Instances of={instances} />}
       {chosen === undefined ? null : <StepDialog step={chosen} steps={steps} />}
     </>

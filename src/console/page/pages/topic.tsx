@@ -27,6 +27,7 @@ import { Messages } from "./messages.tsx";
 import { Figure, Unknown } from "../parts/common/figure.tsx";
 import { lossOf } from "../../shared/internal-topics.ts";
 import { LossNotice } from "../parts/topics/loss-notice.tsx";
+import { programOfTopic } from "../state/programs.ts";
 
 /** How often offsets and groups are fetched while their tab is open. */
 const REFRESH_MS = 2000;
@@ -425,7 +426,7 @@ function AddPartitions({
             onInput={(event) => setCount(Number(event.currentTarget.value))}
           />
         </label>
-        <LossNotice losses={[lossOf(detail.name)]} />
+        <LossNotice losses={[lossOf(detail.name, programOfTopic(detail.name))]} />
         <p class="muted">
           Existing records stay in their partitions. New records of a key may go to another
           partition than the old ones, so consumers may read them out of order. The number of
@@ -507,7 +508,7 @@ function DeleteDialog({ name, onClose }: { name: string; onClose: () => void }):
     <Dialog title="Delete the topic" onClose={onClose}>
       <form class="page" onSubmit={(event) => void submit(event)}>
         <p>{warning}</p>
-        <LossNotice losses={[lossOf(name)]} />
+        <LossNotice losses={[lossOf(name, programOfTopic(name))]} />
         <label class="field">
           <span>Type the name of the topic to confirm</span>
           <input

@@ -9,6 +9,7 @@ import { Dialog } from "../common/dialog.tsx";
 import { showProblem } from "../common/toast.tsx";
 import { lossOf } from "../../../shared/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
+import { programOfTopic } from "../../state/programs.ts";
 
 /** Names in one request. */
 const REQUEST_NAMES = 50;
@@ -87,7 +88,9 @@ export function BulkDialog({
         ) : (
           <>
             <p>{about}</p>
-            {noun === "topic" ? <LossNotice losses={names.map(lossOf)} /> : null}
+            {noun === "topic" ? (
+              <LossNotice losses={names.map((name) => lossOf(name, programOfTopic(name)))} />
+            ) : null}
             <Preview items={items} noun={noun} heads={heads} />
             <label class="field">
               <span>

@@ -11,6 +11,7 @@ import { Card, ProblemNotice, Waiting } from "../common/page.tsx";
 import { refusedBy, showToast, showProblem } from "../common/toast.tsx";
 import { lossBySettings } from "../../../shared/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
+import { programOfTopic } from "../../state/programs.ts";
 
 /** The settings of a topic, a broker or a group, with a dialog to change them. */
 export function ConfigTable({
@@ -217,7 +218,9 @@ export function EditDialog({
             Default: <code>{valueText(row.defaultValue, false)}</code>
           </p>
         )}
-        {noun === "topic" ? <LossNotice losses={[lossBySettings(name, [row.name])]} /> : null}
+        {noun === "topic" ? (
+          <LossNotice losses={[lossBySettings(name, [row.name], programOfTopic(name))]} />
+        ) : null}
         {noun === "topic" && row.name === "retention.ms" ? (
           <DeletedByAge topic={name} retentionMs={meant} />
         ) : null}

@@ -9,6 +9,7 @@ import { Dialog } from "../common/dialog.tsx";
 import { showProblem, showToast } from "../common/toast.tsx";
 import { lossOf } from "../../../shared/internal-topics.ts";
 import { LossNotice } from "./loss-notice.tsx";
+import { programOfTopic } from "../../state/programs.ts";
 
 /** Deletes all records of a topic, or those of one partition before an offset. */
 export function DeleteRecordsDialog({
@@ -26,7 +27,7 @@ export function DeleteRecordsDialog({
   const [before, setBefore] = useState("");
   const [typed, setTyped] = useState("");
   const isAll = partition === "";
-  const needsName = isAll || lossOf(topic) !== undefined;
+  const needsName = isAll || lossOf(topic, programOfTopic(topic)) !== undefined;
   const records: RecordsToDelete = isAll
     ? {}
     : { partition: Number(partition), ...(before === "" ? {} : { before: Number(before) }) };
@@ -48,7 +49,7 @@ export function DeleteRecordsDialog({
           This permanently deletes records of <strong>{topic}</strong>. The topic keeps its
           settings, and groups keep their offsets.
         </p>
-        <LossNotice losses={[lossOf(topic)]} />
+        <LossNotice losses={[lossOf(topic, programOfTopic(topic))]} />
         <label class="field">
           <span>Records of</span>
           <select

@@ -1,0 +1,75 @@
+/** The parts of a program's page that explain why it gives no results. */
+import type { JSX } from "preact";
+import type {
+  StreamFailure,
+  StreamInstance,
+} from "../../../../client/admin/stream-programs/program-types.ts";
+import {
+  formatStreamTime,
+  slowestTasks,
+} from "../../../../client/admin/stream-programs/stream-times.ts";
+import { linkTo } from "../../state/router.ts";
+import { Card } from "../common/page.tsx";
+
+export function FailureNotice({ failure }: { failure: StreamFailure }): JSX.Element {
+  const { atMs, code, message, remedy } = failure;
+  return (
+    <div class="notice warning" role="alert">
+      <div>
+        <p>
+          <strong>The last instance failed at {formatStreamTime(atMs)}.</strong>
+        </p>
+        <p>
+          {code === undefined ? null : <code>{code}</code>} {message}
+        </p>
+        {remedy === undefined ? null : <p>{remedy}</p>}
+      </div>
+    </div>
+  );
+}
+
+export function StreamTimes({
+  instances,
+}: {
+  instances: readonly StreamInstance[];
+}): JSX.Element | null {
+  const tasks = slowestTasks(instances);
+  if (tasks.length === 0) return null;
+  return (
+    <Card title="Stream time" flush>
+      <div
+        class="table-wrap figure-table"
+        tabIndex={0}
+        role="region"
+        aria-label="Stream time of each stage"
+      >
+        <table>
+          <thead>
+            <tr>
+              <th>Stage</th>
+              <th>Slowest task</th>
+              <th>Stream time</th>
+              <th>Held back by</th>
+            </tr>
+          </thead>
+          <tbody>
+            {tasks.map(({ stage, partition, streamTime, heldBackBy }) => (
+              <tr key={stage}>
+                <td>{stage}</td>
+                <td>{partition}</td>
+                <td>{formatStreamTime(streamTime)}</td>
+                <td>
+                  {heldBackBy === undefined ? null : (
+                    <a href={linkTo(["topics", heldBackBy.topic])}>
+                      {heldBackBy.topic}, partition {heldBackBy.partition}
+                    </a>
+                  )}
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+    </Card>
+  );
+}
