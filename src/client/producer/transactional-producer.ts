@@ -56,7 +56,9 @@ const worthAnotherTry: ReadonlySet<string> = new Set([
 ]);
 
 /** For stream programs, which wait for acknowledgements within a transaction, and give a producer up without an abort. */
-export let engineOf: (producer: TransactionalProducer) => Pick<ProducerEngine, "drain" | "close">;
+export let engineOf: (
+  producer: TransactionalProducer,
+) => Pick<ProducerEngine, "drain" | "sendTimes" | "close">;
 
 /**
  * The producer of a transactional id. It fences an earlier producer of the id, and fails with `PRODUCER_FENCED` when

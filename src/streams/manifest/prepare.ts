@@ -89,7 +89,7 @@ export async function prepareProgram(
 /** The topics of a program that may run. */
 export class PreparedProgram {
   readonly #plan: Plan;
-  readonly #limits: ReadonlyMap<string, TopicLimits>;
+  #limits: ReadonlyMap<string, TopicLimits>;
   readonly #begin: () => Preparation;
   #agreement: Agreement;
   #topics: ReadonlyMap<string, KnownTopic>;
@@ -128,6 +128,22 @@ export class PreparedProgram {
   /** The most bytes of key, value and headers that a topic takes. */
   recordBytesMax(topic: string): number | undefined {
     return this.#limits.get(topic)?.recordBytesMax;
+  }
+
+  limitsOf(topic: string): TopicLimits | undefined {
+    return this.#limits.get(topic);
+  }
+
+  /** Reads the settings of the topics again, and returns whether a limit has changed. */
+  async refreshLimits(): Promise<boolean> {
+    const before = [...this.#limits];
+    const uses = before.map(([topic]) => ({ topic }));
+    this.#limits = await checkSettings(this.#begin(), uses);
+    return JSON.stringify([...this.#limits]) !== JSON.stringify(before);
+  }
+
+  topicIdOf(topic: string): string | undefined {
+    return this.#topics.get(topic)?.topicId;
   }
 
   isCompacted(topic: string): boolean {

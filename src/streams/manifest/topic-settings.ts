@@ -44,6 +44,8 @@ export interface TopicLimits {
   readonly recordBytesMax: number;
   readonly deleteRetentionMs: number;
   readonly isCompacted: boolean;
+  /** How far a timestamp may be before and after the clock of the broker. */
+  readonly timestampMsMax: { readonly before: number; readonly after: number };
 }
 
 /** Reads the limits of topics, and refuses unsafe settings. A user who may not read settings gets Kafka's defaults. */
@@ -51,7 +53,14 @@ export async function checkSettings(
   { kafka, deadline }: Preparation,
   uses: readonly TopicUse[],
 ): Promise<Map<string, TopicLimits>> {
-  const names = [...REQUIRED.repartition, "max.message.bytes", "delete.retention.ms"];
+  const names = [
+    ...REQUIRED.repartition,
+    "max.message.bytes",
+    "delete.retention.ms",
+    "segment.bytes",
+    "message.timestamp.before.max.ms",
+    "message.timestamp.after.max.ms",
+  ];
   const resources = uses.map(({ topic }) => ({ type: "topic", name: topic }) as const);
   const outcomes = await kafka.admin.describeConfigsOf(resources, {
     ...callOptions(deadline),
@@ -65,13 +74,20 @@ export async function checkSettings(
       const values = new Map(entries.map(({ name, value }) => [name, value]));
       refuseUnsafe(use, values);
       const batchBytesMax = Number(values.get("max.message.bytes") ?? DEFAULT_MESSAGE_BYTES_MAX);
-      const recordBytesMax = Math.min(batchBytesMax, RECORD_BYTES_MAX) - BATCH_OVERHEAD_BYTES;
+      const segmentBytes = Number(values.get("segment.bytes") ?? Infinity);
+      const timestampLimit = (side: string): number =>
+        values.get("message.timestamp.type") === "LogAppendTime"
+          ? Infinity
+          : Number(values.get(`message.timestamp.${side}.max.ms`) ?? Infinity);
+      const recordBytesMax =
+        Math.min(batchBytesMax, segmentBytes, RECORD_BYTES_MAX) - BATCH_OVERHEAD_BYTES;
       return [
         use.topic,
         {
           recordBytesMax,
           deleteRetentionMs: Number(values.get("delete.retention.ms") ?? DAY_MS),
           isCompacted: values.get("cleanup.policy")?.includes("compact") === true,
+          timestampMsMax: { before: timestampLimit("before"), after: timestampLimit("after") },
         },
       ];
     }),

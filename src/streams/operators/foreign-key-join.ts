@@ -3,17 +3,22 @@
  * after each change.
  */
 import type { ByteString } from "../state/byte-string.ts";
+import type { Row } from "../state/state.ts";
 import type { RowCallback } from "./callback.ts";
-import { isMissing, type Item } from "./item.ts";
-import type { Place, TaskContext } from "./operator.ts";
+import { decodeItem, encodeItem, isMissing, type Item } from "./item.ts";
+import type { DueWork, Job, Place, TaskContext } from "./operator.ts";
 import { Sender, type Route } from "./repartition.ts";
-import type { AnyCodec, Pair, RowCodec } from "./row-codec.ts";
+import { rawCodec, type AnyCodec, type Pair, type RowCodec } from "./row-codec.ts";
+import { holdBefore, type OutputBounds } from "./stream-time.ts";
 import { JoinedTable, type JoinType } from "./table-join.ts";
 import { tableAt } from "./table.ts";
 
 /** A request is one of these and the left key. */
 const SUBSCRIBE = "+";
 const CANCEL = "-";
+/** One job sends at most this many responses, and none after this many bytes. */
+const PAGE_ROWS = 128;
+const PAGE_BYTES = 32 * 1024;
 
 export interface ForeignKey {
   readonly by: RowCallback;
@@ -46,25 +51,65 @@ export class Subscriber extends Sender {
   }
 }
 
-/** Its inputs are the right table and the requests. A response is the pair of the right key and the right value. */
-export class Subscriptions extends Sender {
+/**
+ * Its inputs are the right table and the requests. A response is the pair of the right key and the
+ * right value. The responses to a change are sent in pages. The subscription at which the next page
+ * begins is a due row with the origin of the change, so it is committed together with each page.
+ */
+export class Subscriptions extends Sender implements DueWork {
   readonly #right = tableAt(this.place, 0);
   readonly #store = this.task.store(this.place.id);
 
   override receive(item: Item, side: number): void {
     if (!this.requireKey(item)) return;
     const key = item.rawKey;
-    if (side === 0) {
-      const response = [key, this.#right.read(key)?.value];
-      for (const { slot } of this.#store.scan(key)) this.send(item, slot, response);
-      return;
-    }
+    if (side === 0) return this.#sendPage(item, key, "");
     const request = String(item.value);
     const leftKey = request.slice(1);
-    if (request.startsWith(CANCEL)) return this.#store.delete(key, leftKey);
+    if (request.startsWith(CANCEL)) return this.#cancel(key, leftKey);
     if (this.#store.get(key, leftKey) === undefined) this.#store.put(key, leftKey, "", item.time);
     const right = this.#right.read(key);
     this.send(item, leftKey, [key, right?.value], Math.max(item.time, right?.time ?? 0));
+  }
+
+  /** The offset of a change is committed with its first page, so lag does not show the others. */
+  holdBack(bounds: OutputBounds): void {
+    const row = this.firstDue();
+    if (row !== undefined) holdBefore(bounds, row.time);
+  }
+
+  firstDue(): Row | undefined {
+    return this.#store.firstDue(Number.MAX_SAFE_INTEGER);
+  }
+
+  take(row: Row): Job {
+    const run = (change: Item): void => {
+      this.#store.put(row.key, row.slot, "", row.time);
+      this.#sendPage(change, row.key, row.slot);
+    };
+    return { operator: this, item: decodeItem(row, null, rawCodec), run };
+  }
+
+  #sendPage(change: Item, key: ByteString, from: ByteString): void {
+    const response = [key, this.#right.read(key)?.value];
+    const endBytes = this.task.outputBytes + PAGE_BYTES;
+    let count = 0;
+    for (const { slot } of this.#store.scan(key, { from, limit: PAGE_ROWS + 1 })) {
+      if (count++ === PAGE_ROWS || this.task.outputBytes >= endBytes) {
+        const origin = encodeItem(change.with(undefined), rawCodec);
+        return this.#store.put(key, slot, origin, change.time, change.time);
+      }
+      this.send(change, slot, response);
+    }
+  }
+
+  #cancel(key: ByteString, leftKey: ByteString): void {
+    const row = this.#store.get(key, leftKey);
+    this.#store.delete(key, leftKey);
+    if (row === undefined || row.value === "") return;
+    // The next page would have begun at this subscription.
+    const [next] = this.#store.scan(key, { from: leftKey, limit: 1 });
+    if (next !== undefined) this.#store.put(key, next.slot, row.value, row.time, row.due);
   }
 }
 

@@ -20,7 +20,7 @@ export class Item {
   readonly value: unknown;
   readonly time: number;
   readonly origin: Origin | undefined;
-  /** Tells apart the items that stem from one origin. */
+  /** Tells apart the items of one origin. If it begins with "(", it is the whole id. */
   path = "";
   /** In the change of a table, reads the former value or null. */
   old: (() => unknown) | undefined = undefined;
@@ -42,10 +42,7 @@ export class Item {
   }
 
   get id(): string {
-    const { origin, path } = this;
-    return origin === undefined
-      ? path
-      : `${origin.topic}-${origin.partition}@${origin.offset}${path}`;
+    return formatId(this.origin, this.path);
   }
 
   get headers(): Headers {
@@ -79,6 +76,16 @@ export class Item {
   }
 }
 
+function formatId(origin: Origin | undefined, path: string): string {
+  if (origin === undefined || path.startsWith("(")) return path;
+  return `${origin.topic}-${origin.partition}@${origin.offset}${path}`;
+}
+
+/** The path of a pair in a join. It does not depend on which of the records came first. */
+export function pairPath(leftId: string, rightId: string): string {
+  return `(${leftId}+${rightId})`;
+}
+
 export type KeyedItem = Item & { readonly rawKey: ByteString };
 
 export function isMissing(value: unknown): value is null | undefined {
@@ -92,9 +99,9 @@ type StoredOrigin = [topic: string, partition: number, offset: number, headers: 
 export function encodeItem({ origin, path, value }: Item, codec: RowCodec): ByteString {
   const head: unknown[] = [path];
   if (origin !== undefined) {
-    const headers = Array.from(origin.headers, (one) => [
-      one.key,
-      one.value && byteString(one.value),
+    const headers = Array.from(origin.headers, (header) => [
+      header.key,
+      header.value && byteString(header.value),
     ]);
     head.push([origin.topic, origin.partition, origin.offset, headers]);
   }
@@ -113,6 +120,12 @@ export function decodeItem(row: Row, key: unknown, codec: RowCodec): Item {
   const item = new Item(row.key, key, value, row.time, origin && originOf(origin));
   item.path = path;
   return item;
+}
+
+/** The id in the first line of an encoded item. */
+export function decodeId(line: ByteString): string {
+  const [path, origin] = decodePlainData(line) as [string, StoredOrigin?];
+  return formatId(origin && originOf(origin), path);
 }
 
 function originOf([topic, partition, offset, stored]: StoredOrigin): Origin {

@@ -1,3 +1,4 @@
+import { assert } from "../../core/assert.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { ByteString } from "../state/byte-string.ts";
@@ -9,6 +10,24 @@ import { holdBefore } from "./stream-time.ts";
 
 /** The records that the step takes for each call that may run. A commit waits for all of them. */
 const RECORDS_PER_CALL_MAX = 4;
+/** The calls of one key run in turn. The step takes as many as are likely to end in this time. */
+const KEY_BACKLOG_MS = 2_000;
+/** Limits the wait of a commit if calls suddenly become slow. */
+const KEY_BACKLOG_MAX = 64;
+/** A pending call counts as at least this many bytes of the next commit. */
+export const CALL_BYTES_MIN = 256;
+/** The weight of a new measurement in a moving average. */
+const NEW_WEIGHT = 1 / 4;
+
+/** The unfinished calls of one key at which the step takes no more records. */
+export function keyBacklogMax(callMs: number | undefined): number {
+  const calls = callMs === undefined ? 0 : Math.floor(KEY_BACKLOG_MS / callMs);
+  return Math.min(KEY_BACKLOG_MAX, Math.max(RECORDS_PER_CALL_MAX, calls));
+}
+
+function movingAverage(average: number | undefined, value: number): number {
+  return average === undefined ? value : average + NEW_WEIGHT * (value - average);
+}
 
 export interface MapAsyncSettings {
   readonly change: (value: unknown, meta: Item & { readonly signal: AbortSignal }) => unknown;
@@ -25,14 +44,29 @@ interface Call {
   outcome: PromiseSettledResult<unknown> | undefined;
 }
 
+/** The unfinished calls of one key. */
+interface KeyBacklog {
+  last: Call;
+  size: number;
+}
+
+interface RunningCall {
+  readonly abort: AbortController;
+  readonly timer: Timer;
+  readonly startMs: number;
+}
+
 export class MapAsync extends Operator {
   readonly #settings: MapAsyncSettings;
   /** The calls of the current job. They start only if it succeeds. */
   readonly #added: Call[] = [];
   readonly #inOrder = new Queue<Call>();
   readonly #startable = new Queue<Call>();
-  readonly #lastOfKey = new Map<ByteString, Call>();
-  readonly #running = new Map<Call, { readonly abort: AbortController; readonly timer: Timer }>();
+  readonly #backlogs = new Map<ByteString, KeyBacklog>();
+  readonly #fullBacklogs = new Set<KeyBacklog>();
+  readonly #running = new Map<Call, RunningCall>();
+  #callMs: number | undefined;
+  #resultBytes: number | undefined;
 
   constructor(place: Place, settings: MapAsyncSettings) {
     super(place);
@@ -40,7 +74,21 @@ export class MapAsync extends Operator {
   }
 
   get isFull(): boolean {
+    if (this.#fullBacklogs.size > 0) return true;
     return this.#inOrder.size >= RECORDS_PER_CALL_MAX * this.#settings.concurrency;
+  }
+
+  get hasResult(): boolean {
+    return this.#inOrder.first?.outcome !== undefined;
+  }
+
+  /** The bytes that the results of the pending calls are likely to add to the next commit. */
+  get expectedBytes(): number {
+    return this.#inOrder.size * Math.max(CALL_BYTES_MIN, this.#resultBytes ?? 0);
+  }
+
+  noteResultBytes(bytes: number): void {
+    this.#resultBytes = movingAverage(this.#resultBytes, bytes);
   }
 
   /** The number of the input record whose result leaves next, or `Infinity`. */
@@ -74,22 +122,17 @@ export class MapAsync extends Operator {
   /** Starts the calls of a job that has succeeded. */
   startAdded(): void {
     for (const call of this.#added) {
-      const key = call.item.rawKey;
-      const before = key === null ? undefined : this.#lastOfKey.get(key);
-      if (before === undefined) this.#startable.push(call);
-      else before.nextOfKey = call;
-      if (key !== null) this.#lastOfKey.set(key, call);
+      this.#enqueue(call);
       this.#inOrder.push(call);
     }
     this.#added.length = 0;
     this.#startCalls();
   }
 
-  /** The job that passes on the next result, if its call has ended. */
-  take(): Job | undefined {
-    const call = this.#inOrder.first;
-    if (call?.outcome === undefined) return undefined;
-    this.#inOrder.shift();
+  /** The job that passes on the next result. */
+  take(): Job {
+    const call = this.#inOrder.shift();
+    assert(call?.outcome !== undefined, "the oldest call must have ended");
     const { item, outcome } = call;
     const run = () => {
       if (outcome.status === "rejected") throw outcome.reason;
@@ -104,6 +147,25 @@ export class MapAsync extends Operator {
       abort.abort();
     }
     this.#running.clear();
+  }
+
+  #enqueue(call: Call): void {
+    const key = call.item.rawKey;
+    const backlog = key === null ? undefined : this.#backlogs.get(key);
+    if (backlog === undefined) {
+      if (key !== null) this.#backlogs.set(key, { last: call, size: 1 });
+      return this.#startable.push(call);
+    }
+    backlog.last.nextOfKey = call;
+    backlog.last = call;
+    if (++backlog.size >= keyBacklogMax(this.#callMs)) this.#fullBacklogs.add(backlog);
+  }
+
+  /** Returns whether the backlog has stopped being full. */
+  #shortenBacklog(key: ByteString): boolean {
+    const backlog = this.#backlogs.get(key)!;
+    if (--backlog.size === 0) this.#backlogs.delete(key);
+    return backlog.size < keyBacklogMax(this.#callMs) && this.#fullBacklogs.delete(backlog);
   }
 
   #startCalls(): void {
@@ -125,7 +187,7 @@ export class MapAsync extends Operator {
       abort.abort(reason);
       this.#end(call, { status: "rejected", reason });
     });
-    this.#running.set(call, { abort, timer });
+    this.#running.set(call, { abort, timer, startMs: this.task.clock.monotonicMs() });
     const meta = Object.assign(call.item.with(call.item.value), { signal: abort.signal });
     new Promise((resolve) => resolve(change(meta.value, meta))).then(
       (value) => this.#end(call, { status: "fulfilled", value }),
@@ -134,12 +196,15 @@ export class MapAsync extends Operator {
   }
 
   #end(call: Call, outcome: PromiseSettledResult<unknown>): void {
-    this.#running.get(call)?.timer.cancel();
-    if (!this.#running.delete(call)) return;
+    const running = this.#running.get(call);
+    if (running === undefined) return;
+    running.timer.cancel();
+    this.#running.delete(call);
+    this.#callMs = movingAverage(this.#callMs, this.task.clock.monotonicMs() - running.startMs);
     call.outcome = outcome;
     if (call.nextOfKey !== undefined) this.#startable.push(call.nextOfKey);
-    else if (call.item.rawKey !== null) this.#lastOfKey.delete(call.item.rawKey);
+    const hasMadeRoom = call.item.rawKey !== null && this.#shortenBacklog(call.item.rawKey);
     this.#startCalls();
-    if (call === this.#inOrder.first) this.task.wake();
+    if (hasMadeRoom || call === this.#inOrder.first) this.task.wake();
   }
 }

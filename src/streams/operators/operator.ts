@@ -1,7 +1,7 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { ByteString } from "../state/byte-string.ts";
-import type { Store } from "../state/state.ts";
+import type { Row, Store } from "../state/state.ts";
 import type { Output, UpdatedRow, StepCounters } from "../task/contract.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import type { AnyCodec } from "./row-codec.ts";
@@ -14,12 +14,16 @@ export interface TaskContext {
   readonly futureMsMax: number;
   /** The number of the input record that the current work stems from. */
   readonly sequence: number;
+  /** The size of the outputs since the last commit. */
+  readonly outputBytes: number;
   /** The operator that is running, at which an error is counted. */
   current: Operator | undefined;
   store(name: string): Store;
   globalStore(name: string): Store;
   /** The name in the cluster of a repartition topic of the plan. */
   topicOf(planned: string): string;
+  /** The part of a record's id that tells a repartition topic from former ones of its name. */
+  idSuffixOf(topic: string): string;
   /** The codec as the program's client uses it. */
   codecAt(codec: AnyCodec): AnyCodec;
   /** If the codec has to wait, these two throw, and the current work is undone and repeated afterwards. */
@@ -53,6 +57,12 @@ export interface Job {
   again?(): Item | Promise<Item>;
 }
 
+/** An operator that keeps pending work in the rows of a store, so that commits can interrupt it. */
+export interface DueWork extends Operator {
+  firstDue(): Row | undefined;
+  take(row: Row): Job | undefined;
+}
+
 export interface Edge {
   readonly operator: Operator;
   /** Which of the operator's inputs this is. */
@@ -64,6 +74,8 @@ export class Operator {
   readonly place: Place;
   readonly counters: StepCounters = { records: 0, late: 0, skipped: 0, failed: 0 };
   readonly bounds: OutputBounds = { ...UNKNOWN_BOUNDS };
+  /** Whether the current job runs again without this step, which has failed. */
+  isBypassed = false;
   protected readonly task: TaskContext;
   protected readonly edges: Edge[] = [];
 
@@ -101,6 +113,7 @@ export class Operator {
 
   protected forward(item: Item, edges: readonly Edge[] = this.edges): void {
     for (const { operator, side } of edges) {
+      if (operator.isBypassed) continue;
       operator.counters.records++;
       this.task.current = operator;
       operator.receive(item, side);

@@ -40,6 +40,7 @@ export abstract class Input extends Operator {
 export class Receiver extends Input {
   readonly #codec: RowCodec;
   readonly #keyCodec = this.task.codecAt(this.place.keyCodec);
+  #idSuffix: string | undefined;
 
   constructor(place: Place, codec: RowCodec) {
     super(place);
@@ -49,11 +50,17 @@ export class Receiver extends Input {
   decode(record: ConsumerRecord): Item | Promise<Item> {
     const bytes = record.valueThrough(latin1) as ByteString | null;
     const value = bytes === null ? null : this.#codec.decode(bytes);
-    const { keyBytes, timestamp } = record;
+    const { keyBytes } = record;
     const key = keyBytes === null ? null : this.#keyCodec.decode(keyBytes);
-    if (key instanceof Promise)
-      return key.then((late) => new Item(rawKeyOf(record), late, value, timestamp, record));
-    return new Item(rawKeyOf(record), key, value, timestamp, record);
+    if (key instanceof Promise) return key.then((late) => this.#newItem(record, late, value));
+    return this.#newItem(record, key, value);
+  }
+
+  #newItem(record: ConsumerRecord, key: unknown, value: unknown): Item {
+    const item = new Item(rawKeyOf(record), key, value, record.timestamp, record);
+    // A reset creates the topic again, and its offsets then begin at 0.
+    item.path = this.#idSuffix ??= this.task.idSuffixOf(record.topic);
+    return item;
   }
 }
 

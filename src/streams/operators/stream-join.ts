@@ -1,7 +1,7 @@
 import { int32At, int64 } from "../state/byte-string.ts";
 import type { Row } from "../state/state.ts";
 import type { JoinWindow } from "../topology/api.ts";
-import { encodeItem, type Item } from "./item.ts";
+import { decodeId, encodeItem, pairPath, type Item } from "./item.ts";
 import type { Place } from "./operator.ts";
 import { decodeOptional, encodeOptional, type Pair, type RowCodec } from "./row-codec.ts";
 import { isOuterSide, type JoinType } from "./table-join.ts";
@@ -9,6 +9,9 @@ import { LAST, TIMED_SLOT_BYTES, TimedOperator } from "./timed-operator.ts";
 
 /** The tag of the side, the time and a sequence number. */
 export const JOIN_SLOT_BYTES = 1 + TIMED_SLOT_BYTES;
+
+/** Begins the first line of a row that has only the id of its record. */
+const ID = "=";
 
 interface Side {
   readonly tag: "L" | "R";
@@ -26,7 +29,8 @@ interface StreamJoinSettings extends JoinWindow {
 
 /**
  * Keeps the records of both sides while partners can come. A record that would leave without a partner is stored with
- * its origin; in all other rows that line is empty.
+ * its origin in the first line. Other rows have their id there, or nothing if an earlier version of
+ * Moldau wrote them.
  */
 export class StreamJoin extends TimedOperator {
   readonly #left: Side;
@@ -44,7 +48,7 @@ export class StreamJoin extends TimedOperator {
     if (!this.requireValue(item)) return;
     if (item.rawKey === null && own.isOuter) return this.forward(alone(own, item));
     if (!this.requireKey(item)) return;
-    const { rawKey: key, time } = item;
+    const { rawKey: key, time, id } = item;
     this.time.observe(time);
     if (time < this.time.closedUpTo) {
       this.task.drop(
@@ -61,7 +65,7 @@ export class StreamJoin extends TimedOperator {
     const isWaiting = own.isOuter && partners.length === 0;
     const stored = isWaiting
       ? encodeItem(item, own.codec)
-      : `\n${encodeOptional(own.codec, item.value)}`;
+      : `${ID}${id}\n${encodeOptional(own.codec, item.value)}`;
     this.store.put(
       key,
       this.nextSlot(key, own.tag + int64(time)),
@@ -71,12 +75,18 @@ export class StreamJoin extends TimedOperator {
     );
     for (const row of partners) {
       const end = row.value.indexOf("\n");
-      if (end > 0) this.store.put(key, row.slot, row.value.slice(end), row.time, row.due);
+      const partnerId = storedId(row, row.value.slice(0, end));
+      if (isUnmatched(row))
+        this.store.put(key, row.slot, ID + partnerId + row.value.slice(end), row.time, row.due);
       // A later step may have changed the value of the first pair in place.
-      const value = row === partners[0] ? item.value : decodeOptional(own.codec, stored.slice(1));
+      const value =
+        row === partners[0]
+          ? item.value
+          : decodeOptional(own.codec, stored.slice(stored.indexOf("\n") + 1));
       const pair = pairOf(own, value, decodeOptional(other.codec, row.value.slice(end + 1)));
-      const label = `${other.tag}${row.time}.${int32At(row.slot, JOIN_SLOT_BYTES - 4)}`;
-      this.forward(item.branch(label, pair, Math.max(time, row.time)));
+      const result = item.with(pair, Math.max(time, row.time));
+      result.path = side === 0 ? pairPath(id, partnerId) : pairPath(partnerId, id);
+      this.forward(result);
     }
   }
 
@@ -90,10 +100,21 @@ export class StreamJoin extends TimedOperator {
   }
 
   protected itemOf(row: Row): Item | undefined {
-    if (row.value.startsWith("\n")) return undefined;
+    if (!isUnmatched(row)) return undefined;
     const side = row.slot.startsWith(this.#left.tag) ? this.#left : this.#right;
     return alone(side, this.storedItem(row, side.codec));
   }
+}
+
+/** Whether the record of a row is emitted alone unless a partner comes. */
+function isUnmatched({ value }: Row): boolean {
+  return !value.startsWith(ID) && !value.startsWith("\n");
+}
+
+function storedId(row: Row, firstLine: string): string {
+  if (isUnmatched(row)) return decodeId(firstLine);
+  if (firstLine !== "") return firstLine.slice(ID.length);
+  return `${row.time}.${int32At(row.slot, JOIN_SLOT_BYTES - 4)}`;
 }
 
 function pairOf(side: Side, value: unknown, partner: unknown): Pair {

@@ -14,7 +14,9 @@ import type { ChangelogRecord } from "../state/state.ts";
 import type { Output } from "../task/contract.ts";
 import { atMost } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
+import { hasTimedOut, type CommitReport } from "./pace/commit-limit.ts";
 import { byPartition } from "./reading/partition-map.ts";
+import { findRefusal } from "./refused-results.ts";
 import { inBackground, isTransient, pause, persist } from "./retries.ts";
 import type { TaskCommit } from "./tasks/active-task.ts";
 
@@ -29,6 +31,8 @@ export interface CommitterOwner {
   onCommitted(commits: readonly TaskCommit[]): void;
   /** The transaction was aborted, or its outcome is unknown. */
   onFailed(commits: readonly TaskCommit[]): void;
+  /** Follows `onFailed` if a broker has refused a record. Rejects if a retry would not help. */
+  onRefused(refusal: KafkaError): Promise<void>;
 }
 
 /** Writes the outputs, changed rows and offsets of tasks in one transaction at a time. */
@@ -46,7 +50,7 @@ export class Committer {
     this.#context = context;
     this.#transactionalId = transactionalId;
     this.#owner = owner;
-    this.#working = this.#replaceProducer();
+    this.#working = this.#replaceProducer().then((first) => this.#beginAfter(0, first));
     inBackground(context, context.stopped, this.#working);
   }
 
@@ -61,37 +65,78 @@ export class Committer {
 
   commit(commits: readonly TaskCommit[]): void {
     const transaction = this.#next;
-    assert(transaction !== undefined, "one transaction runs at a time");
+    assert(transaction !== undefined, "only one transaction must run at a time");
     this.#next = undefined;
     this.#working = this.#run(transaction, commits);
     inBackground(this.#context, this.#context.stopped, this.#working);
   }
 
   async #run(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
-    const { cluster, plan, stopped } = this.#context;
+    const { cluster, pace, settings, stopped } = this.#context;
+    const { clock } = cluster.platform;
+    assert(this.#producer !== undefined, "a transaction must have a producer");
+    const times = engineOf(this.#producer).sendTimes;
+    const startMs = clock.monotonicMs();
+    let writtenMs: number | undefined;
+    const report = (hasFailed: boolean): CommitReport => ({
+      bytes: commits.reduce((sum, { bytes }) => sum + bytes, 0),
+      hasFailed,
+      writeMs: Math.max(writtenMs ?? clock.monotonicMs(), times.throttledUntilMs) - startMs,
+      isThrottled: times.throttledUntilMs > startMs,
+      hasLateAcks: times.acknowledgedAtMs > startMs + settings.transactionTimeoutMs / 2,
+    });
+    pace.beginCommit();
     try {
       await this.#write(transaction, commits);
+      writtenMs = clock.monotonicMs();
       await this.#commitOffsets(transaction, commits);
       await this.#checkStarts(commits);
       await transaction.commit({ signal: stopped });
     } catch (thrown) {
-      if (stopped.aborted || !isTransient(thrown)) throw thrown;
-      const level = thrown instanceof KafkaError && thrown.needsRejoin ? "info" : "warn";
-      cluster.logger[level]("a commit failed, so its tasks go on from their committed offsets", {
-        program: plan.name,
-        reason: messageOf(thrown),
-      });
-      this.#owner.onFailed(commits);
-      await pause(
-        cluster,
-        backoffMs(cluster.platform.random, ++this.#failures, RETRY_BACKOFF),
-        stopped,
-      );
-      return this.#replaceProducer();
+      await this.#recover(commits, thrown, report(true));
+      return this.#beginAfter(times.throttledUntilMs, await this.#replaceProducer());
     }
     this.#failures = 0;
+    pace.endCommit(report(false));
     this.#owner.onCommitted(commits);
-    this.#next = await this.#producer?.begin();
+    await this.#beginAfter(times.throttledUntilMs, await this.#producer?.begin());
+  }
+
+  /** The throttle time of one transaction must not use up the timeout of the next. */
+  async #beginAfter(throttledUntilMs: number, next: Transaction | undefined): Promise<void> {
+    const { cluster, stopped, wake } = this.#context;
+    const leftMs = throttledUntilMs - cluster.platform.clock.monotonicMs();
+    if (leftMs > 0) {
+      wake();
+      await pause(cluster, Math.ceil(leftMs), stopped);
+    }
+    this.#next = next;
+  }
+
+  /** Restarts the tasks of a failed commit. Throws if they would only fail again. */
+  async #recover(
+    commits: readonly TaskCommit[],
+    thrown: unknown,
+    report: CommitReport,
+  ): Promise<void> {
+    const { cluster, plan, pace, settings, stopped, stuckTasks } = this.#context;
+    const { transactionTimeoutMs } = settings;
+    const refusal = findRefusal(thrown);
+    if (stopped.aborted || (refusal === undefined && !isTransient(thrown))) throw thrown;
+    pace.endCommit(report);
+    for (const { task, largestJob } of commits) stuckTasks.checkCommit(task, largestJob, report);
+    const level = thrown instanceof KafkaError && thrown.needsRejoin ? "info" : "warn";
+    const timeout = hasTimedOut(report, transactionTimeoutMs)
+      ? `writing ${report.bytes} bytes${report.isThrottled ? " under a quota" : ""} took too long for transactionTimeoutMs (${transactionTimeoutMs}), so the next commits are smaller: `
+      : "";
+    cluster.logger[level]("a commit failed, so its tasks go on from their committed offsets", {
+      program: plan.name,
+      reason: timeout + messageOf(thrown),
+    });
+    this.#owner.onFailed(commits);
+    if (refusal !== undefined) await this.#owner.onRefused(refusal);
+    const delayMs = backoffMs(cluster.platform.random, ++this.#failures, RETRY_BACKOFF);
+    await pause(cluster, delayMs, stopped);
   }
 
   async #write(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
@@ -107,7 +152,7 @@ export class Committer {
           transaction,
           records.slice(0, -1),
           () => changelog.topic,
-          (one) => recordOfChange(one, partition),
+          (change) => recordOfChange(change, partition),
         );
         lastRecords.push(async () => {
           const { offset } = await transaction.send(
@@ -176,10 +221,10 @@ export class Committer {
   }
 
   /** A new producer of the transactional id ends the open transaction of the one before, in this process or the last. */
-  async #replaceProducer(): Promise<void> {
+  async #replaceProducer(): Promise<Transaction> {
     const { cluster, settings, stopped: signal } = this.#context;
     const { transactionTimeoutMs } = settings;
-    this.#next = await persist(this.#context, "starting transactions", signal, async () => {
+    return await persist(this.#context, "starting transactions", signal, async () => {
       await this.close(0);
       signal.throwIfAborted();
       this.#producer = new TransactionalProducer(cluster, this.#transactionalId, {
@@ -209,10 +254,10 @@ function recordOfOutput({ key, value, timestamp, headers }: Output): RawRecord {
     headers.length === 0
       ? undefined
       : headers.map(
-          (one) =>
+          (header) =>
             [
-              typeof one.key === "string" ? one.key : Buffer.from(one.key).toString(),
-              one.value,
+              typeof header.key === "string" ? header.key : Buffer.from(header.key).toString(),
+              header.value,
             ] as const,
         );
   return { key, value, timestamp, headers: pairs, partition: undefined };

@@ -10,6 +10,8 @@ import { Conditions } from "./conditions.ts";
 import type { RuntimeContext } from "./context.ts";
 import { taskId } from "./layout.ts";
 import type { Settings } from "./options.ts";
+import { Pace } from "./pace/pace.ts";
+import { StuckTasks } from "./pace/stuck-tasks.ts";
 import { inBackground } from "./retries.ts";
 import { TaskManager } from "./task-manager.ts";
 import { GlobalTable, type GlobalSource } from "./tasks/global-table.ts";
@@ -67,6 +69,8 @@ export class Instance implements InstanceView {
       cluster: kafka.cluster,
       plan,
       settings,
+      pace: new Pace(kafka.cluster.platform.clock, settings.transactionTimeoutMs),
+      stuckTasks: new StuckTasks(settings),
       stopped: this.#stop.signal,
       wake: () => this.#wake(),
       fail: (thrown) => this.#fail(thrown),

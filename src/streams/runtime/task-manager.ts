@@ -1,3 +1,4 @@
+import type { KafkaError } from "../../client/errors.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { WakeTimer } from "../../client/reading/wake-timer.ts";
 import { smallest } from "../../core/lists.ts";
@@ -28,7 +29,7 @@ import type { WriteGate } from "./write-gate.ts";
 const OUTPUT_BYTES_MAX = 4 * MIB;
 /** How long revoked tasks may take for their last commit. After that their next owner repeats their work. */
 const FINISH_MS = 5_000;
-/** For each later step of closing. All of it fits into the 10 seconds after which Docker kills a container. */
+/** The timeout of each later step of closing. Docker kills a container after 10 seconds. */
 const CLOSE_STEP_MS = 2_000;
 const TICK_MS_MIN = 50;
 const TICK_MS_MAX = 1_000;
@@ -90,6 +91,7 @@ export class TaskManager {
     this.#committer = new Committer(context, `${context.plan.name}-${state.instanceId}`, {
       member: () => this.group.committingMember(),
       onCommitted: (commits) => this.#onCommitted(commits),
+      onRefused: (refusal) => this.#onRefused(refusal),
       onFailed: (commits) =>
         this.tasks.restart(
           this.tasks.all.filter(({ active }) => commits.some(({ task }) => task === active)),
@@ -103,7 +105,7 @@ export class TaskManager {
       onSynced: () => this.#checkProgram(),
       onChanged: () => this.#assign(),
       finish: (specs) => this.#finish(specs),
-      onLost: () => this.tasks.restart(this.tasks.all.filter(({ duty }) => duty === "active")),
+      onLost: () => this.#restartActiveTasks(),
     });
   }
 
@@ -154,13 +156,30 @@ export class TaskManager {
     const { active } = this.tasks;
     for (const task of active)
       task.isFinishing ||= this.#isClosing || this.#finishing.has(task.spec.id);
+    const { pace } = this.#context;
+    pace.beginSlice(active.reduce((sum, { processor }) => sum + processor.commitBytes, 0));
     const mayGrow = areGlobalsLoaded && outputBytesOf(active) < OUTPUT_BYTES_MAX;
     const { hasMore, hasRestored } = this.tasks.step(() => mayGrow && gate.hasRoom);
     if (hasRestored) gate.rowsCommitted();
-    return hasMore;
+    return hasMore || pace.isTimeUp;
   }
 
-  /** Their results would be looked up in a global table that lacks rows while it is loaded again. */
+  #restartActiveTasks(): void {
+    this.tasks.restart(this.tasks.all.filter(({ duty }) => duty === "active"));
+  }
+
+  async #onRefused(refusal: KafkaError): Promise<void> {
+    const context = this.#context;
+    const { program, processors } = this.#parts;
+    // The tasks outside of the failed commit have unchecked results too.
+    this.#restartActiveTasks();
+    const haveChanged = await persist(context, "reading topic settings", context.stopped, () =>
+      program.refreshLimits(),
+    );
+    processors.refusedResults.note(refusal, haveChanged);
+  }
+
+  /** A global table lacks rows while it is reloaded, so results of calls must not look it up. */
   #dropRunningCalls(): void {
     const unsettled = this.tasks.all.filter(({ active }) => active?.processor.isSettled === false);
     if (unsettled.length > 0) this.tasks.restart(unsettled);
@@ -188,10 +207,11 @@ export class TaskManager {
   /** A task with running calls joins a later commit, so that it does not hold up the others. */
   #commitIfDue(touched: readonly ActiveTask[]): void {
     if (touched.length === 0) return;
-    const { cluster, settings, wake } = this.#context;
+    const { cluster, settings, pace, wake } = this.#context;
     const nowMs = cluster.platform.clock.monotonicMs();
     const isDue =
       nowMs >= this.#commitAtMs ||
+      pace.isFull ||
       this.#parts.state.needsCommit ||
       outputBytesOf(touched) >= OUTPUT_BYTES_MAX;
     if (!isDue) this.#timer.wakeAt(this.#commitAtMs);
@@ -267,6 +287,14 @@ export class TaskManager {
       FINISH_MS,
       this.#parts.conditions.until(() => specs.every(isDone)),
     );
+    const { cluster, plan, stopped } = this.#context;
+    const unfinished = specs.filter((spec) => !isDone(spec)).map(({ id }) => id);
+    if (unfinished.length === 0 || stopped.aborted) return;
+    cluster.logger.warn("tasks stop before their last commit, so their next owner repeats work", {
+      program: plan.name,
+      tasks: unfinished.join(),
+      waitedMs: FINISH_MS,
+    });
   }
 
   /** Commits what has been processed. The loop must still be running. */

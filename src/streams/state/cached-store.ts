@@ -46,6 +46,8 @@ interface Parts {
   readonly stored: StoredRows;
   readonly cache: RowCache;
   readonly undoLog: UndoLog;
+  /** The size of the changed rows in all stores of the task. */
+  readonly changes: { bytes: number };
   readonly nowMs: number;
 }
 
@@ -55,6 +57,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   readonly #stored: StoredRows;
   readonly #cache: RowCache;
   readonly #undoLog: UndoLog;
+  readonly #changes: Parts["changes"];
   readonly #rowBytesMax: number;
   /** A cached key is in exactly one of these two. It is packed only while all its rows are committed. */
   #keys = new Map<ByteString, CachedKey>();
@@ -74,11 +77,12 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   #written: Checkpoint;
   #progress: { -readonly [Field in keyof Checkpoint]: Checkpoint[Field] };
 
-  constructor(spec: StoreSpec, { stored, cache, undoLog, nowMs }: Parts) {
+  constructor(spec: StoreSpec, { stored, cache, undoLog, changes, nowMs }: Parts) {
     this.spec = spec;
     this.#stored = stored;
     this.#cache = cache;
     this.#undoLog = undoLog;
+    this.#changes = changes;
     this.#rowBytesMax = spec.changelog?.rowBytesMax ?? Infinity;
     this.#written = stored.checkpoint() ?? emptyCheckpoint(spec, nowMs);
     this.#progress = { ...this.#written };
@@ -429,7 +433,9 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     if (this.#flag(cell, CHANGED)) {
       this.#changed.push(cell);
       this.#cache.uncommittedRows++;
-    }
+      this.#changes.bytes += cell.key.length + cell.slot.length;
+    } else if (cell.row !== cell.committed) this.#changes.bytes -= cell.row?.value.length ?? 0;
+    this.#changes.bytes += row?.value.length ?? 0;
     this.setRow(cell, row);
     this.#cache.trim();
   }

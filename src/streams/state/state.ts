@@ -104,6 +104,8 @@ export interface ChangelogOffset {
 /** The part of a task's state that processing uses. */
 export interface WorkingState {
   store(name: string): Store;
+  /** The estimated size of the changelog records for the rows that have changed. */
+  readonly changedBytes: number;
   /** Begins the writes of one record. */
   mark(): void;
   /** Takes back the writes to all stores since `mark`. */

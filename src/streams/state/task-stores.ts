@@ -27,14 +27,21 @@ export class TaskStores implements TaskState {
   readonly #host: TaskHost;
   readonly #stores = new Map<string, CachedStore>();
   readonly #undoLog = new UndoLog();
+  readonly #changes = { bytes: 0 };
   #hasAborted = false;
+  #markedBytes = 0;
   #closing: Promise<void> | undefined;
 
   constructor(file: TaskFile, specs: readonly StoreSpec[], host: TaskHost) {
     this.#file = file;
     this.#host = host;
     file.keepOnly(specs.map(({ name }) => name));
-    const shared = { cache: host.cache, undoLog: this.#undoLog, nowMs: host.nowMs() };
+    const shared = {
+      cache: host.cache,
+      undoLog: this.#undoLog,
+      changes: this.#changes,
+      nowMs: host.nowMs(),
+    };
     for (const spec of specs)
       this.#stores.set(
         spec.name,
@@ -54,11 +61,17 @@ export class TaskStores implements TaskState {
   }
 
   mark(): void {
+    this.#markedBytes = this.#changes.bytes;
     this.#undoLog.forget();
   }
 
   undo(): void {
+    this.#changes.bytes = this.#markedBytes;
     this.#undoLog.undo();
+  }
+
+  get changedBytes(): number {
+    return this.#changes.bytes;
   }
 
   get hasChanges(): boolean {
@@ -68,6 +81,7 @@ export class TaskStores implements TaskState {
 
   takeChanges(send: (store: string, record: ChangelogRecord) => void): void {
     this.#hasAborted = false;
+    this.#changes.bytes = 0;
     this.#undoLog.forget();
     for (const store of this.#stores.values()) {
       store.takeChanges();
@@ -85,6 +99,7 @@ export class TaskStores implements TaskState {
 
   abort(): void {
     this.#hasAborted = true;
+    this.#changes.bytes = 0;
     this.#undoLog.forget();
     for (const store of this.#stores.values()) store.abort();
   }

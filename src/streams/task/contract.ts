@@ -59,11 +59,28 @@ export interface DroppedRecord {
   readonly source: Pick<ConsumerRecord, "topic" | "partition" | "offset"> | undefined;
 }
 
+/** Tells the processors of an instance when to pause between two jobs. */
+export interface WorkBudget {
+  /** Whether the event loop needs a turn. */
+  readonly mustYield: boolean;
+  /** Whether the next commit is large enough. Work that it waits for still continues. */
+  readonly isFull: boolean;
+  /** Called after each job, with the bytes that the job has added to the next commit. */
+  spend(bytes: number): void;
+}
+
+/** The job that has added the most to a commit. No commit with this job can be smaller. */
+export interface LargestJob {
+  readonly id: string;
+  readonly bytes: number;
+}
+
 /** What a processor needs besides its plan and its state. */
 export interface ProcessorHost {
   readonly clock: ClientPlatform["clock"];
   /** For codecs with a schema registry. */
   readonly platform?: ClientPlatform | undefined;
+  readonly budget?: WorkBudget | undefined;
   /** A promise of the processor has settled, so `run` has work. State changes only within calls of the processor. */
   wake(): void;
   /** Called for each such record, so a log must limit its rate. */
@@ -76,6 +93,9 @@ export interface ProcessorHost {
   recordBytesMax?(topic: string): number | undefined;
   /** Whether a topic is compacted, and so refuses records without a key. */
   isCompacted?(topic: string): boolean;
+  /** Throws if a broker would refuse the output for another reason than its size. */
+  checkOutput?(output: Output): void;
+  topicIdOf?(topic: string): string | undefined;
 }
 
 /**
@@ -90,6 +110,10 @@ export interface Processor {
   /** Whether all records given to `process` have had their effects, so that their offsets may be committed. */
   readonly isSettled: boolean;
   readonly outputBytes: number;
+  /** The estimated size of the next commit: outputs, changed rows and the results of calls. */
+  readonly commitBytes: number;
+  /** The largest job since `flush`. */
+  readonly largestJob: LargestJob;
   /** The wall-clock time at which `run` has a timer to fire, or `Infinity`. */
   readonly nextWallMs: number;
   /** By the id of the step. */

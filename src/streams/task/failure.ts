@@ -20,6 +20,8 @@ export interface Failure {
   readonly cause: unknown;
   /** The option that decides what happens. */
   readonly policy: "onError" | "onDecodeError";
+  /** Whether the record is a committed change of a table, which no policy may skip. */
+  readonly isTableChange?: boolean;
 }
 
 /** A step failed at a record, and the program has stopped. `cause` is what the step threw. */
@@ -40,7 +42,7 @@ export class StepError extends MoldauError {
   }
 }
 
-export function stepErrorOf({ step, item, cause, policy }: Failure): StepError {
+export function stepErrorOf({ step, item, cause, policy, isTableChange }: Failure): StepError {
   const own =
     cause instanceof MoldauError && !(cause instanceof RecordDecodeError)
       ? cause.remedy
@@ -52,7 +54,9 @@ export function stepErrorOf({ step, item, cause, policy }: Failure): StepError {
     cause,
     remedy:
       own ??
-      `Correct the program, or set ${policy} to "skip" or { deadLetter: "topic" } to go on behind the record.`,
+      (isTableChange === true
+        ? "Correct the callback so that it accepts this row, and start the program again. onError does not apply, because the result would no longer match its tables."
+        : `Correct the program, or set ${policy} to "skip" or { deadLetter: "topic" } to continue after the record.`),
   });
 }
 

@@ -1,4 +1,5 @@
 import { codecAt } from "../../client/topics/codec.ts";
+import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Item } from "../operators/item.ts";
 import { MapAsync } from "../operators/map-async.ts";
@@ -10,7 +11,14 @@ import type { Store, WorkingState } from "../state/state.ts";
 import { FUTURE_MS_MAX } from "../topology/options.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
 import { CodecWaits, valueOf } from "./codec-waits.ts";
-import type { DroppedRecord, Output, UpdatedRow, ProcessorHost } from "./contract.ts";
+import type {
+  DroppedRecord,
+  LargestJob,
+  Output,
+  OutputList,
+  UpdatedRow,
+  ProcessorHost,
+} from "./contract.ts";
 import {
   concernsAllRecords,
   deadLetterOf,
@@ -21,6 +29,11 @@ import {
   type Failure,
 } from "./failure.ts";
 import { Outputs } from "./outputs.ts";
+import { carriesCommittedChanges, stepsThatDeriveTables } from "./table-changes.ts";
+
+/** This many characters of a topic id tell it from the former ids of its topic. */
+const ID_SUFFIX_LENGTH = 8;
+const NO_JOB: LargestJob = { id: "", bytes: 0 };
 
 export interface ProcessorOptions {
   readonly plan: Plan;
@@ -61,7 +74,14 @@ export class JobRunner implements TaskContext {
   current: Operator | undefined;
   /** Whether work has been begun that `resume` must end. No other job may run until then. */
   isWaiting = false;
+  largestJob = NO_JOB;
   readonly #options: ProcessorOptions;
+  /** The ids of steps, by their part in the changes of tables. */
+  readonly #changeCarriers: ReadonlySet<string>;
+  readonly #tableSteps: ReadonlySet<string>;
+  /** The steps that the current job bypasses, with their errors. */
+  readonly #bypassed = new Map<Operator, unknown>();
+  #bytesBeforeJob = 0;
   readonly #undoable: Operator[] = [];
   readonly #asyncSteps: MapAsync[] = [];
   readonly #codecs = new Map<AnyCodec, AnyCodec>();
@@ -79,6 +99,28 @@ export class JobRunner implements TaskContext {
     this.futureMsMax = plan.options.futureMsMax ?? FUTURE_MS_MAX;
     this.outputs = new Outputs(host);
     this.codecWaits = new CodecWaits(host);
+    const { steps } = options.stage;
+    this.#changeCarriers = new Set(steps.filter(carriesCommittedChanges).map(({ id }) => id));
+    this.#tableSteps = new Set(Array.from(stepsThatDeriveTables(steps), ({ id }) => id));
+  }
+
+  get outputBytes(): number {
+    return this.outputs.bytes;
+  }
+
+  get commitBytes(): number {
+    let bytes = this.#writtenBytes;
+    for (const step of this.#asyncSteps) bytes += step.expectedBytes;
+    return bytes;
+  }
+
+  get #writtenBytes(): number {
+    return this.outputs.bytes + this.#options.state.changedBytes;
+  }
+
+  takeOutputs(): OutputList {
+    this.largestJob = NO_JOB;
+    return this.outputs.take();
   }
 
   register(operator: Operator): void {
@@ -87,6 +129,7 @@ export class JobRunner implements TaskContext {
   }
 
   run(job: Job, item = job.item): void {
+    this.#bytesBeforeJob = this.#writtenBytes;
     this.#options.state.mark();
     this.outputs.mark();
     for (const operator of this.#undoable) operator.mark?.();
@@ -96,7 +139,7 @@ export class JobRunner implements TaskContext {
     } catch (thrown) {
       return this.#abandon(job, thrown);
     }
-    if (this.#laterOutputs.length === 0) this.#end();
+    if (this.#laterOutputs.length === 0) this.#end(job);
     else this.#awaitOutputs(job);
   }
 
@@ -109,20 +152,31 @@ export class JobRunner implements TaskContext {
     });
   }
 
-  resume(): void {
+  /** Returns whether there was work to continue. */
+  resume(): boolean {
     const continuation = this.#continuation;
-    if (continuation === undefined) return;
+    if (continuation === undefined) return false;
     this.#continuation = undefined;
     this.isWaiting = false;
     continuation();
+    return true;
   }
 
-  fail(operator: Operator, item: Item, cause: unknown, option: Failure["policy"]): void {
+  /** Applies the error policy. `start` is the step at which the failed job began. */
+  fail(
+    operator: Operator,
+    item: Item,
+    cause: unknown,
+    option: Failure["policy"],
+    start = operator,
+  ): void {
     if (isTaskError(cause)) throw cause;
     const { plan, stage } = this.#options;
-    const failure = { step: operator.place.id, item, cause, policy: option };
+    const step = operator.place.id;
+    const isTableChange = this.#changeCarriers.has(start.place.id) && this.#tableSteps.has(step);
+    const failure = { step, item, cause, policy: option, isTableChange };
     const policy = plan.options[option] ?? plan.options.onError ?? "throw";
-    if (policy === "throw" || concernsAllRecords(cause)) {
+    if (policy === "throw" || isTableChange || concernsAllRecords(cause)) {
       operator.counters.failed++;
       throw stepErrorOf(failure);
     }
@@ -153,6 +207,11 @@ export class JobRunner implements TaskContext {
 
   topicOf(planned: string): string {
     return this.#options.topicOf?.(planned) ?? planned;
+  }
+
+  idSuffixOf(topic: string): string {
+    const topicId = this.#options.host.topicIdOf?.(topic);
+    return topicId === undefined ? "" : `~${topicId.slice(0, ID_SUFFIX_LENGTH)}`;
   }
 
   codecAt(codec: AnyCodec): AnyCodec {
@@ -222,7 +281,7 @@ export class JobRunner implements TaskContext {
   #awaitOutputs(job: Job): void {
     const later = this.#laterOutputs.splice(0);
     this.wait(
-      Promise.all(later.map(async (one) => ({ ...one, outcome: await one.outcome }))),
+      Promise.all(later.map(async (output) => ({ ...output, outcome: await output.outcome }))),
       (all) => {
         try {
           for (const { outcome, row, sink } of all) {
@@ -232,12 +291,17 @@ export class JobRunner implements TaskContext {
         } catch (thrown) {
           return this.#abandon(job, thrown);
         }
-        this.#end();
+        this.#end(job);
       },
     );
   }
 
-  #end(): void {
+  #end(job: Job): void {
+    const bytes = this.#writtenBytes - this.#bytesBeforeJob;
+    if (bytes > this.largestJob.bytes) this.largestJob = { id: job.item.id, bytes };
+    if (this.#asyncSteps.length > 0 && job.operator instanceof MapAsync)
+      job.operator.noteResultBytes(bytes);
+    if (this.#bypassed.size > 0) this.#reportBypassed(job);
     if (this.#lateKeys.size > 0) this.#lateKeys.clear();
     for (const step of this.#asyncSteps) step.startAdded();
   }
@@ -248,15 +312,38 @@ export class JobRunner implements TaskContext {
     this.outputs.undo();
     this.#laterOutputs = [];
     for (const operator of this.#undoable) operator.undo?.();
-    if (thrown instanceof KeyPending) {
-      this.current = job.operator;
-      const again = () => job.again?.() ?? job.item;
-      this.wait(this.codecWaits.outcome(thrown.ready.then(again), again), (item) =>
-        this.run(job, valueOf(item)),
-      );
-      return;
+    if (thrown instanceof KeyPending) return this.#runAgain(job, thrown.ready);
+    const failed = this.current ?? job.operator;
+    if (this.#mayBypass(job, failed)) {
+      failed.isBypassed = true;
+      this.#bypassed.set(failed, thrown);
+      return this.#runAgain(job, Promise.resolve());
     }
     this.#lateKeys.clear();
-    this.fail(this.current ?? job.operator, job.item, thrown, "onError");
+    this.fail(failed, job.item, thrown, "onError", job.operator);
+  }
+
+  /** A derived table must take a committed change even if a later step fails at its result. */
+  #mayBypass(job: Job, failed: Operator): boolean {
+    const { onError = "throw" } = this.#options.plan.options;
+    if (onError === "throw" || !this.#changeCarriers.has(job.operator.place.id)) return false;
+    assert(!failed.isBypassed, "a bypassed step must not run");
+    return !this.#tableSteps.has(failed.place.id);
+  }
+
+  #reportBypassed({ item }: Job): void {
+    for (const [operator, cause] of this.#bypassed) {
+      operator.isBypassed = false;
+      this.fail(operator, item, cause, "onError");
+    }
+    this.#bypassed.clear();
+  }
+
+  #runAgain(job: Job, ready: Promise<unknown>): void {
+    this.current = job.operator;
+    const again = () => job.again?.() ?? job.item;
+    this.wait(this.codecWaits.outcome(ready.then(again), again), (item) =>
+      this.run(job, valueOf(item)),
+    );
   }
 }

@@ -26,6 +26,7 @@ export class Outputs {
 
   /** Refuses an output that the broker would refuse, because that would fail each attempt at the transaction. */
   add(output: Output, row?: UpdatedRow): void {
+    this.#host.checkOutput?.(output);
     const list = this.#list;
     // Text is measured by writing it.
     list.push(output);

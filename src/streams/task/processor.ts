@@ -1,19 +1,27 @@
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { assert } from "../../core/assert.ts";
+import { Subscriptions } from "../operators/foreign-key-join.ts";
 import { Item } from "../operators/item.ts";
 import { MapAsync } from "../operators/map-async.ts";
-import type { Operator } from "../operators/operator.ts";
+import type { DueWork, Operator } from "../operators/operator.ts";
 import { Process } from "../operators/process.ts";
 import { Queue } from "../operators/queue.ts";
 import { Sender } from "../operators/repartition.ts";
 import { Input, Source, undecodedItem } from "../operators/source.ts";
 import { TimedOperator } from "../operators/timed-operator.ts";
 import type { Step } from "../topology/graph.ts";
-import type { OutputList, Processor, StepCounters, TimeBounds } from "./contract.ts";
+import type {
+  LargestJob,
+  OutputList,
+  Processor,
+  StepCounters,
+  TimeBounds,
+  WorkBudget,
+} from "./contract.ts";
 import { InputReader, RecordJob } from "./input-reader.ts";
 import { JobRunner, KeyPending, type ProcessorOptions } from "./job-runner.ts";
 
-/** After this many jobs the event loop and the commit get their turn. */
+/** Ends a slice even if no time passes, as on a virtual clock. */
 const JOBS_PER_SLICE = 1_000;
 /** The records of tables that may wait for calls of `mapAsync`. */
 const DEFERRED_MAX = 10_000;
@@ -33,11 +41,16 @@ export class TaskProcessor implements Processor {
   readonly #laterBounds = new Map<string, TimeBounds>();
   #next: RecordJob | undefined;
   #sequence = 0;
+  readonly #budget: WorkBudget | undefined;
+  /** The size of the next commit as the budget knows it. */
+  #spentBytes = 0;
+  #jobsInSlice = 0;
   /** Whether times may have changed or rows become due since the last look. */
   #isStale = true;
 
   constructor(options: ProcessorOptions) {
     this.#runner = new JobRunner(options);
+    this.#budget = options.host.budget;
     const created = new Map<Step, Operator>();
     for (const step of options.stage.steps) {
       const inputs = step.inputs.flatMap((input) => created.get(input) ?? []);
@@ -46,7 +59,9 @@ export class TaskProcessor implements Processor {
     const all = [...created.values()];
     this.#operators = all;
     this.#timePath = [...created].flatMap(([{ usesTime, feedsTime }, one]) =>
-      usesTime === true || (feedsTime && !(one instanceof Input)) ? [one] : [],
+      usesTime === true || one instanceof Subscriptions || (feedsTime && !(one instanceof Input))
+        ? [one]
+        : [],
     );
     this.#asyncSteps = all.filter((one) => one instanceof MapAsync);
     this.#processSteps = all.filter((one) => one instanceof Process);
@@ -63,6 +78,14 @@ export class TaskProcessor implements Processor {
 
   get outputBytes(): number {
     return this.#runner.outputs.bytes;
+  }
+
+  get commitBytes(): number {
+    return this.#runner.commitBytes;
+  }
+
+  get largestJob(): LargestJob {
+    return this.#runner.largestJob;
   }
 
   get nextWallMs(): number {
@@ -82,6 +105,8 @@ export class TaskProcessor implements Processor {
   process(record: ConsumerRecord): void {
     if (this.#isBusy) assert(false, "a processor gets a record only when it is ready");
     this.#accept(record);
+    // A record that has no job yet has still taken time, and it may have a dead letter.
+    if (this.#next === undefined) this.#spend();
     this.#work(false);
   }
 
@@ -99,12 +124,14 @@ export class TaskProcessor implements Processor {
     const sender = this.#operators.find((one) => one instanceof Sender && one.topic === topic);
     assert(sender instanceof Sender, "the task writes this repartition topic", { topic });
     if (!this.#isBusy) this.#firstWithDueRow(this.#operators);
-    return { ...sender.bounds, reached: Math.max(sender.sent, sender.bounds.reached) };
+    const bounds = { ...sender.bounds, reached: Math.max(sender.sent, sender.bounds.reached) };
+    if (sender instanceof Subscriptions) sender.holdBack(bounds);
+    return bounds;
   }
 
   run(mode?: "settle"): void {
     this.#isStale = true;
-    this.#runner.resume();
+    if (this.#runner.resume()) this.#spend();
     this.#work(mode === "settle");
   }
 
@@ -113,7 +140,8 @@ export class TaskProcessor implements Processor {
     this.#firstWithDueRow(this.#timePath);
     for (const operator of this.#timePath)
       if (operator instanceof TimedOperator) operator.saveTime();
-    return this.#runner.outputs.take();
+    this.#spentBytes = 0;
+    return this.#runner.takeOutputs();
   }
 
   close(): void {
@@ -157,18 +185,33 @@ export class TaskProcessor implements Processor {
 
   #work(settles: boolean): void {
     this.hasWork = false;
-    for (let jobs = 0; !this.#runner.isWaiting; jobs++) {
+    for (this.#jobsInSlice = 0; !this.#runner.isWaiting; this.#jobsInSlice++) {
       if (this.#laterBounds.size > 0 && !this.#isBusy) {
         for (const [topic, bounds] of this.#laterBounds) this.setTime(topic, bounds);
         this.#laterBounds.clear();
       }
-      if (settles ? this.isSettled : jobs === JOBS_PER_SLICE) {
-        this.hasWork = !settles || this.#firstWithDueRow(this.#timePath) !== undefined;
+      if (settles && this.isSettled) {
+        this.hasWork = this.#firstWithDueRow(this.#timePath) !== undefined;
         return;
       }
       if (!this.#runNext(settles)) return;
       this.#isStale = true;
+      this.#spend();
     }
+  }
+
+  #spend(): void {
+    const bytes = this.#runner.commitBytes;
+    this.#budget?.spend(bytes - this.#spentBytes);
+    this.#spentBytes = bytes;
+  }
+
+  /** Called when a job is ready. Returns whether the job has to wait for the next `run`. */
+  #endsSlice(settles: boolean): boolean {
+    const budget = this.#budget;
+    const isSpent = budget !== undefined && (budget.mustYield || (budget.isFull && !settles));
+    this.hasWork = isSpent || this.#jobsInSlice >= JOBS_PER_SLICE;
+    return this.hasWork;
   }
 
   #runNext(settles: boolean): boolean {
@@ -176,13 +219,14 @@ export class TaskProcessor implements Processor {
     if (timed !== undefined) {
       // Due rows must neither flood a later `mapAsync`, nor keep it busy while a commit waits for it.
       const pauses = this.#hasFullStep() || (settles && this.#next === undefined);
-      if (pauses && this.#hasOnlyCallsAfter(timed)) return this.#runResult();
+      if (pauses && this.#hasOnlyCallsAfter(timed)) return this.#runResult(settles);
+      if (this.#endsSlice(settles)) return false;
       this.#runDue(timed);
       return true;
     }
     this.#isStale = false;
     const job = this.#next;
-    if (job === undefined) return this.#runResult() || this.#scheduleDeferred();
+    if (job === undefined) return this.#runResult(settles) || this.#scheduleDeferred(settles);
     this.#next = undefined;
     this.#runner.sequence = job.sequence;
     this.#runner.run(job);
@@ -190,15 +234,16 @@ export class TaskProcessor implements Processor {
   }
 
   /** Passes time on from step to step. It stops at a step with a due row, whose result would otherwise be late. */
-  #firstWithDueRow(operators: readonly Operator[]): TimedOperator | undefined {
+  #firstWithDueRow(operators: readonly Operator[]): DueWork | undefined {
     for (const operator of operators) {
       operator.updateTime();
-      if (operator instanceof TimedOperator && operator.firstDue() !== undefined) return operator;
+      const hasRows = operator instanceof TimedOperator || operator instanceof Subscriptions;
+      if (hasRows && operator.firstDue() !== undefined) return operator;
     }
     return undefined;
   }
 
-  #runDue(operator: TimedOperator): void {
+  #runDue(operator: DueWork): void {
     const row = operator.firstDue();
     this.#runner.current = operator;
     try {
@@ -211,30 +256,29 @@ export class TaskProcessor implements Processor {
   }
 
   /** A result waits for the earlier records of tables. */
-  #runResult(): boolean {
+  #runResult(settles: boolean): boolean {
     const before = this.#deferred.first?.sequence ?? Infinity;
     for (const step of this.#asyncSteps) {
-      if (step.nextSequence >= before) continue;
-      const sequence = step.nextSequence;
-      const job = step.take();
-      if (job === undefined) continue;
-      this.#runner.sequence = sequence;
-      this.#runner.run(job);
+      if (step.nextSequence >= before || !step.hasResult) continue;
+      if (this.#endsSlice(settles)) return false;
+      this.#runner.sequence = step.nextSequence;
+      this.#runner.run(step.take());
       return true;
     }
     return false;
   }
 
-  #scheduleDeferred(): boolean {
+  #scheduleDeferred(settles: boolean): boolean {
     const job = this.#deferred.first;
     if (job === undefined || job.sequence > this.#oldestCall()) return false;
+    if (this.#endsSlice(settles)) return false;
     this.#deferred.shift();
     this.#next = job;
     return true;
   }
 
   /** Whether calls are running whose results can leave without this operator's due rows. */
-  #hasOnlyCallsAfter(timed: TimedOperator): boolean {
+  #hasOnlyCallsAfter(timed: DueWork): boolean {
     const busy = this.#asyncSteps.find((step) => step.nextSequence < Infinity);
     if (busy === undefined || this.#deferred.size > 0) return false;
     return this.#operators.indexOf(busy) > this.#operators.indexOf(timed);

@@ -52,7 +52,11 @@ export class Task {
   }
 
   processorOf(app: App): TaskProcessor {
+    const stores = this.state;
     const state = {
+      get changedBytes() {
+        return stores.changedBytes;
+      },
       mark: () => this.state.mark(),
       undo: () => this.state.undo(),
       store: (name: string) => this.#counted(this.state.store(name)),

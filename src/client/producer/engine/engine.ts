@@ -413,6 +413,10 @@ export class ProducerEngine {
     return this.#flushed();
   }
 
+  get sendTimes(): Readonly<Sender["times"]> {
+    return this.#sender.times;
+  }
+
   get isClosed(): boolean {
     return this.#closing !== undefined;
   }

@@ -69,6 +69,8 @@ export interface SenderParts {
  * error are sent again, in order.
  */
 export class Sender {
+  /** Times of the monotonic clock: the last acknowledgement, and the end of all throttling. */
+  readonly times = { acknowledgedAtMs: -Infinity, throttledUntilMs: -Infinity };
   readonly #parts: SenderParts;
   readonly #clock: Clock;
   readonly #channel: string;
@@ -369,8 +371,13 @@ export class Sender {
     const nowMs = this.#clock.monotonicMs();
     const { throttleTimeMs } = response;
     this.#parts.metrics.throttleTimeMs.add(throttleTimeMs);
-    if (throttleTimeMs > 0) link.notBeforeMs = Math.max(link.notBeforeMs, nowMs + throttleTimeMs);
+    const { times } = this;
+    if (throttleTimeMs > 0) {
+      link.notBeforeMs = Math.max(link.notBeforeMs, nowMs + throttleTimeMs);
+      times.throttledUntilMs = Math.max(times.throttledUntilMs, nowMs + throttleTimeMs);
+    }
     request.forEachAnswer(response, (batch, answer) => {
+      if (answer?.errorCode === ErrorCode.NONE) times.acknowledgedAtMs = nowMs;
       batch.queue.removeInFlight(batch);
       this.#take(batch, answer, response.nodeEndpoints);
     });

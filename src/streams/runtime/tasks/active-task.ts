@@ -3,7 +3,7 @@ import { largest } from "../../../core/lists.ts";
 import { changelogLoss } from "../../manifest/refusal.ts";
 import { UNKNOWN_BOUNDS, withoutLimit } from "../../operators/stream-time.ts";
 import type { ChangelogOffset, ChangelogRecord, TaskState } from "../../state/state.ts";
-import type { Output, Processor, TimeBounds } from "../../task/contract.ts";
+import type { LargestJob, Output, Processor, TimeBounds } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
@@ -13,7 +13,7 @@ import { leaderEpochSum, type OffsetOf } from "../reading/log-bounds.ts";
 import { RecordOrder } from "./record-order.ts";
 import type { TaskInput } from "./task-input.ts";
 
-/** The clock and the memory are looked at after this many records. */
+/** The memory is checked after this many records. The pace may end a slice earlier. */
 const SLICE_RECORDS = 128;
 
 export interface ActiveTaskParts {
@@ -31,6 +31,9 @@ export interface ActiveTaskParts {
 export interface TaskCommit {
   readonly task: ActiveTask;
   readonly outputs: Iterable<Output>;
+  /** The estimated size of the outputs and changes. */
+  readonly bytes: number;
+  readonly largestJob: LargestJob;
   /** By store. */
   readonly changes: ReadonlyMap<string, readonly ChangelogRecord[]>;
   readonly positions: readonly InputPosition[];
@@ -113,6 +116,14 @@ export class ActiveTask {
 
   /** Does a slice of work, and returns whether there is more. Without room it only finishes what it has begun. */
   step(hasRoom: boolean): boolean {
+    const { pace, stuckTasks } = this.#context;
+    if (pace.mustYield) return false;
+    const hasMore = this.#work(hasRoom && !pace.isFull);
+    stuckTasks.checkJob(this, pace.lastJobMs);
+    return hasMore;
+  }
+
+  #work(hasRoom: boolean): boolean {
     const { processor } = this;
     if (!hasRoom || this.isSettling || this.isFinishing || this.lacksCopies) {
       if (processor.isSettled) return false;
@@ -152,10 +163,12 @@ export class ActiveTask {
   /** Returns whether more records may be ready. */
   #process(): boolean {
     const { processor } = this;
+    const { pace } = this.#context;
     let count = 0;
     let isBusy = false;
     const hasWork = processor.hasWork;
     for (; count < SLICE_RECORDS && processor.isReady; count++) {
+      if (pace.mustYield || pace.isFull) break;
       const input = this.#order.next(processor);
       if (input?.head === undefined) break;
       processor.process(input.head);
@@ -190,6 +203,7 @@ export class ActiveTask {
   takeCommit(): TaskCommit | undefined {
     this.isTouched = false;
     this.isSettling = false;
+    const { commitBytes: bytes, largestJob } = this.processor;
     const outputs = this.processor.flush();
     const positions = this.inputs.map((input) => ({
       input,
@@ -213,7 +227,7 @@ export class ActiveTask {
       this.spec.stores.map(({ name }) => [name, []]),
     );
     this.#state.takeChanges((store, record) => changes.get(store)?.push(record));
-    return { task: this, outputs, changes, positions, sent, ends: [] };
+    return { task: this, outputs, bytes, largestJob, changes, positions, sent, ends: [] };
   }
 
   /** A receiver may not have seen the time that the former owner has reached. */

@@ -4,12 +4,14 @@ import type { DroppedRecord, Processor, StepCounters } from "../../task/contract
 import { TaskProcessor } from "../../task/processor.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
+import { RefusedResults } from "../refused-results.ts";
 
 /** Each kind of warning is logged once in this time for each step. */
 const WARN_EVERY_MS = 10_000;
 
 /** Creates the processors of an instance, logs the records that they leave out, and sums their counters. */
 export class Processors {
+  readonly refusedResults: RefusedResults;
   readonly #context: RuntimeContext;
   readonly #program: PreparedProgram | undefined;
   readonly #globalState: (stage: string) => TaskState;
@@ -25,6 +27,8 @@ export class Processors {
     this.#context = context;
     this.#program = program;
     this.#globalState = globalState;
+    const { clock } = context.cluster.platform;
+    this.refusedResults = new RefusedResults(clock, (topic) => program?.limitsOf(topic));
   }
 
   open(
@@ -48,6 +52,9 @@ export class Processors {
         clock: platform.clock,
         platform,
         wake,
+        budget: plan.globals.includes(stage) ? undefined : this.#context.pace,
+        checkOutput: (output) => this.refusedResults.check(output),
+        topicIdOf: (topic) => program?.topicIdOf(topic),
         dropped: (record) => this.#dropped(record),
         registryOutage: ({ message: reason }) =>
           this.#warn("registry", "a task waits for the schema registry", { reason }),

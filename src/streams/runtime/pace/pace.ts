@@ -1,0 +1,73 @@
+import type { Clock } from "../../../platform/clock.ts";
+import type { WorkBudget } from "../../task/contract.ts";
+import { FIRST_LIMIT, nextCommitLimit, type CommitReport } from "./commit-limit.ts";
+
+/** After this time the tasks yield to heartbeats and responses. */
+const SLICE_MS = 5;
+/** Each response to a commit waits for a job, so jobs may use only this share of its timeout. */
+const OVERLAP_SHARE = 1 / 8;
+/** Each successful commit multiplies the remembered time of the slowest job by this. */
+const SLOW_JOB_DECAY = 0.75;
+
+/** Bounds the work of an instance: a slice by time, and a commit by what brokers take in time. */
+export class Pace implements WorkBudget {
+  /** Whether a job has used up the time of the slice. */
+  isTimeUp = false;
+  /** The duration of the job that has used it up, or 0. */
+  lastJobMs = 0;
+  readonly #clock: Clock;
+  readonly #timeoutMs: number;
+  #limit = FIRST_LIMIT;
+  #bytes = 0;
+  #sliceEndMs = 0;
+  #jobStartMs = 0;
+  #slowestJobMs = 0;
+  #commitStartMs = Infinity;
+  #waitsForCommit = false;
+
+  constructor(clock: Clock, transactionTimeoutMs: number) {
+    this.#clock = clock;
+    this.#timeoutMs = transactionTimeoutMs;
+  }
+
+  get mustYield(): boolean {
+    return this.isTimeUp || this.#waitsForCommit;
+  }
+
+  get isFull(): boolean {
+    return this.#bytes >= this.#limit.bytes;
+  }
+
+  beginSlice(uncommittedBytes: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#bytes = uncommittedBytes;
+    this.#jobStartMs = nowMs;
+    this.#sliceEndMs = nowMs + SLICE_MS;
+    this.isTimeUp = false;
+    this.lastJobMs = 0;
+    this.#waitsForCommit =
+      nowMs + this.#slowestJobMs > this.#commitStartMs + OVERLAP_SHARE * this.#timeoutMs;
+  }
+
+  spend(bytes: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#bytes += bytes;
+    const jobMs = nowMs - this.#jobStartMs;
+    this.#jobStartMs = nowMs;
+    if (nowMs < this.#sliceEndMs) return;
+    this.isTimeUp = true;
+    this.lastJobMs = Math.max(this.lastJobMs, jobMs);
+    this.#slowestJobMs = Math.max(this.#slowestJobMs, this.lastJobMs);
+  }
+
+  beginCommit(): void {
+    this.#commitStartMs = this.#clock.monotonicMs();
+  }
+
+  endCommit(report: CommitReport): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#commitStartMs = Infinity;
+    this.#limit = nextCommitLimit(this.#limit, report, { timeoutMs: this.#timeoutMs, nowMs });
+    if (!report.hasFailed) this.#slowestJobMs *= SLOW_JOB_DECAY;
+  }
+}
