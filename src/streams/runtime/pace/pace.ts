@@ -3,7 +3,7 @@ import type { WorkBudget } from "../../task/contract.ts";
 import { FIRST_LIMIT, nextCommitLimit, type CommitReport } from "./commit-limit.ts";
 
 /** After this time the tasks yield to heartbeats and responses. */
-const SLICE_MS = 5;
+export const SLICE_MS = 5;
 /** Each response to a commit waits for a job, so jobs may use only this share of its timeout. */
 const OVERLAP_SHARE = 1 / 8;
 /** Each successful commit multiplies the remembered time of the slowest job by this. */

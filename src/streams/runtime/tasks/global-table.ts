@@ -4,6 +4,7 @@ import type { Changelog, TaskState } from "../../state/state.ts";
 import type { Processor } from "../../task/contract.ts";
 import type { StagePlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
+import { SLICE_MS } from "../pace/pace.ts";
 import { highWatermarks } from "../reading/log-bounds.ts";
 import { isOutOfRange, lagOf, Reader } from "../reading/reader.ts";
 import { inBackground, pause, persist } from "../retries.ts";
@@ -77,12 +78,15 @@ export class GlobalTable {
   step(hasRoom: boolean): boolean {
     const processor = this.#processor;
     this.#reader.throwFailure();
+    const { clock } = this.#context.cluster.platform;
+    const untilMs = clock.monotonicMs() + SLICE_MS;
     processor.run();
     for (let count = 0; hasRoom && count < SLICE_RECORDS && processor.isReady; count++) {
       this.#head ??= this.#next();
       if (this.#head === undefined || processor.timeOf(this.#head) === undefined) break;
       processor.process(this.#head);
       this.#head = undefined;
+      if (clock.monotonicMs() >= untilMs) break;
     }
     this.#turn++;
     if (!processor.isSettled) return processor.hasWork;
