@@ -1,42 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { json } from "../../client/topics/codec.ts";
-import { topic } from "../../client/topics/topic.ts";
 import type { Sources } from "../topology/api.ts";
 import type { StreamsOptions } from "../topology/options.ts";
 import type { Plan } from "../topology/plan.ts";
 import { session, tumbling, type Windows } from "../topology/windows.ts";
-import { decideManifest } from "./decide-manifest.ts";
-import {
-  decodeManifest,
-  encodeManifest,
-  isSameManifest,
-  type KnownTopic,
-  type Manifest,
-} from "./manifest.ts";
+import { decodeManifest, encodeManifest, isSameManifest } from "./manifest.ts";
 import { counting, orders, payments, plan, rekeyed } from "./plans.fixture.ts";
-
-const refunds = topic("refunds", { key: "string", value: json<string>(), partitions: 2 });
-const returns = topic("returns", { key: "string", value: json<string>(), partitions: 2 });
-
-/** What has happened to topics since the last start. */
-type Changes = Record<string, Partial<KnownTopic>>;
-
-function start(next: Plan, previous?: Manifest, changes: Changes = {}): Manifest {
-  const sources = [orders, payments, refunds, returns].map(({ name, partitions }) => ({
-    topic: name,
-    topicId: name,
-    partitions: partitions!,
-  }));
-  const all = [...sources, ...(previous?.topics ?? []), ...(previous?.retired ?? [])];
-  const topics = new Map(all.map((one) => [one.topic, { ...one, ...changes[one.topic] }]));
-  const decided = decideManifest(next, { previous, topics, nowMs: 0 });
-  const created = {
-    ...decided,
-    topics: decided.topics.map((one) => ({ ...one, topicId: one.topic })),
-  };
-  return decodeManifest("shop", Buffer.from(encodeManifest(next, created)));
-}
+import { refunds, returns, start, type Changes } from "./manifests.fixture.ts";
 
 const sales = counting(["sales"]);
 const copy = plan((app) => app.stream(orders).to(payments));

@@ -1,10 +1,17 @@
 import type { StepSettings } from "../topology/description.ts";
-import { allInputsOf, type Step } from "../topology/graph.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
 import { changeOfSides, withSides } from "./join-sides.ts";
-import { layoutOf, type InternalTopic, type KnownTopic, type Manifest } from "./manifest.ts";
+import {
+  layoutOf,
+  type InternalTopic,
+  type KnownTopic,
+  type Manifest,
+  type OffsetSum,
+} from "./manifest.ts";
 import { partitionCounts, tasksOfStage } from "./partition-counts.ts";
-import { refusal, resetRemedy } from "./refusal.ts";
+import { refusal, resetRemedy, startOverRemedy } from "./refusal.ts";
+import { refuseChangedViews, refuseDetachedTables } from "./derived-tables.ts";
+import { withLineage } from "./lineage.ts";
 
 const FORMER_LAYOUTS_MAX = 20;
 
@@ -13,6 +20,8 @@ export interface Situation {
   /** The sources, and those internal topics of `previous` that exist. */
   readonly topics: ReadonlyMap<string, KnownTopic>;
   readonly nowMs: number;
+  /** Only a rollback needs the offsets. */
+  readonly offsetSums?: readonly OffsetSum[];
 }
 
 /** An internal topic as the plan asks for it. */
@@ -27,17 +36,14 @@ interface Wanted extends Omit<InternalTopic, "partitions"> {
  * @throws ProgramRefused if the plan would orphan or misread state
  */
 export function decideManifest(plan: Plan, situation: Situation): Manifest {
-  const { previous, topics: found, nowMs } = situation;
+  const { previous, topics: found } = situation;
   const wanted = wantedTopics(plan);
-  const before = previous?.topics ?? [];
+  const before = [...(previous?.topics ?? []), ...(previous?.suspended ?? [])];
   const kept = pairUp(plan, wanted, before);
-  const orphans = before.filter((old) => ![...kept.values()].includes(old));
-  refuseOrphans(
-    plan,
-    orphans,
-    wanted.filter((one) => !kept.has(one)),
-  );
-  refuseDetachedRegroups(plan, [...kept.keys()]);
+  const added = wanted.filter((topic) => !kept.has(topic));
+  const { retired, suspended } = decideUnused(plan, situation, { used: [...kept.values()], added });
+  const keptStores = [...kept.keys()].filter(({ role }) => role === "changelog");
+  refuseDetachedTables(plan, new Set(keptStores.map(({ name }) => name)));
   const inputs = sourcesOf(plan).map((topic) =>
     decideInput(plan, topic, situation, [...kept.keys()]),
   );
@@ -46,10 +52,6 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
     existing: new Map([...kept].map(([{ topic }, old]) => [topic, old.partitions])),
   });
   const revision = (previous?.revision ?? 0) + 1;
-  const retired = [
-    ...(previous?.retired ?? []).filter(({ topic }) => found.has(topic)),
-    ...orphans.map((old) => ({ ...old, retiredMs: nowMs })),
-  ];
   const taken = new Set([...before, ...retired].map(({ topic }) => topic));
   const named = wanted.map((one): InternalTopic => {
     const { stage, ...fields } = one;
@@ -65,10 +67,10 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
         : next;
     refuseMisreading(plan, { old, next });
     refuseLoss(plan, old, found.get(old.topic));
-    return { ...next, topic: old.topic, topicId: old.topicId };
+    return { ...next, topic: old.topic, topicId: old.topicId, feeds: old.feeds };
   });
-  const topics = named.map((one) => withSides(plan, one, named));
-  refuseChangedSides(plan, before, topics);
+  const topics = named.map((topic) => withLineage(plan, withSides(plan, topic, named), named));
+  refuseChangedInputs(plan, before, topics);
   const layout = layoutOf(plan);
   const layouts = previous === undefined ? [] : [...previous.formerLayouts, previous.layout];
   const formerLayouts = layouts.filter((former) => former !== layout).slice(-FORMER_LAYOUTS_MAX);
@@ -77,7 +79,7 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
       stage.inputs.some((input) => input.topic === topic && input.isTable),
     ),
   );
-  return { revision, layout, formerLayouts, inputs, tableSources, topics, retired };
+  return { revision, layout, formerLayouts, inputs, tableSources, topics, retired, suspended };
 }
 
 /** The topics in which the group has offsets, without the internal ones. */
@@ -147,12 +149,39 @@ function pairUp(
   return kept;
 }
 
+/** Retires the topics of dropped steps, and suspends those that a rollback leaves unused. */
+function decideUnused(
+  plan: Plan,
+  { previous, topics: found, nowMs, offsetSums = [] }: Situation,
+  { used, added }: { readonly used: readonly InternalTopic[]; readonly added: readonly Wanted[] },
+): Pick<Manifest, "retired" | "suspended"> {
+  if (previous === undefined) return { retired: [], suspended: [] };
+  const isDropped = ({ step }: InternalTopic): boolean =>
+    plan.options.dropped?.includes(step) === true;
+  const orphans = previous.topics.filter((old) => !used.includes(old));
+  const stillSuspended = previous.suspended.filter((old) => !used.includes(old));
+  const undeclared = orphans.filter((old) => !isDropped(old));
+  const isRollback = added.length === 0 && previous.formerLayouts.includes(layoutOf(plan));
+  if (!isRollback) refuseOrphans(plan, undeclared, added);
+  return {
+    retired: [
+      ...previous.retired.filter(({ topic }) => found.has(topic)),
+      ...[...orphans, ...stillSuspended]
+        .filter(isDropped)
+        .map((old) => ({ ...old, retiredMs: nowMs })),
+    ],
+    suspended: [
+      ...stillSuspended.filter((old) => !isDropped(old)),
+      ...undeclared.map((old) => ({ ...old, offsetSums })),
+    ],
+  };
+}
+
 function refuseOrphans(
   plan: Plan,
-  orphans: readonly InternalTopic[],
+  undeclared: readonly InternalTopic[],
   added: readonly Wanted[],
 ): void {
-  const undeclared = orphans.filter(({ step }) => plan.options.dropped?.includes(step) !== true);
   const [first] = undeclared;
   if (first === undefined) return;
   const steps = [...new Set(undeclared.map(({ step }) => `"${step}"`))].join(", ");
@@ -166,29 +195,9 @@ function refuseOrphans(
   );
 }
 
-/** A regroup removes the old value of each row that changes, so it must have added exactly the rows that its table has. */
-function refuseDetachedRegroups(plan: Plan, kept: readonly Wanted[]): void {
-  const isKept = ({ id }: Step): boolean =>
-    kept.some(({ role, name }) => role === "changelog" && name === id);
-  for (const regroup of plan.stages.flatMap(({ steps }) => steps)) {
-    if (regroup.kind !== "regroup") continue;
-    let table = regroup;
-    do table = allInputsOf(table)[0]!;
-    while (table.stores === undefined);
-    if (isKept(regroup) === isKept(table)) continue;
-    throw refusal(
-      "TOPOLOGY_CHANGED",
-      isKept(table)
-        ? `the new step "${regroup.id}" would remove rows of "${table.id}" that it has never added`
-        : `the step "${regroup.id}" would keep rows that "${table.id}" no longer has, because that table starts empty`,
-      `A regroup and its table must start empty together. ${resetRemedy(plan.name)}`,
-    );
-  }
-}
-
 function refuseMisreading(plan: Plan, { old, next }: Record<"old" | "next", InternalTopic>): void {
   const changes = differences(old.format, next.format);
-  const remedy = `Undo the change, or ${startOver(plan, old)}`;
+  const remedy = `Undo the change, or ${startOverRemedy(plan, old.step)}`;
   if (changes.length > 0)
     throw refusal(
       "TOPOLOGY_CHANGED",
@@ -204,19 +213,23 @@ function refuseMisreading(plan: Plan, { old, next }: Record<"old" | "next", Inte
   }
 }
 
-function refuseChangedSides(
+function refuseChangedInputs(
   plan: Plan,
   before: readonly InternalTopic[],
   topics: readonly InternalTopic[],
 ): void {
   for (const next of topics) {
     const old = before.find(({ topic }) => topic === next.topic);
-    const change = old && changeOfSides(old, next);
-    if (old === undefined || change === undefined) continue;
+    if (old === undefined) continue;
+    const change = changeOfSides(old, next);
+    if (change === undefined) {
+      refuseChangedViews(plan, { old, next });
+      continue;
+    }
     throw refusal(
       "TOPOLOGY_CHANGED",
       `the join "${next.step}" would misread its state: ${change}`,
-      `Undo the change, or ${startOver(plan, old)}`,
+      `Undo the change, or ${startOverRemedy(plan, old.step)}`,
     );
   }
 }
@@ -224,7 +237,7 @@ function refuseChangedSides(
 /** A topic that was created again is empty, and the offsets would go on as if it were not. */
 function refuseLoss(plan: Plan, old: InternalTopic, found: KnownTopic | undefined): void {
   if (old.topicId === undefined) return;
-  const remedy = `To go on without its records, ${startOver(plan, old)}`;
+  const remedy = `To go on without its records, ${startOverRemedy(plan, old.step)}`;
   if (found?.topicId !== old.topicId)
     throw refusal(
       "STATE_LOST",
@@ -239,16 +252,6 @@ function refuseLoss(plan: Plan, old: InternalTopic, found: KnownTopic | undefine
       remedy,
     );
   }
-}
-
-function startOver(plan: Plan, { step }: InternalTopic): string {
-  const isFromTable =
-    sourcesOf(plan).includes(step) ||
-    plan.description.steps.some(({ id, kind }) => id === step && kind === "regroup");
-  const way = isFromTable
-    ? "load the table again"
-    : `give the step a new name and pass \`dropped: ["${step}"]\`, so that it starts empty`;
-  return `${way}. ${resetRemedy(plan.name)}`;
 }
 
 function decideInput(

@@ -61,7 +61,7 @@ export async function readManifest({
 export async function writeManifest(
   preparation: Preparation,
   manifest: Manifest,
-  verify?: () => Promise<void>,
+  verify?: () => Promise<unknown>,
 ): Promise<void> {
   const { kafka, plan, deadline } = preparation;
   const topic = manifestTopicOf(plan.name);

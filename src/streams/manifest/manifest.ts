@@ -28,6 +28,24 @@ export interface InternalTopic extends KnownTopic {
   /** The sources and changelogs that feed the sides of a join. A manifest may lack them until the next start. */
   readonly left?: readonly string[] | undefined;
   readonly right?: readonly string[] | undefined;
+  /** The topics of its stage that feed a store. Older manifests lack this field and the next two. */
+  readonly inputs?: readonly string[] | undefined;
+  /** The changelogs that a regroup or a join of tables follows, with the steps in between. */
+  readonly tables?: readonly string[] | undefined;
+  /** The sinks and internal topics that the records of a repartition reach. */
+  readonly feeds?: readonly string[] | undefined;
+}
+
+/** The sum of the group's offsets in a topic. */
+export interface OffsetSum {
+  readonly topic: string;
+  readonly sum: number;
+}
+
+/** The topic of a step that the program has lacked since a rollback. */
+interface SuspendedTopic extends InternalTopic {
+  /** How far the program had read at the rollback. */
+  readonly offsetSums: readonly OffsetSum[];
 }
 
 /** The topic of a dropped step, until it has been deleted. */
@@ -45,7 +63,10 @@ export interface Manifest {
   readonly tableSources: readonly string[];
   readonly topics: readonly InternalTopic[];
   readonly retired: readonly RetiredTopic[];
+  readonly suspended: readonly SuspendedTopic[];
 }
+
+export type ManifestChange = Readonly<Record<"previous" | "next", Manifest>>;
 
 const known = { topic: text().required(), topicId: text(), partitions: count(1).required() };
 const internal = {
@@ -56,7 +77,13 @@ const internal = {
   format: settings().required(),
   left: listOf(text()),
   right: listOf(text()),
+  inputs: listOf(text()),
+  tables: listOf(text()),
+  feeds: listOf(text()),
 };
+const offsetSums = listOf(
+  declareData({ topic: text().required(), sum: offset().required() }),
+).required();
 const header = declareData({
   format: oneOf(MANIFEST_FORMAT).required(),
   program: text().required(),
@@ -70,6 +97,7 @@ const body = declareData({
   tableSources: listOf(text()).required(),
   topics: listOf(declareData(internal)).required(),
   retired: listOf(declareData({ ...internal, retiredMs: offset().required() })).required(),
+  suspended: listOf(declareData({ ...internal, offsetSums })).or([]),
 });
 
 export function encodeManifest(plan: Plan, manifest: Manifest): string {
@@ -79,7 +107,9 @@ export function encodeManifest(plan: Plan, manifest: Manifest): string {
     program: plan.name,
     ...manifest,
     sources: manifest.inputs.map(({ topic }) => topic),
-    internalTopics: [...manifest.topics, ...manifest.retired].map(({ topic }) => topic),
+    internalTopics: [...manifest.topics, ...manifest.retired, ...manifest.suspended].map(
+      ({ topic }) => topic,
+    ),
   });
 }
 

@@ -8,4 +8,6 @@ export interface Preparation {
   readonly plan: Plan;
   readonly deadline: Deadline;
   readonly replicationFactor: number | undefined;
+  readonly acceptOffsets?: boolean | undefined;
+  readonly maxMessageBytes?: number | undefined;
 }

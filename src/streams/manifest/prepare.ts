@@ -24,20 +24,17 @@ import {
 } from "./program-topics.ts";
 import { ProgramRefused, refusal } from "./refusal.ts";
 import { checkSettings, type TopicLimits } from "./topic-settings.ts";
-import {
-  deleteRetired,
-  hasMembers,
-  superseded,
-  verifyFirstStart,
-  verifyUpgrade,
-} from "./upgrade.ts";
+import { deleteRetired, superseded, verifyFirstStart, verifyUpgrade } from "./upgrade.ts";
+import { refuseLostManifest } from "./lost-manifest.ts";
+import { decideMessageLimits, raiseMessageLimits } from "./message-limits.ts";
+import { readGroup, sumOffsets } from "./program-group.ts";
 
 /** Long enough for the coordinator to abort the transaction of an instance that died. */
 const TIMEOUT_MS = 120_000;
 
-export interface PrepareOptions {
+export interface PrepareOptions extends Pick<Preparation, "acceptOffsets" | "maxMessageBytes"> {
   readonly signal?: AbortSignal | undefined;
-  /** Of new topics. Default: that of the brokers. */
+  /** The replication factor of new topics. Default: that of the brokers. */
   readonly replicationFactor?: number | undefined;
 }
 
@@ -58,11 +55,13 @@ export async function prepareProgram(
   plan: Plan,
   options: PrepareOptions = {},
 ): Promise<PreparedProgram> {
-  const { signal, replicationFactor } = options;
+  const { signal, replicationFactor, acceptOffsets, maxMessageBytes } = options;
   const begin = (): Preparation => ({
     kafka,
     plan,
     replicationFactor,
+    acceptOffsets,
+    maxMessageBytes,
     deadline: kafka.cluster.deadline({ signal, timeoutMs: TIMEOUT_MS }),
   });
   const preparation = begin();
@@ -73,6 +72,7 @@ export async function prepareProgram(
     const stored = await openOwnTopics(preparation);
     await createDeadLetterTopics(preparation);
     const manifest = await agree(preparation, stored, topics);
+    if (stored !== undefined) await raiseMessageLimits(preparation, manifest);
     const others = [...new Set([...topics.keys(), ...plan.deadLetterTopics])].map((topic) => ({
       topic,
     }));
@@ -91,6 +91,7 @@ export class PreparedProgram {
   readonly #plan: Plan;
   #limits: ReadonlyMap<string, TopicLimits>;
   readonly #begin: () => Preparation;
+  readonly #clusterId: string | undefined;
   #agreement: Agreement;
   #topics: ReadonlyMap<string, KnownTopic>;
 
@@ -105,6 +106,7 @@ export class PreparedProgram {
     this.#topics = allTopics(agreement);
     this.#limits = limits;
     this.#begin = begin;
+    this.#clusterId = begin().kafka.cluster.clusterId ?? undefined;
   }
 
   /** Instances with different layouts must not share tasks. */
@@ -120,7 +122,7 @@ export class PreparedProgram {
       : this.#internal("repartition", repartition.name).topic;
   }
 
-  /** Of a source, sink or internal topic, by its real name. */
+  /** The partition count of a source, sink or internal topic, by its real name. */
   partitionsOf(topic: string): number {
     return this.#topics.get(topic)!.partitions;
   }
@@ -158,7 +160,13 @@ export class PreparedProgram {
   changelogOf(store: string): Changelog {
     const { topic, topicId } = this.#internal("changelog", store);
     const { deleteRetentionMs, recordBytesMax } = this.#limits.get(topic)!;
-    return { topic, topicId: topicId!, deleteRetentionMs, rowBytesMax: recordBytesMax };
+    return {
+      topic,
+      topicId: topicId!,
+      clusterId: this.#clusterId,
+      deleteRetentionMs,
+      rowBytesMax: recordBytesMax,
+    };
   }
 
   #internal(role: InternalTopic["role"], name: string): InternalTopic {
@@ -181,6 +189,10 @@ export class PreparedProgram {
     this.#agreement = await preparation.deadline.retry(async () => {
       const isThere = (await findExpectedTopics(preparation, [manifestTopicOf(name)])).size > 0;
       const stored = isThere ? await readManifest(preparation) : undefined;
+      if ((preparation.kafka.cluster.clusterId ?? undefined) !== this.#clusterId) {
+        const message = `the cluster was restored or replaced after this instance of "${name}" had started`;
+        throw refusal("PROGRAM_RESET", message, "Start the instance again.");
+      }
       if (stored !== undefined && stored.layout !== this.layout) throw superseded(name);
       if (stored === undefined || idsOf(stored) !== idsOf(this.#agreement.manifest)) {
         throw refusal(
@@ -245,7 +257,11 @@ async function agree(
     const created = {
       ...stored,
       revision: stored.revision + 1,
-      topics: await createInternalTopics(preparation, stored.topics),
+      topics: await createInternalTopics(
+        preparation,
+        stored.topics,
+        await decideMessageLimits(preparation, stored),
+      ),
     };
     await writeManifest(preparation, created);
     return created;
@@ -264,10 +280,13 @@ async function recordPlan(
   named: ReadonlyMap<string, KnownTopic>,
 ): Promise<Manifest> {
   const { plan, deadline } = preparation;
+  const isFormerLayout = previous?.formerLayouts.includes(layoutOf(plan)) === true;
+  const group = isFormerLayout ? await readGroup(preparation) : undefined;
   // This comes first, because the advice to drop the state of the newer version would be wrong.
-  if (previous?.formerLayouts.includes(layoutOf(plan)) === true && (await hasMembers(preparation)))
-    throw superseded(plan.name);
-  const listed = previous?.topics.map(({ topic }) => topic) ?? [];
+  if (group?.isRunning === true) throw superseded(plan.name);
+  const listed = [...(previous?.topics ?? []), ...(previous?.suspended ?? [])].map(
+    ({ topic }) => topic,
+  );
   const retired = await findTopics(preparation, previous?.retired.map(({ topic }) => topic) ?? []);
   const topics = new Map([
     ...named,
@@ -278,8 +297,10 @@ async function recordPlan(
     previous,
     topics,
     nowMs: Math.floor(deadline.clock.nowMs()),
+    offsetSums: sumOffsets(group?.offsets ?? []),
   });
   if (previous !== undefined && isSameManifest(previous, next)) return previous;
+  if (previous === undefined) await refuseLostManifest(preparation, next);
   await refuseTaken(
     preparation,
     next.topics.filter(({ topic }) => !listed.includes(topic)),
@@ -287,7 +308,9 @@ async function recordPlan(
   if (previous === undefined) await verifyFirstStart(preparation, next);
   const verify = previous && (() => verifyUpgrade(preparation, { previous, next }));
   // A refused instance that is restarted again and again must not fill the topic with aborted manifests.
-  await verify?.();
+  const warnings = new Set(await verify?.());
   await writeManifest(preparation, next, verify);
+  for (const warning of warnings)
+    preparation.kafka.cluster.logger.warn(warning, { program: plan.name });
   return next;
 }

@@ -70,6 +70,7 @@ export async function createMissingTopics(
 export async function createInternalTopics(
   preparation: Preparation,
   topics: readonly InternalTopic[],
+  messageLimits: ReadonlyMap<string, number>,
 ): Promise<InternalTopic[]> {
   const missing = topics.filter(({ topicId }) => topicId === undefined);
   const found = await create(
@@ -77,7 +78,10 @@ export async function createInternalTopics(
     missing.map(({ topic, partitions, role }) => ({
       name: topic,
       partitions,
-      config: SETTINGS[role],
+      config: {
+        ...SETTINGS[role],
+        ...(messageLimits.has(topic) && { "max.message.bytes": messageLimits.get(topic)! }),
+      },
     })),
   );
   await refuseTaken(preparation, missing);

@@ -1,4 +1,5 @@
 import { MoldauError } from "../../core/errors.ts";
+import type { Plan } from "../topology/plan.ts";
 
 export type RefusalCode =
   | "TOPIC_MISSING"
@@ -23,6 +24,22 @@ export function refusal(code: RefusalCode, message: string, remedy: string): Pro
 
 export function resetRemedy(program: string): string {
   return `To compute all state again, stop the program and run \`moldau streams reset ${program} --to earliest\`.`;
+}
+
+/** Whether a kind of step follows other tables, so that it cannot start empty without them. */
+export function isDerivedTable(kind: string): boolean {
+  return kind === "regroup" || kind === "tableJoin" || kind === "foreignKeyJoin";
+}
+
+/** The end of a sentence that says how a step gets rid of its state. */
+export function startOverRemedy(plan: Plan, step: string): string {
+  const isFromTable = plan.description.steps.some(({ id, kind, topic }) =>
+    kind === "source" ? topic === step : id === step && isDerivedTable(kind),
+  );
+  const way = isFromTable
+    ? "load the table again"
+    : `give the step a new name and pass \`dropped: ["${step}"]\`, so that it starts empty`;
+  return `${way}. ${resetRemedy(plan.name)}`;
 }
 
 export function changelogLoss(program: string, task: { readonly id: string }): MoldauError {

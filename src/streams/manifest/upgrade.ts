@@ -1,15 +1,15 @@
-import type { GroupOffset } from "../../client/admin/group-offsets.ts";
-import { only } from "../../client/admin/outcome.ts";
 import { callOptions } from "../../client/admin/requests/routes.ts";
-import { groupOfProgram } from "../../client/admin/stream-programs/describe-program.ts";
 import { findProgram } from "../../client/admin/stream-programs/find-programs.ts";
 import { brokerError } from "../../client/errors.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import type { InternalTopic, Manifest } from "./manifest.ts";
+import type { InternalTopic, Manifest, ManifestChange } from "./manifest.ts";
 import type { Preparation } from "./preparation.ts";
 import { findTopics } from "./program-topics.ts";
-import { refusal, resetRemedy } from "./refusal.ts";
+import { refusal, resetRemedy, startOverRemedy } from "./refusal.ts";
+import { findMovedStores } from "./moved-state.ts";
+import { hasMembers, readGroup, type GroupState, type ProgramOffset } from "./program-group.ts";
+import { findOutdatedStores, repartitionsToDrain } from "./rollback.ts";
 
 /** By then each instance that used a dropped topic has joined the group again, and has stopped. */
 const RETIRED_MS_MIN = 3_600_000;
@@ -53,19 +53,86 @@ async function hasPassedRecords(preparation: Preparation, topic: string): Promis
   );
 }
 
-/** The guards of a new layout that depend on the group. */
+/** Runs the guards of a change that depend on the group. Returns warnings about the change. */
 export async function verifyUpgrade(
   preparation: Preparation,
-  { previous, next }: Record<"previous" | "next", Manifest>,
-): Promise<void> {
-  if (previous.layout === next.layout) return;
-  const { name } = preparation.plan;
-  const isRunning = await hasMembers(preparation);
+  change: ManifestChange,
+): Promise<string[]> {
+  const { previous, next } = change;
+  const group = await readGroup(preparation);
+  if (previous.layout === next.layout) return verifyPlacement(preparation, change, group);
   // A supervisor restarts the instances that an upgrade has stopped. They must not stop the new ones in turn.
-  if (isRunning && previous.formerLayouts.includes(next.layout)) throw superseded(name);
+  if (group.isRunning && previous.formerLayouts.includes(next.layout))
+    throw superseded(preparation.plan.name);
+  await verifyNewTables(preparation, change, group);
+  await verifyDrained(preparation, change, group);
+  const suspended = previous.topics.filter((old) =>
+    next.suspended.some(({ topic }) => topic === old.topic),
+  );
+  return [
+    ...(await verifyPlacement(preparation, change, group)),
+    ...verifyResumed(preparation, change, group),
+    ...suspended.map(
+      ({ step }) =>
+        `the step "${step}" of a newer version is suspended; its topics keep its state and the records that wait in it`,
+    ),
+  ];
+}
+
+async function verifyPlacement(
+  { kafka, plan, deadline }: Preparation,
+  change: ManifestChange,
+  { isRunning, offsets }: GroupState,
+): Promise<string[]> {
+  const moved = findMovedStores(change, offsets);
+  for (const { changelog, danger } of moved) {
+    if (danger === undefined || changelog.topicId === undefined) continue;
+    const ranges = await kafka.admin.topicOffsets(changelog.topic, callOptions(deadline));
+    if (!isRunning && ranges.every(({ latest }) => latest === 0)) continue;
+    throw refusal(
+      "TOPOLOGY_CHANGED",
+      `the keys of "${changelog.step}" may no longer reach their state: ${danger}`,
+      `Undo the change, or ${startOverRemedy(plan, changelog.step)}`,
+    );
+  }
+  return moved.map(
+    ({ changelog: { step } }) =>
+      `the step "${step}" keeps its state but reads another topic; if its keys have changed, reset the program`,
+  );
+}
+
+function verifyResumed(
+  { plan, acceptOffsets }: Preparation,
+  change: ManifestChange,
+  group: GroupState,
+): string[] {
+  return findOutdatedStores(plan, change, group).map(({ changelog: { step }, input }) => {
+    const message = `the state of "${step}" lacks the records of "${input}" that an older version has read since the rollback`;
+    if (acceptOffsets === true) return message;
+    throw refusal(
+      "TOPOLOGY_CHANGED",
+      message,
+      `To continue without these records, start once with acceptOffsets: true. Or ${startOverRemedy(plan, step)}`,
+    );
+  });
+}
+
+async function verifyNewTables(
+  preparation: Preparation,
+  { previous, next }: ManifestChange,
+  { isRunning }: GroupState,
+): Promise<void> {
+  const { name } = preparation.plan;
+  const resumed = previous.suspended.filter((old) =>
+    next.topics.some(({ topic }) => topic === old.topic),
+  );
+  const known = [
+    ...previous.tableSources,
+    ...resumed.flatMap(({ inputs = [], step }) => [...inputs, step]),
+  ];
   for (const topic of new Set([
-    ...next.tableSources.filter((table) => !previous.tableSources.includes(table)),
-    ...newTablesOf(next, previous.topics),
+    ...next.tableSources.filter((table) => !known.includes(table)),
+    ...newTablesOf(next, [...previous.topics, ...resumed]),
   ])) {
     const isBeingRead = isRunning && previous.inputs.some((input) => input.topic === topic);
     if (!isBeingRead && !(await hasPassedRecords(preparation, topic))) continue;
@@ -75,9 +142,14 @@ export async function verifyUpgrade(
       `Read the topic with \`globalTable\`. ${resetRemedy(name)}`,
     );
   }
-  for (const old of previous.topics) {
-    if (old.role !== "repartition" || next.topics.some(({ topic }) => topic === old.topic))
-      continue;
+}
+
+async function verifyDrained(
+  preparation: Preparation,
+  change: ManifestChange,
+  { isRunning }: GroupState,
+): Promise<void> {
+  for (const old of repartitionsToDrain(preparation.plan, change)) {
     if (isRunning) {
       throw refusal(
         "TOPOLOGY_CHANGED",
@@ -89,7 +161,7 @@ export async function verifyUpgrade(
     throw refusal(
       "TOPOLOGY_CHANGED",
       `the step "${old.step}" cannot be dropped, because its topic "${old.topic}" has records that were not processed`,
-      "Run the former version until it has no lag. To give up these records, delete the topic.",
+      "Run the version that has this step until it has no lag. To give up these records, delete the topic.",
     );
   }
 }
@@ -133,24 +205,8 @@ export async function deleteRetired(
   }
 }
 
-export async function hasMembers({ kafka, plan, deadline }: Preparation): Promise<boolean> {
-  return (
-    ((await groupOfProgram(kafka.cluster, plan.name, callOptions(deadline)))?.members.length ?? 0) >
-    0
-  );
-}
-
-async function offsetsIn(
-  { kafka, plan, deadline }: Preparation,
-  topic: string,
-): Promise<GroupOffset[]> {
-  const found = await kafka.admin.groupOffsetsOf([plan.name], {
-    ...callOptions(deadline),
-    requireStable: true,
-  });
-  return found[0]?.error?.code === "GROUP_ID_NOT_FOUND"
-    ? []
-    : only(found).filter((offset) => offset.topic === topic);
+async function offsetsIn(preparation: Preparation, topic: string): Promise<ProgramOffset[]> {
+  return (await readGroup(preparation)).offsets.filter((offset) => offset.topic === topic);
 }
 
 /** Offsets cannot tell: markers and aborted records may follow the last record. */

@@ -29,6 +29,11 @@ export const startOptions = declareOptions({
   endpoint: unchecked<EndpointOptions>("the options of an endpoint"),
   /** For the topics that the program creates. Default: that of the broker. */
   replicationFactor: count(),
+  /**
+   * `max.message.bytes` of the changelog and repartition topics, which limits the size of a row.
+   * Existing topics are only raised. Default: that of the broker, or of a source that allows more.
+   */
+  maxMessageBytes: whole({ min: 1_024 }),
   /** The tasks of an instance that has been silent for this long go to the others. Default 10,000. */
   sessionTimeoutMs: whole({ min: 100 }).or(10_000),
   /** How long one commit may take. The open transaction of a dead instance holds up readers this long. Default 10,000. */

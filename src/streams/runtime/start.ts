@@ -34,16 +34,14 @@ export async function startStreams(
   options?: StartOptions,
 ): Promise<Running> {
   const settings = startOptions.read(options);
-  const { signal, replicationFactor } = settings;
+  const { signal } = settings;
   const state = await openState(plan, kafka, settings);
   let endpoint: Endpoint | undefined;
   try {
     if (settings.endpoint !== undefined)
       endpoint = await openEndpoint(kafka.cluster, plan.name, settings.endpoint);
     const program =
-      plan.stages.length === 0
-        ? undefined
-        : await prepareProgram(kafka, plan, { signal, replicationFactor });
+      plan.stages.length === 0 ? undefined : await prepareProgram(kafka, plan, settings);
     const globals = await findGlobalSources(kafka, plan, signal);
     return await run({ kafka, plan, settings, state, program, globals }, endpoint);
   } catch (thrown) {

@@ -85,7 +85,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
     this.#changes = changes;
     this.#rowBytesMax = spec.changelog?.rowBytesMax ?? Infinity;
     this.#written = stored.checkpoint() ?? emptyCheckpoint(spec, nowMs);
-    this.#progress = { ...this.#written };
+    this.#progress = { clusterId: spec.changelog?.clusterId, ...this.#written };
     this.#hasKeptKeys = this.#written.rows === 0;
     this.#packed = new PackedKeys(cache);
   }
@@ -506,6 +506,7 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
 function emptyCheckpoint(spec: StoreSpec, nowMs: number): Checkpoint {
   return {
     topicId: spec.changelog?.topicId ?? "",
+    clusterId: spec.changelog?.clusterId,
     offsets: {},
     caughtUpMs: nowMs,
     rows: 0,

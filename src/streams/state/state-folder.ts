@@ -27,6 +27,8 @@ export interface DueEntry extends RowAddress {
 /** Says how far the stored rows reflect their changelog. Some rows may be ahead of the offsets, but none is behind. */
 export interface Checkpoint extends StoreSize {
   readonly topicId: string;
+  /** Older files lack it until their next write. */
+  readonly clusterId?: string | undefined;
   /** The next offset to read, by partition. */
   readonly offsets: Readonly<Record<number, number>>;
   /** The wall-clock time at which the offsets were last known to be the end of the changelog. */

@@ -31,6 +31,8 @@ export interface Changelog {
   readonly topic: string;
   /** Local rows that came from a topic with another id are discarded. */
   readonly topicId: string;
+  /** A restore from a backup keeps the topic ids but changes this id, so it discards local rows too. */
+  readonly clusterId?: string | undefined;
   /** Local rows that have not been up to date for half of this time are discarded, since tombstones may be gone. */
   readonly deleteRetentionMs: number;
   /** `put` refuses a row whose key, slot and value are larger together. */

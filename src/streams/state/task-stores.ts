@@ -159,6 +159,8 @@ function whyOutdated(
   if (changelog === undefined) return undefined;
   if (progress.topicId !== changelog.topicId)
     return `they came from another topic than today's "${changelog.topic}"`;
+  if (progress.clusterId !== changelog.clusterId)
+    return "they came from another cluster, or from before a restore of this one";
   // The other half is left for the restore itself. A clock that went back far leaves the age unknown.
   if (Math.abs(nowMs - progress.caughtUpMs) > changelog.deleteRetentionMs / 2) {
     return `they are so old that compaction may have removed tombstones from "${changelog.topic}"`;

@@ -17,6 +17,7 @@ import {
   type FoundProgram,
 } from "./find-programs.ts";
 import { manifestTopicOf, statusTopicOf } from "./program-names.ts";
+import { LIMITS_KEY, readMessageLimits, readSavedLimits } from "./saved-limits.ts";
 
 const ALREADY_GONE: readonly KafkaErrorCode[] = [
   "UNKNOWN_TOPIC_OR_PARTITION",
@@ -48,21 +49,41 @@ export async function resetProgram(
   if (others.length > 0) check(await deleteGroupOffsets(cluster, name, others), ALREADY_GONE);
   // Offsets that stay are committed too: their metadata has the stream time of the old state.
   if (offsets.length > 0) check(await alterGroupOffsets(cluster, name, offsets.map(positionOf)));
+  await saveLimits(cluster, program);
   await deleteIfThere(cluster, internalTopics);
-  await write(cluster, name, [LAST_RESET_KEY], {
-    format: MANIFEST_FORMAT,
-    program: name,
-    sources,
-    tableSources,
-  });
+  await noteForReset(cluster, { name, sources, tableSources, internalTopics: [] });
   const keys = (await findProgram(cluster, name))?.keys ?? [];
   await write(
     cluster,
     name,
-    keys.filter((key) => key !== RESET_KEY && key !== LAST_RESET_KEY),
+    keys.filter((key) => ![RESET_KEY, LAST_RESET_KEY, LIMITS_KEY].includes(key)),
     null,
   );
   await write(cluster, name, [RESET_KEY], null);
+}
+
+/** Records what a reset needs to know about a program that has no manifest. */
+export function noteForReset(
+  cluster: Cluster,
+  { name, ...topics }: Pick<FoundProgram, "name" | "sources" | "tableSources" | "internalTopics">,
+): Promise<void> {
+  return write(cluster, name, [LAST_RESET_KEY], {
+    format: MANIFEST_FORMAT,
+    program: name,
+    ...topics,
+  });
+}
+
+/** A topic that an earlier reset has deleted keeps the limit that was saved then. */
+async function saveLimits(cluster: Cluster, { name, internalTopics }: FoundProgram): Promise<void> {
+  const limits = await readSavedLimits(cluster, name);
+  const hadLimits = limits.size > 0;
+  for (const { topic, bytes, isSetForTopic } of await readMessageLimits(cluster, internalTopics)) {
+    if (isSetForTopic) limits.set(topic, bytes);
+    else limits.delete(topic);
+  }
+  const topics = [...limits].map(([topic, bytes]) => ({ topic, bytes }));
+  if (hadLimits || topics.length > 0) await write(cluster, name, [LIMITS_KEY], { topics });
 }
 
 /** The topics that {@link deleteProgram} deletes. The manifest is last, so that an interrupted deletion can be repeated. */

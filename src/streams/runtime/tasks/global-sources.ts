@@ -28,6 +28,7 @@ export async function findGlobalSources(
     const changelog = {
       topic,
       topicId: `${topicId} ${JSON.stringify(format)}`,
+      clusterId: kafka.cluster.clusterId ?? undefined,
       deleteRetentionMs,
       rowBytesMax: Infinity,
     };

@@ -1,0 +1,65 @@
+/** A row lies in the partition from which its key was read. Another input may put the key elsewhere. */
+import { shortKey } from "../runtime/offsets/offset-metadata.ts";
+import type { ProgramOffset } from "./program-group.ts";
+import type { InternalTopic, ManifestChange } from "./manifest.ts";
+
+/** A store that gets its records from other topics than before. */
+export interface MovedStore {
+  readonly changelog: InternalTopic;
+  /** Why its keys may miss their rows. It is missing if nothing speaks against the change. */
+  readonly danger: string | undefined;
+}
+
+export function findMovedStores(
+  change: ManifestChange,
+  offsets: readonly ProgramOffset[],
+): MovedStore[] {
+  const { previous, next } = change;
+  const before = [...previous.topics, ...previous.suspended];
+  return next.topics.flatMap((changelog) => {
+    const old = before.find(({ topic }) => topic === changelog.topic);
+    const { inputs } = changelog;
+    if (old === undefined || inputs === undefined) return [];
+    const oldInputs = old.inputs ?? possibleInputs(old, change, offsets);
+    const removed = oldInputs.filter((topic) => !inputs.includes(topic));
+    const added = inputs.filter((topic) => !oldInputs.includes(topic));
+    if (removed.length === 0 || added.length === 0) return [];
+    const danger =
+      changelog.partitions === 1 ? undefined : findDanger({ removed, added }, change, offsets);
+    return { changelog, danger };
+  });
+}
+
+/** Older manifests do not list the inputs of a store, but the offsets of its stage name the store. */
+function possibleInputs(
+  { topicId = "" }: InternalTopic,
+  { previous }: ManifestChange,
+  offsets: readonly ProgramOffset[],
+): string[] {
+  const ofStage = offsets.filter(({ metadata }) => metadata?.ends[shortKey(topicId)] !== undefined);
+  return (ofStage.length > 0 ? ofStage : [...previous.inputs, ...previous.topics]).map(
+    ({ topic }) => topic,
+  );
+}
+
+function findDanger(
+  { removed, added }: Record<"removed" | "added", readonly string[]>,
+  { previous, next }: ManifestChange,
+  offsets: readonly ProgramOffset[],
+): string | undefined {
+  const addedSources = added.filter((name) => next.inputs.some(({ topic }) => topic === name));
+  for (const name of removed) {
+    if ([...previous.topics, ...previous.suspended].some(({ topic }) => topic === name)) {
+      // A rollback removes a repartition that was accepted because it left the keys in place.
+      if (addedSources.length > 0 && !next.suspended.some(({ topic }) => topic === name))
+        return `its rows were placed by "${name}", and "${addedSources[0]}" may have other keys or another partitioner`;
+    } else if (addedSources.length < added.length) {
+      const reports = offsets.filter(({ topic }) => topic === name).map(({ metadata }) => metadata);
+      if (reports.some((metadata) => metadata?.misplaced === true))
+        return `its rows were placed by the producers of "${name}", which use another partitioner than a repartition`;
+      if (reports.length === 0 || reports.includes(undefined))
+        return `the group's offsets no longer say which partitioner has placed the keys of "${name}"`;
+    }
+  }
+  return undefined;
+}
