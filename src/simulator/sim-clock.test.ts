@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { SimClock, SimProcessClock } from "./sim-clock.ts";
+import { SimProcessLife } from "./sim-process-life.ts";
 import { SimTrace } from "./sim-trace.ts";
 
 test("events run in the order of their times, then of scheduling", async () => {
@@ -135,4 +136,15 @@ test("the trace hash depends on events, their values and their order", () => {
   const trace = new SimTrace({ recentMax: 2 });
   for (const event of ["one", "two", "three"]) trace.note(event, 7);
   assert.deepEqual(trace.recent(), ["    0.000 s  two 7", "    0.000 s  three 7"]);
+});
+
+test("a timer that is due while its process is blocked can still be cancelled", async () => {
+  const [world, life] = [new SimClock(), new SimProcessLife()];
+  const clock = new SimProcessClock(world, life);
+  const fired: number[] = [];
+  const [cancelled] = [2, 3].map((delayMs) => clock.setTimer(delayMs, () => fired.push(delayMs)));
+  clock.setTimer(1, () => cancelled!.cancel());
+  life.block(world, 10);
+  await world.run();
+  assert.deepEqual(fired, [3]);
 });

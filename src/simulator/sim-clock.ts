@@ -255,7 +255,17 @@ export class SimProcessClock implements Clock {
 
   setTimer(delayMs: number, fire: () => void): Timer {
     const aheadMs = this.monotonicMs() - this.#clock.monotonicMs();
-    return this.#clock.schedule(aheadMs + delayMs, TIMER, () => this.#life.call(fire));
+    // As in Node, a timer that is due can still be cancelled while it waits for a blocked process.
+    let pending: (() => void) | undefined = fire;
+    const event = this.#clock.schedule(aheadMs + delayMs, TIMER, () =>
+      this.#life.call(() => pending?.()),
+    );
+    return {
+      cancel: () => {
+        pending = undefined;
+        event.cancel();
+      },
+    };
   }
 
   defer(fire: () => void): void {
