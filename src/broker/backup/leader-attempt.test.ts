@@ -226,3 +226,15 @@ for (const isOutage of [false, true]) {
       await assert.rejects(leader.finish(), { code: "BUCKET_UNAVAILABLE" });
     }));
 }
+
+for (const problem of [null, "its leader has changed"]) {
+  test(`a broker that is elected ${problem === null ? "before" : "after"} it reads the previous point ${problem === null ? "backs up" : "does not back up"} the partition`, () =>
+    CoordinatorScene.run(async (scene) => {
+      const leader = new LeaderScene(scene);
+      scene.controller.heartbeat(1, { wantFence: true });
+      if (problem !== null) await leader.runThrough(Step.PREPARE);
+      scene.controller.heartbeat(1);
+      Object.assign(leader.replica, { leaderEpoch: 2 });
+      assert.equal((await leader.finish()).problem, problem);
+    }));
+}

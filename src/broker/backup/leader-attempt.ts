@@ -63,6 +63,8 @@ export class LeaderAttempt {
   readonly #next: StepRequest;
   readonly #signal: AbortSignal;
   readonly #samples = new Map<string, Sample>();
+  /** The partitions whose state in the previous point was read. */
+  #prepared = new Set<string>();
   #canHoldCommits = false;
   #hold: CommitHold | undefined;
 
@@ -103,9 +105,11 @@ export class LeaderAttempt {
   async #prepare(): Promise<void> {
     const { policy, clock } = this.#context;
     await policy.checkWritable();
-    await this.#copies.load(this.#next, this.#led(), this.#signal);
+    const partitions = this.#led();
+    await this.#copies.load(this.#next, partitions, this.#signal);
+    this.#prepared = new Set(partitions.map(partitionKey));
     const target = this.#copies.target(this.#next, this.#signal);
-    for await (const led of inSlices(clock, this.#led())) {
+    for await (const led of inSlices(clock, partitions)) {
       await this.#notingProblem({ led }, target, async () => {
         const { log } = this.#replicaOf(led);
         if (log.sizeBytes > LARGE_BYTES && !isTieredAtOnce(log)) await this.#copyAhead(led, target);
@@ -150,6 +154,9 @@ export class LeaderAttempt {
     const sample: Sample = { led };
     this.#samples.set(partitionKey(led), sample);
     await this.#notingProblem(sample, undefined, async () => {
+      // Without the previous state, a deletion or a loss under the former leader would go unnoticed.
+      if (led.leaderEpoch > 0 && !this.#prepared.has(partitionKey(led)))
+        throw new BackupInterruptedError("its leader has changed");
       sample.cut = await this.#cutOf(led);
       if (this.#signal.aborted) sample.cut.release();
     });
