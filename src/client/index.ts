@@ -225,6 +225,7 @@ export {
   type CodecLike,
   type CodecName,
   type InputOf,
+  type JsonOptions,
   type NamedCodecs,
   type OutputOf,
 } from "./topics/codec.ts";

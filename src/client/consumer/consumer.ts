@@ -121,7 +121,9 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
     options: ConsumeOptions = {},
     parts: ConsumerParts = {},
   ) {
-    const selection = new TopicSelection(topics, cluster.platform);
+    const selection = new TopicSelection(topics, cluster.platform, (message, facts) =>
+      cluster.logger.warn(message, facts),
+    );
     const resolved = resolveOptions(options, cluster.rack);
     const metrics = cluster.metrics.addConsumer(resolved.group, resolved.instanceId);
     this.#core = new ConsumerCore(cluster, selection, resolved, metrics);

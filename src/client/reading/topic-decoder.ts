@@ -2,6 +2,7 @@ import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
 import { RecordError } from "../errors.ts";
 import { codecAt, decodeAtOf, type Codec } from "../topics/codec.ts";
+import { roundedIntegerCount } from "../topics/json-numbers.ts";
 import { asRegistryRequest, isRegistryRequest } from "../topics/registry-wait.ts";
 import type { AnyTopic, HeaderShape } from "../topics/topic.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
@@ -51,14 +52,20 @@ export class RecordDecodeError extends RecordError {
   }
 }
 
+/** Gets a warning with its facts, as `Logger.warn` does. */
+export type Warn = (message: string, facts: Record<string, string | number>) => void;
+
 /** Decodes records with the codecs of their topic. */
 export class TopicDecoder {
   readonly #key: (record: ConsumerRecord) => unknown;
   readonly #value: (record: ConsumerRecord) => unknown;
   readonly #headers: readonly (readonly [name: string, kind: HeaderShape[string]])[];
   readonly #allowsNull: boolean;
+  /** Unset after the first warning. */
+  #warn: Warn | undefined;
 
-  constructor(topic: AnyTopic, platform?: ClientPlatform) {
+  constructor(topic: AnyTopic, platform?: ClientPlatform, warn?: Warn) {
+    this.#warn = warn;
     this.#key = keyDecoder(codecAt(topic.key, platform));
     this.#value = valueDecoder(codecAt(topic.value, platform));
     this.#headers = Object.entries(topic.headers);
@@ -74,10 +81,12 @@ export class TopicDecoder {
     let part: RecordDecodeError["part"] = "key";
     let key: unknown = null;
     let value: unknown = null;
+    const roundedBefore = roundedIntegerCount();
     try {
       key = this.#key(record);
       part = "value";
       value = record.isTombstone ? this.#nullValue() : this.#value(record);
+      if (roundedIntegerCount() !== roundedBefore) this.#warnOfRounding(record);
       part = "headers";
       const header = this.#headers.length === 0 ? undefined : this.#declaredHeaders(record);
       if (key instanceof Promise || value instanceof Promise) {
@@ -93,6 +102,12 @@ export class TopicDecoder {
       if (value instanceof Promise) value.catch(() => undefined);
       throw new RecordDecodeError(record, part, thrown);
     }
+  }
+
+  #warnOfRounding({ topic, partition, offset }: ConsumerRecord): void {
+    const remedy = "Declare the topic with json({ bigint: true }) to read such integers exactly.";
+    this.#warn?.("json() has rounded an integer beyond 2^53", { topic, partition, offset, remedy });
+    this.#warn = undefined;
   }
 
   #nullValue(): null {

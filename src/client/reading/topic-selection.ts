@@ -3,7 +3,7 @@ import { clientError, type KafkaError } from "../errors.ts";
 import type { Subscription } from "../group/membership.ts";
 import { checkTopicName, type AnyTopic, type Topic } from "../topics/topic.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
-import { TopicDecoder } from "./topic-decoder.ts";
+import { TopicDecoder, type Warn } from "./topic-decoder.ts";
 
 /** A declared topic, or the name of a topic, whose keys and values are bytes. */
 export type TopicLike = AnyTopic | string;
@@ -28,7 +28,7 @@ export class TopicSelection {
   readonly #decoders = new Map<string, TopicDecoder>();
 
   /** Throws a `KafkaError` `INVALID_ARGUMENT` without a topic, or if one is repeated. */
-  constructor(topics: TopicsToRead, platform?: ClientPlatform) {
+  constructor(topics: TopicsToRead, platform?: ClientPlatform, warn?: Warn) {
     if (topics instanceof RegExp) {
       // The flags g and y would make the result depend on earlier calls.
       this.#pattern = new RegExp(topics.source, topics.flags.replace(/[gy]/g, ""));
@@ -40,7 +40,7 @@ export class TopicSelection {
     for (const topic of list) {
       const name = typeof topic === "string" ? topic : topic.name;
       if (typeof topic === "string") checkTopicName(name);
-      else this.#decoders.set(name, new TopicDecoder(topic, platform));
+      else this.#decoders.set(name, new TopicDecoder(topic, platform, warn));
       if (names.includes(name)) throw invalid(`topic ${name} is listed twice`);
       names.push(name);
     }

@@ -89,7 +89,9 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
     options: ShareOptions,
     parts: { readonly kept?: KeptConsumers | undefined } = {},
   ) {
-    const selection = new TopicSelection(topics, cluster.platform);
+    const selection = new TopicSelection(topics, cluster.platform, (message, facts) =>
+      cluster.logger.warn(message, facts),
+    );
     if (selection.names === undefined) {
       const message = "a share group reads topics by name, not by a pattern";
       throw clientError("INVALID_ARGUMENT", message);

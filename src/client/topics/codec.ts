@@ -1,6 +1,10 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { MoldauError } from "../../core/errors.ts";
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
+import { flag } from "../options/kinds.ts";
+import { declareOptions } from "../options/options.ts";
+import { mayHaveLongNumber, parseLongNumbers, shareDigitsDeeply } from "./json-numbers.ts";
+import { stringifyJson, stringifyJsonWithBigints } from "./json-writer.ts";
 
 /**
  * Converts keys or values to bytes and back. Both methods may throw any error that describes the problem: producer and
@@ -194,33 +198,54 @@ const uuidCodec: Codec<string> = {
   decode: (bytes) => uuidText(bytes.toString("latin1")),
 };
 
+/** The options of {@link json}. */
+export interface JsonOptions {
+  /**
+   * Reads integers beyond 2^53 as `bigint`, and writes a `bigint` as a number. By default such an
+   * integer is rounded to a `number`, and the client's logger gets a warning.
+   */
+  readonly bigint?: boolean | undefined;
+}
+
+const jsonOptions = declareOptions({ bigint: flag().or(false) });
+
 /**
  * JSON in UTF-8. With a schema (any Standard Schema: zod, valibot, arktype …) producer and consumer validate values.
  * The producer sends the value before the schema's transformations, the consumer returns it after them.
  */
-export function json<T = unknown>(): Codec<T>;
+export function json<T = unknown>(
+  options?: JsonOptions & { readonly "~standard"?: never },
+): Codec<T>;
 export function json<S extends StandardSchemaV1>(
   schema: S,
+  options?: JsonOptions,
 ): Codec<StandardSchemaV1.InferInput<S>, StandardSchemaV1.InferOutput<S>>;
-export function json(schema?: StandardSchemaV1): Codec<unknown> {
-  if (schema === undefined) return inPlaceCodec("json", encodeJson, decodeJson);
-  const { validate } = schema["~standard"];
+export function json(first?: StandardSchemaV1 | JsonOptions, second?: JsonOptions): Codec<unknown> {
+  const hasSchema = first !== undefined && "~standard" in first;
+  const { bigint } = jsonOptions.read(hasSchema ? second : (first ?? second));
+  const encode = bigint ? encodeJsonWithBigints : encodeJson;
+  const decode: DecodeAt = (bytes, start, end) => decodeJson(bytes, start, end, bigint);
+  if (!hasSchema) return inPlaceCodec("json", encode, decode);
+  const { validate } = first["~standard"];
   return inPlaceCodec(
     "json",
     (value: unknown) => {
       const result = validate(value);
       if (!(result instanceof Promise)) {
         accepted(result);
-        return encodeJson(value);
+        return encode(value);
       }
       return result.then((late) => {
         accepted(late);
-        return encodeJson(value);
+        return encode(value);
       });
     },
     (bytes, start, end) => {
-      const result = validate(decodeJson(bytes, start, end));
-      return result instanceof Promise ? result.then(accepted) : accepted(result);
+      const parsed = decode(bytes, start, end);
+      const result = validate(parsed);
+      return result instanceof Promise
+        ? result.then((late) => acceptedJson(parsed, late))
+        : acceptedJson(parsed, result);
     },
   );
 }
@@ -269,15 +294,29 @@ export function accepted<T>(result: StandardSchemaV1.Result<T>): T {
   return result.value;
 }
 
+function acceptedJson(parsed: unknown, result: StandardSchemaV1.Result<unknown>): unknown {
+  const value = accepted(result);
+  shareDigitsDeeply(parsed, value);
+  return value;
+}
+
 function encodeJson(value: unknown): Buffer {
-  const text: string | undefined = JSON.stringify(value);
+  return jsonBytes(value, stringifyJson(value));
+}
+
+function encodeJsonWithBigints(value: unknown): Buffer {
+  return jsonBytes(value, stringifyJsonWithBigints(value));
+}
+
+function jsonBytes(value: unknown, text: string | undefined): Buffer {
   if (text === undefined) throw new MalformedError(`${typeof value} has no JSON form`);
   return Buffer.from(text, "utf8");
 }
 
-function decodeJson(bytes: Buffer, start: number, end: number): unknown {
+function decodeJson(bytes: Buffer, start: number, end: number, bigint: boolean): unknown {
   try {
-    return JSON.parse(bytes.toString("utf8", start, end)) as unknown;
+    const text = bytes.toString("utf8", start, end);
+    return mayHaveLongNumber(bytes, start, end) ? parseLongNumbers(text, bigint) : JSON.parse(text);
   } catch (thrown) {
     throw new MalformedError("it is not JSON", thrown);
   }

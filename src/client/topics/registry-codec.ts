@@ -1,10 +1,16 @@
 import { recordNameOf } from "../../schemas/record-names.ts";
 import { RegistryRefusal } from "../../schemas/registry-client.ts";
-import type { SchemaReference, SchemaText, SchemaType } from "../../schemas/schema-format.ts";
+import type {
+  MessageSchema,
+  SchemaReference,
+  SchemaText,
+  SchemaType,
+} from "../../schemas/schema-format.ts";
 import { SchemaProblem, UnusableSchema } from "../../schemas/schema-problem.ts";
 import type { Decoding, SchemaSerde, WritingSchema } from "../../schemas/schema-serde.ts";
 import { subjectName, type SubjectStrategy } from "../../schemas/subject-names.ts";
 import { messageOf } from "../../core/errors.ts";
+import { murmur2OfText } from "../../core/murmur2.ts";
 import { accepted } from "./codec.ts";
 import type { GivenSchema } from "./given-schema.ts";
 import { asRegistryRequest, outageIn } from "./registry-wait.ts";
@@ -30,6 +36,9 @@ export class RegistryCodec {
   readonly #text: SchemaText | undefined;
   #writing: WritingSchema | undefined;
   #loadingWriting: Promise<WritingSchema> | undefined;
+  /** The schema of `encodeWithoutRegistering`. */
+  #registered: WritingSchema | undefined;
+  #parsed: MessageSchema | undefined;
   #decoding: Decoding | undefined;
   #loadingDecoding: Promise<Decoding> | undefined;
 
@@ -54,7 +63,7 @@ export class RegistryCodec {
   #encode(value: unknown): Buffer | Promise<Buffer> {
     const { message } = this.#settings;
     if (this.#writing !== undefined) return this.#serde.encode(this.#writing, value, message);
-    this.#loadingWriting ??= this.#writingSchema().finally(() => {
+    this.#loadingWriting ??= this.#writingSchema(this.#settings.register).finally(() => {
       this.#loadingWriting = undefined;
     });
     return this.#loadingWriting.then((writing) => {
@@ -63,23 +72,69 @@ export class RegistryCodec {
     });
   }
 
-  decode(bytes: Buffer, header: Buffer | null | undefined): unknown {
-    if (this.#decoding === undefined) {
-      this.#loadingDecoding ??= this.#readersDecoding().finally(() => {
-        this.#loadingDecoding = undefined;
-      });
-      const decoded = this.#loadingDecoding.then((decoding) => {
-        this.#decoding = decoding;
-        return this.decode(bytes, header);
-      });
-      return asRegistryRequest(decoded);
-    }
-    const value = this.#serde.decode(bytes, header, this.#decoding);
-    if (!(value instanceof Promise)) return this.#validated(value);
-    return asRegistryRequest(value.then((late) => this.#validated(late)));
+  /** Differs for codecs that read the same bytes as different values. */
+  get fingerprint(): string {
+    return `${murmur2OfText(`${this.#settings.dates} ${this.#text?.schema}`)}`;
   }
 
-  #validated(value: unknown): unknown {
+  /**
+   * Encodes with the codec's schema if the subject has it, and otherwise with the subject's newest
+   * schema. The result is `undefined` if the subject has no schema.
+   */
+  encodeWithoutRegistering(value: unknown): Buffer | Promise<Buffer | undefined> {
+    if (this.#registered !== undefined)
+      return this.#serde.encode(this.#registered, value, this.#settings.message);
+    return this.#findRegistered().then((found) => {
+      this.#registered ??= found;
+      return found && this.encodeWithoutRegistering(value);
+    });
+  }
+
+  /** The value as it is read after the codec's own schema has written it, with its defaults. */
+  normalize(value: unknown): unknown {
+    const { message, dates } = this.#settings;
+    if (this.#text === undefined) return value;
+    if (this.#parsed === undefined) {
+      return this.#serde
+        .parse({ ...this.#text, subject: this.#subjectToRead() ?? "" })
+        .then((schema) => {
+          this.#parsed = schema;
+          return this.normalize(value);
+        });
+    }
+    const indexes = this.#parsed.indexesOf?.(message);
+    return this.#parsed.decode(this.#parsed.encode(value, indexes), indexes, { dates });
+  }
+
+  /** Decodes without validation. Bytes that the codec's schema cannot read are read as written. */
+  decodeAnySchema(bytes: Buffer, header: Buffer | undefined): unknown {
+    if (this.#decoding === undefined)
+      return this.#loadDecoding().then(() => this.decodeAnySchema(bytes, header));
+    const { subject } = this.#decoding;
+    const asWritten = (): unknown =>
+      this.#serde.decode(bytes, header, { subject, reading: { dates: this.#settings.dates } });
+    try {
+      const value = this.#serde.decode(bytes, header, this.#decoding);
+      if (!(value instanceof Promise)) return value;
+      return value.catch((thrown: unknown) => {
+        if (outageIn(thrown) !== undefined) throw thrown;
+        return asWritten();
+      });
+    } catch {
+      return asWritten();
+    }
+  }
+
+  decode(bytes: Buffer, header: Buffer | null | undefined): unknown {
+    if (this.#decoding === undefined)
+      return asRegistryRequest(this.#loadDecoding().then(() => this.decode(bytes, header)));
+    const value = this.#serde.decode(bytes, header, this.#decoding);
+    if (!(value instanceof Promise)) return this.validated(value);
+    return asRegistryRequest(value.then((late) => this.validated(late)));
+  }
+
+  /** Applies the Standard Schema of the codec, if it has one. */
+  validated(value: unknown): unknown {
     const result = this.#settings.given?.validate?.(value);
     if (result === undefined) return value;
     return result instanceof Promise ? result.then(accepted) : accepted(result);
@@ -90,6 +145,13 @@ export class RegistryCodec {
     const { subject, subjectStrategy, topic, part } = this.#settings;
     if (subject !== undefined || subjectStrategy !== "topic" || topic === undefined) return subject;
     return subjectName(subjectStrategy, { topic, part });
+  }
+
+  async #loadDecoding(): Promise<void> {
+    this.#loadingDecoding ??= this.#readersDecoding().finally(() => {
+      this.#loadingDecoding = undefined;
+    });
+    this.#decoding = await this.#loadingDecoding;
   }
 
   async #readersDecoding(): Promise<Decoding> {
@@ -110,11 +172,21 @@ export class RegistryCodec {
     }
   }
 
-  async #writingSchema(): Promise<WritingSchema> {
-    const { subjectStrategy, register, message, topic, part } = this.#settings;
+  #subjectToWrite(): string {
+    const { subject, subjectStrategy, message, topic, part } = this.#settings;
+    const record = this.#text && recordNameOf(this.#text, message);
+    return subject ?? subjectName(subjectStrategy, { topic, part, record });
+  }
+
+  async #findRegistered(): Promise<WritingSchema | undefined> {
+    if ((this.#settings.topic ?? this.#settings.subject) === undefined) return undefined;
+    const own = this.#text && (await this.#writingSchema(false).catch(ignoreMissing));
+    return own ?? this.#serde.writingSchema(this.#subjectToWrite()).catch(ignoreMissing);
+  }
+
+  async #writingSchema(register: boolean): Promise<WritingSchema> {
     const text = this.#text;
-    const record = text === undefined ? undefined : recordNameOf(text, message);
-    const subject = this.#settings.subject ?? subjectName(subjectStrategy, { topic, part, record });
+    const subject = this.#subjectToWrite();
     if (text === undefined) return this.#serde.writingSchema(subject);
     const schema = await this.#serde.parse({ ...text, subject });
     const id = register
@@ -142,6 +214,11 @@ export class RegistryCodec {
       }
     }
   }
+}
+
+function ignoreMissing(thrown: unknown): undefined {
+  const isMissing = thrown instanceof RegistryRefusal && thrown.status === 404;
+  if (!isMissing || outageIn(thrown) !== undefined) throw thrown;
 }
 
 const REGISTER_REMEDY =

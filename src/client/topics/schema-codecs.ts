@@ -89,6 +89,14 @@ export function jsonSchema(options: SchemaCodecOptions): Codec<unknown> {
   return schemaCodec("json-schema", "JSON", options);
 }
 
+/** By the method `encode`, which a copy of a codec shares and a wrapper replaces. */
+const registryCodecs = new WeakMap<object, RegistryCodec>();
+
+/** The implementation of a codec that `avro`, `protobuf` or `jsonSchema` has made. */
+export function registryCodecOf(codec: { readonly encode: object }): RegistryCodec | undefined {
+  return registryCodecs.get(codec.encode);
+}
+
 const serdesByHttp = new WeakMap<HttpCaller, Map<string, SchemaSerde>>();
 
 /** Codecs for the same registry share its schemas. */
@@ -120,11 +128,13 @@ function schemaCodec<In, Out>(
       const known = codecs.get(http);
       if (known !== undefined) return known;
       const inner = new RegistryCodec(serdeFor(registry, http), settings);
+      const encode: Codec<In>["encode"] = (value) => inner.encode(value);
+      registryCodecs.set(encode, inner);
       const codec: Codec<In, Out> = {
         name,
         schemaHeader: schemaHeaderOf(part),
         forTopic,
-        encode: (value) => inner.encode(value),
+        encode,
         // The type is that of the program, or unknown.
         decode: (bytes, header) => inner.decode(bytes, header) as Out | Promise<Out>,
       };

@@ -1,3 +1,5 @@
+import { shareDigits } from "../../client/topics/json-numbers.ts";
+
 /**
  * Makes a deep copy of plain data. Instances of classes are shared, because their private fields
  * cannot be copied. `copies` gets each object that was reached with its copy, or with itself.
@@ -8,7 +10,7 @@ export function copyValue(value: unknown, copies?: Map<object, object>): unknown
 }
 
 function copyObject(value: object, copies: Map<object, object>): object {
-  const copy = shallowCopy(value);
+  const copy = shareDigits(value, shallowCopy(value));
   copies.set(value, copy);
   if (copy === value || copy instanceof Uint8Array) return copy;
   if (Array.isArray(copy)) {

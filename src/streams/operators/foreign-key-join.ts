@@ -2,13 +2,14 @@
  * A join by foreign key (KIP-213). The task of a left row subscribes to the right row, whose task responds at once and
  * after each change.
  */
+import type { KeyRoute } from "../keys/key-context.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { Row } from "../state/state.ts";
 import type { RowCallback } from "./callback.ts";
 import { decodeItem, encodeItem, isMissing, type Item } from "./item.ts";
 import type { DueWork, Job, Place, TaskContext } from "./operator.ts";
 import { Sender, type Route } from "./repartition.ts";
-import { rawCodec, type AnyCodec, type Pair, type RowCodec } from "./row-codec.ts";
+import { rawCodec, type Pair, type RowCodec } from "./row-codec.ts";
 import { holdBefore, type OutputBounds } from "./stream-time.ts";
 import { JoinedTable, type JoinType } from "./table-join.ts";
 import { tableAt } from "./table.ts";
@@ -22,17 +23,17 @@ const PAGE_BYTES = 32 * 1024;
 
 export interface ForeignKey {
   readonly by: RowCallback;
-  readonly codec: AnyCodec;
+  readonly requests: KeyRoute;
 }
 
 function foreignKeyOf(
   task: TaskContext,
-  { by, codec }: ForeignKey,
+  { by, requests }: ForeignKey,
   item: Item,
   value: unknown,
 ): ByteString | null {
   const key = isMissing(value) ? null : by(value, () => item.key);
-  return isMissing(key) ? null : task.encodeKey(codec, key);
+  return isMissing(key) ? null : task.keys.encodeFor(requests, key);
 }
 
 export class Subscriber extends Sender {
@@ -127,8 +128,16 @@ export class ForeignKeyJoin extends JoinedTable {
     const left = this.left.read(item.rawKey)?.value;
     // A left row without a foreign key gets no response, so its own change stands for one.
     const [rightKey, right] = side === 0 ? [null, undefined] : (item.value as Pair);
+    const current = foreignKeyOf(this.task, this.#foreignKey, item, left);
     // The response for a former foreign key may arrive last, and would then replace the right result for good.
-    if (rightKey !== foreignKeyOf(this.task, this.#foreignKey, item, left)) return;
+    if (
+      !this.task.keys.areEqual(
+        this.#foreignKey.requests.key,
+        rightKey as ByteString | null,
+        current,
+      )
+    )
+      return;
     this.writePair(item, left, right, item.time);
   }
 }

@@ -1,5 +1,6 @@
 import type { HoppingWindows } from "../topology/windows.ts";
 import { folded } from "./callback.ts";
+import { copyValue } from "./copy-value.ts";
 import type { KeyedItem } from "./item.ts";
 import type { StreamTime } from "./stream-time.ts";
 import { aggregateIn } from "./table.ts";
@@ -23,7 +24,9 @@ export class HoppingWindow extends WindowOperator<HoppingWindows> {
         this.#slot = slotOf(windows, start, end);
       }
       const row = this.store.get(item.rawKey, this.#slot);
-      const value = folded(fold.add(aggregateIn(fold, row), item.value, item));
+      // The fold or a later step may change the value, which the next window still needs.
+      const added = start + windows.everyMs > item.time ? item.value : copyValue(item.value);
+      const value = folded(fold.add(aggregateIn(fold, row), added, item));
       this.write(item, this.#slot, end, value, Math.max(item.time, row?.time ?? 0));
     }
     return true;

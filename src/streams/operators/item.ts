@@ -2,6 +2,7 @@ import { Headers } from "../../client/topics/headers.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { Row } from "../state/state.ts";
+import { copyValue } from "./copy-value.ts";
 import { decodePlainData, encodePlainData } from "./plain-data.ts";
 import { decodeOptional, encodeOptional, type RowCodec } from "./row-codec.ts";
 
@@ -66,6 +67,19 @@ export class Item {
     item.path = this.path;
     item.slot = this.slot;
     return item;
+  }
+
+  withKey(rawKey: ByteString | null, key: unknown, value = this.value): Item {
+    const item = new Item(rawKey, key, value, this.time, this.origin);
+    item.path = this.path;
+    item.slot = this.slot;
+    item.old = this.old;
+    return item;
+  }
+
+  /** An item whose key and value can be changed without an effect on this one. */
+  copy(): Item {
+    return this.withKey(this.rawKey, copyValue(this.key), copyValue(this.value));
   }
 
   /** One of several results of this item. */

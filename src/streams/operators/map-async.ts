@@ -40,6 +40,8 @@ interface Call {
   readonly sequence: number;
   /** The time of the input when the record came. Later steps see it until the result has left. */
   readonly bounds: TimeBounds;
+  /** The identity of the key, which is the same for all its encodings. */
+  readonly key: ByteString | null;
   nextOfKey: Call | undefined;
   outcome: PromiseSettledResult<unknown> | undefined;
 }
@@ -103,6 +105,7 @@ export class MapAsync extends Operator {
       item,
       sequence,
       bounds: { ...bounds },
+      key: item.rawKey && this.task.keys.identity(this.place.keyCodec, item.rawKey),
       nextOfKey: undefined,
       outcome: undefined,
     });
@@ -150,7 +153,7 @@ export class MapAsync extends Operator {
   }
 
   #enqueue(call: Call): void {
-    const key = call.item.rawKey;
+    const { key } = call;
     const backlog = key === null ? undefined : this.#backlogs.get(key);
     if (backlog === undefined) {
       if (key !== null) this.#backlogs.set(key, { last: call, size: 1 });
@@ -203,7 +206,7 @@ export class MapAsync extends Operator {
     this.#callMs = movingAverage(this.#callMs, this.task.clock.monotonicMs() - running.startMs);
     call.outcome = outcome;
     if (call.nextOfKey !== undefined) this.#startable.push(call.nextOfKey);
-    const hasMadeRoom = call.item.rawKey !== null && this.#shortenBacklog(call.item.rawKey);
+    const hasMadeRoom = call.key !== null && this.#shortenBacklog(call.key);
     this.#startCalls();
     if (hasMadeRoom || call === this.#inOrder.first) this.task.wake();
   }

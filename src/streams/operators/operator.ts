@@ -1,7 +1,9 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
+import type { Warn } from "../../client/reading/topic-decoder.ts";
 import type { Clock } from "../../platform/clock.ts";
+import type { KeyContext } from "../keys/key-context.ts";
 import type { ByteString } from "../state/byte-string.ts";
-import type { Row, Store } from "../state/state.ts";
+import type { Row, RowAddress, Store } from "../state/state.ts";
 import type { Output, UpdatedRow, StepCounters } from "../task/contract.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import type { AnyCodec } from "./row-codec.ts";
@@ -18,6 +20,8 @@ export interface TaskContext {
   readonly outputBytes: number;
   /** The operator that is running, at which an error is counted. */
   current: Operator | undefined;
+  readonly keys: KeyContext;
+  readonly warn: Warn | undefined;
   store(name: string): Store;
   globalStore(name: string): Store;
   /** The name in the cluster of a repartition topic of the plan. */
@@ -111,14 +115,22 @@ export class Operator {
   mark?(): void;
   undo?(): void;
 
+  /** A callback may change its value in place, so each branch but the last gets a copy. */
   protected forward(item: Item, edges: readonly Edge[] = this.edges): void {
-    for (const { operator, side } of edges) {
+    for (let at = 0; at < edges.length; at++) {
+      const { operator, side } = edges[at]!;
       if (operator.isBypassed) continue;
       operator.counters.records++;
       this.task.current = operator;
-      operator.receive(item, side);
+      operator.receive(at === edges.length - 1 ? item : item.copy(), side);
     }
     this.task.current = this;
+  }
+
+  /** Gives all changes of a row one encoding of its key, which sinks and subscriptions rely on. */
+  protected withStoredKey(item: Item, row: RowAddress | undefined): Item {
+    if (row === undefined || row.key === item.rawKey) return item;
+    return item.withKey(row.key, this.task.decodeKey(this.place.keyCodec, row.key));
   }
 
   /** Counts the item as skipped if it has no key. */

@@ -1,3 +1,8 @@
+import {
+  holdsRoundedNumber,
+  keepDigits,
+  originalDigits,
+} from "../../client/topics/json-numbers.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
 
@@ -22,7 +27,7 @@ export function utf8Of(text: string): ByteString {
   return NOT_ASCII.test(text) ? Buffer.from(text).toString("latin1") : text;
 }
 
-function textOf(bytes: ByteString): string {
+export function textOf(bytes: ByteString): string {
   return NOT_ASCII.test(bytes) ? bytesOf(bytes).toString() : bytes;
 }
 
@@ -44,7 +49,7 @@ function isPlainObject(value: unknown): value is Record<string, unknown> {
 
 function isJson(value: unknown, depth: number): boolean {
   if (isJsonScalar(value)) return true;
-  if (depth > DEPTH_MAX) return false;
+  if (depth > DEPTH_MAX || (typeof value === "object" && holdsRoundedNumber(value!))) return false;
   if (Array.isArray(value)) {
     for (const item of value) if (!isJson(item, depth + 1)) return false;
     return true;
@@ -59,17 +64,22 @@ function tagged(value: unknown, depth: number): unknown {
   if (depth > DEPTH_MAX) throw notPlain(`a value with a cycle or more than ${DEPTH_MAX} levels`);
   const inner = (item: unknown) => tagged(item, depth + 1);
   const pairs = (entries: Iterable<unknown[]>) => Array.from(entries, (pair) => pair.map(inner));
+  const field = (name: string, item: unknown): unknown => {
+    const digits = originalDigits(value as object, name, item);
+    return digits === undefined ? inner(item) : ["number", digits];
+  };
   if (value === undefined) return ["undefined"];
   if (typeof value === "number") return ["number", value === 0 ? "-0" : `${value}`];
   if (typeof value === "bigint") return ["bigint", `${value}`];
-  if (Array.isArray(value)) return ["array", Array.from(value, inner)];
+  if (Array.isArray(value)) return ["array", Array.from(value, (item, at) => field(`${at}`, item))];
   if (value instanceof Date) return ["date", `${value.getTime()}`];
   if (value instanceof Set) return ["set", Array.from(value, inner)];
   if (value instanceof Map) return ["map", pairs(value)];
   if (value instanceof Uint8Array) {
     return [Buffer.isBuffer(value) ? "buffer" : "bytes", Buffer.from(value).toString("base64")];
   }
-  if (isPlainObject(value)) return ["object", pairs(Object.entries(value))];
+  if (isPlainObject(value))
+    return ["object", Object.entries(value).map(([name, item]) => [name, field(name, item)])];
   if (hasPrototype(value, null)) return ["dictionary", pairs(Object.entries(value))];
   throw notPlain(`an instance of ${value?.constructor.name}`);
 }
@@ -81,15 +91,25 @@ const readers = {
   undefined: () => undefined,
   number: Number,
   bigint: (body) => BigInt(String(body)),
-  array: list,
+  array: (body) => withDigits(list(body), (body as unknown[]).entries()),
   date: (body) => new Date(Number(body)),
   set: (body) => new Set(list(body)),
   map: (body) => new Map(entries(body)),
   buffer: (body) => Buffer.from(String(body), "base64"),
   bytes: (body) => new Uint8Array(Buffer.from(String(body), "base64")),
-  object: (body) => Object.fromEntries(entries(body)),
+  object: (body) => withDigits(Object.fromEntries(entries(body)), body as [string, unknown][]),
   dictionary: (body): unknown => Object.setPrototypeOf(Object.fromEntries(entries(body)), null),
 } satisfies Record<string, (body: unknown) => unknown>;
+
+/** A number that was rounded when its JSON was read is stored with its original digits. */
+function withDigits(holder: object, fields: Iterable<[string | number, unknown]>): object {
+  for (const [name, field] of fields) {
+    const isRounded =
+      Array.isArray(field) && field[0] === "number" && /\d\d/.test(String(field[1]));
+    if (isRounded) keepDigits(holder, `${name}`, String(field[1]));
+  }
+  return holder;
+}
 
 function untagged(value: unknown): unknown {
   return Array.isArray(value) ? readers[value[0] as keyof typeof readers](value[1]) : value;

@@ -49,6 +49,9 @@ export abstract class Sender extends Operator {
   }
 }
 
+/** The callback of `repartition`. `KeyBy` recognizes it, and converts the bytes of the key. */
+export const sameKey: Callback = (_value, { key }) => key;
+
 export class KeyBy extends Sender {
   readonly #keyOf: Callback;
   readonly #route: Route;
@@ -66,10 +69,12 @@ export class KeyBy extends Sender {
   }
 
   #newKey(item: Item): ByteString | null {
+    if (this.#keyOf === sameKey && item.rawKey !== null)
+      return this.task.keys.recodeFor(this.#route, item.rawKey);
     const key = this.#keyOf(item.value, item);
     if (this.#hasTextKeys) return textKey(key);
     if (isMissing(sync(key))) return null;
-    return this.task.encodeKey(this.#route.key, key);
+    return this.task.keys.encodeFor(this.#route, key);
   }
 }
 

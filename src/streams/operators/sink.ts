@@ -1,5 +1,7 @@
+import { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { codecOf } from "../../client/topics/codec.ts";
 import { headersToWrite, type Headers, type HeadersInput } from "../../client/topics/headers.ts";
+import { stringifyJson } from "../../client/topics/json-writer.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
 import type { NewField, NewHeader } from "../../records/build.ts";
 import { bytesOf } from "../state/byte-string.ts";
@@ -40,6 +42,7 @@ export class Sink extends Operator {
   readonly #isCompacted: boolean;
   /** Text goes to the producer as it is, which encodes it directly into its batch. */
   readonly #keepsTextKeys: boolean;
+  readonly #keepsKeyBytes: boolean;
   readonly #isPlainJson: boolean;
 
   constructor(place: Place, settings: SinkSettings) {
@@ -49,6 +52,8 @@ export class Sink extends Operator {
     this.#key = place.task.codecAt(key);
     this.#value = place.task.codecAt(value);
     this.#keepsTextKeys = this.#key === place.keyCodec && this.#key === codecOf("string");
+    // A key with a schema may have the id of another topic, or none after a repartition.
+    this.#keepsKeyBytes = this.#key === place.keyCodec && key.schemaHeader === undefined;
     this.#isPlainJson = this.#value.encode === codecOf("json").encode;
     this.#requiredHeaders = Object.keys(headers).filter((name) => headers[name] === "string");
     this.#isCompacted = config["cleanup.policy"]?.includes("compact") === true;
@@ -101,13 +106,19 @@ export class Sink extends Operator {
     if (rawKey === null) return null;
     // Only text in ASCII is its own bytes.
     if (this.#keepsTextKeys && key === rawKey) return rawKey;
-    return this.#key === this.place.keyCodec ? bytesOf(rawKey) : this.#key.encode(key);
+    return this.#keepsKeyBytes || isRoundedFrom(this.#key, key, rawKey)
+      ? bytesOf(rawKey)
+      : this.#key.encode(key);
   }
 
-  #encodeValue({ value }: Item): NewField | Promise<Uint8Array> {
+  #encodeValue({ value, origin }: Item): NewField | Promise<Uint8Array> {
     if (value === null) return null;
+    if (isLargeInteger(value) && origin instanceof ConsumerRecord) {
+      const digits = String(origin.valueBytes);
+      if (isRoundedFrom(this.#value, value, digits)) return digits;
+    }
     // The codec reports a value that has no JSON form.
-    return (this.#isPlainJson ? JSON.stringify(value) : undefined) ?? this.#value.encode(value);
+    return (this.#isPlainJson ? stringifyJson(value) : undefined) ?? this.#value.encode(value);
   }
 
   #headersOf(item: Item): readonly NewHeader[] {
@@ -124,4 +135,18 @@ export class Sink extends Operator {
     }
     return headers;
   }
+}
+
+function isLargeInteger(value: unknown): boolean {
+  return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER;
+}
+
+/** A key or value that is a bare JSON number has no object that could remember its digits. */
+function isRoundedFrom(codec: AnyCodec, value: unknown, digits: string): boolean {
+  return (
+    isLargeInteger(value) &&
+    codec.name === "json" &&
+    /^-?[1-9]\d*$/.test(digits) &&
+    Number(digits) === value
+  );
 }

@@ -3,7 +3,7 @@ import { TopicDecoder } from "../../client/reading/topic-decoder.ts";
 import { codecOf } from "../../client/topics/codec.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
 import { MoldauError } from "../../core/errors.ts";
-import type { ByteString } from "../state/byte-string.ts";
+import { byteStringAt, type ByteString } from "../state/byte-string.ts";
 import { TIME_MS_MAX } from "../topology/windows.ts";
 import { sync } from "./callback.ts";
 import { isMissing, Item } from "./item.ts";
@@ -13,16 +13,15 @@ import { withoutLimit } from "./stream-time.ts";
 import { StoredTable } from "./table.ts";
 import { VersionedTable } from "./versioned-table.ts";
 
-const latin1 = (bytes: Buffer, start: number, end: number) => bytes.toString("latin1", start, end);
 const lengthOf = (_bytes: Buffer, start: number, end: number) => end - start;
-const rawKeyOf = (record: ConsumerRecord) => record.keyThrough(latin1) as ByteString | null;
+const rawKeyOf = (record: ConsumerRecord) => record.keyThrough(byteStringAt) as ByteString | null;
 
 /** A record that cannot be decoded, for its error and its dead letter. */
 export function undecodedItem(record: ConsumerRecord): Item {
   return new Item(rawKeyOf(record), null, null, 0, record);
 }
 
-/** The first operator behind a topic. The processor sets its time. */
+/** The first operator downstream of a topic. The processor sets its time. */
 export abstract class Input extends Operator {
   override readonly bounds = withoutLimit();
 
@@ -39,7 +38,7 @@ export abstract class Input extends Operator {
 /** Reads a repartition topic. */
 export class Receiver extends Input {
   readonly #codec: RowCodec;
-  readonly #keyCodec = this.task.codecAt(this.place.keyCodec);
+  readonly #keys = this.task.keys.form(this.place.keyCodec);
   #idSuffix: string | undefined;
 
   constructor(place: Place, codec: RowCodec) {
@@ -48,16 +47,17 @@ export class Receiver extends Input {
   }
 
   decode(record: ConsumerRecord): Item | Promise<Item> {
-    const bytes = record.valueThrough(latin1) as ByteString | null;
+    const bytes = record.valueThrough(byteStringAt) as ByteString | null;
     const value = bytes === null ? null : this.#codec.decode(bytes);
-    const { keyBytes } = record;
-    const key = keyBytes === null ? null : this.#keyCodec.decode(keyBytes);
-    if (key instanceof Promise) return key.then((late) => this.#newItem(record, late, value));
-    return this.#newItem(record, key, value);
+    const rawKey = rawKeyOf(record);
+    const key = rawKey === null ? null : this.#keys.decode(rawKey);
+    if (key instanceof Promise)
+      return key.then((late) => this.#newItem(record, rawKey, late, value));
+    return this.#newItem(record, rawKey, key, value);
   }
 
-  #newItem(record: ConsumerRecord, key: unknown, value: unknown): Item {
-    const item = new Item(rawKeyOf(record), key, value, record.timestamp, record);
+  #newItem(record: ConsumerRecord, rawKey: ByteString | null, key: unknown, value: unknown): Item {
+    const item = new Item(rawKey, key, value, record.timestamp, record);
     // A reset creates the topic again, and its offsets then begin at 0.
     item.path = this.#idSuffix ??= this.task.idSuffixOf(record.topic);
     return item;
@@ -85,7 +85,11 @@ export class Source extends Input {
     super(place);
     this.#settings = settings;
     this.#hasTextKeys = settings.topic.key === codecOf("string");
-    this.#decoder = new TopicDecoder({ ...settings.topic, tombstones: true }, place.task.platform);
+    this.#decoder = new TopicDecoder(
+      { ...settings.topic, tombstones: true },
+      place.task.platform,
+      place.task.warn,
+    );
   }
 
   override connect(edge: Edge): void {
@@ -116,7 +120,13 @@ export class Source extends Input {
     const key: unknown = record.key;
     const isAscii =
       this.#hasTextKeys && typeof key === "string" && key.length === record.keyThrough(lengthOf);
-    return isAscii ? key : rawKeyOf(record);
+    if (isAscii) return key;
+    const rawKey = rawKeyOf(record);
+    const { schemaHeader } = this.place.keyCodec;
+    const header = schemaHeader === undefined ? undefined : record.headers.get(schemaHeader);
+    if (rawKey !== null && !isMissing(header))
+      this.task.keys.noteSchemaHeader(this.place.keyCodec, rawKey, header);
+    return rawKey;
   }
 
   #itemOf(record: ConsumerRecord): Item {

@@ -95,7 +95,8 @@ export class StoredTable extends Operator implements TableReader {
     const old = isFollowed ? this.store.get(item.rawKey, "") : undefined;
     if (isMissing(value)) this.store.delete(item.rawKey, "");
     else this.store.put(item.rawKey, "", this.#codec.encode(value), time);
-    if (isFollowed) this.forward(changeOf(item, { value, time }, old, this.#codec));
+    if (isFollowed)
+      this.forward(changeOf(this.withStoredKey(item, old), { value, time }, old, this.#codec));
   }
 }
 

@@ -50,7 +50,7 @@ export class VersionedTable extends TimedOperator implements TableReader {
     } else {
       this.#current.put(key, "", this.#codec.encode(value), time);
     }
-    this.forward(changeOf(item, item, current, this.#codec));
+    this.forward(changeOf(this.withStoredKey(item, current), item, current, this.#codec));
   }
 
   read(key: ByteString, time = Infinity): TableRow | undefined {

@@ -1,4 +1,5 @@
 /** The one request between instances: some committed rows of a store. */
+import { findCommittedKey, type KeySearch } from "../keys/key-index.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { CommittedStore, RowAddress } from "../state/state.ts";
 
@@ -11,6 +12,8 @@ export interface PageRequest {
   readonly partition: number;
   /** Asks for this row alone. */
   readonly only?: RowAddress | undefined;
+  /** Asks for the bytes under which a key is stored. The page has one row with them, or none. */
+  readonly find?: KeySearch | undefined;
   readonly from?: RowAddress | undefined;
   readonly before?: RowAddress | undefined;
 }
@@ -30,9 +33,13 @@ export interface Page {
 
 export function readPage(
   store: CommittedStore,
-  { partition, only, from, before }: PageRequest,
+  { partition, only, find, from, before }: PageRequest,
 ): Page {
   const offset = store.offset(partition) ?? 0;
+  if (find !== undefined) {
+    const key = findCommittedKey(store, find);
+    return { rows: key === undefined ? [] : [{ key, slot: "", value: null }], offset };
+  }
   if (only !== undefined)
     return { rows: [{ ...only, value: store.get(only.key, only.slot)?.value ?? null }], offset };
   const rows: StoredRow[] = [];

@@ -4,10 +4,10 @@ import type { Named, TypeOf } from "../../client/options/kind.ts";
 import { callback, duration, isObject } from "../../client/options/kinds.ts";
 import { declareOptions, invalidArgument } from "../../client/options/options.ts";
 import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
-import { codecAt } from "../../client/topics/codec.ts";
 import { messageOf } from "../../core/errors.ts";
+import { keyFormOf, type KeyForm } from "../keys/key-form.ts";
 import type { InstanceView } from "../runtime/view.ts";
-import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
+import { bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
 import type { QueryPlan } from "../topology/plan.ts";
@@ -85,6 +85,15 @@ export interface TableQueries {
   ): AsyncIterableIterator<TableRow<K, V | null>>;
 }
 
+interface BoundPlan extends QueryPlan {
+  readonly keys: KeyForm;
+}
+
+interface KeyPlace {
+  readonly key: ByteString;
+  readonly partition: number;
+}
+
 /** Turns the keys and values of a program into those of its stores, and back. */
 export class Queries implements TableQueries {
   readonly #view: InstanceView;
@@ -112,6 +121,7 @@ export class Queries implements TableQueries {
     const { key, partition } = await this.#placeOf(
       plan,
       window === undefined ? wanted : window.key,
+      call,
     );
     const only = { key, slot: plan.slotOf(window) };
     const { rows } = await this.#reader.page({ store: plan.store, partition, only }, call);
@@ -142,7 +152,7 @@ export class Queries implements TableQueries {
         message: `the table "${plan.store}" has no windows`,
         remedy: "Use get.",
       });
-    const { key, partition } = await this.#placeOf(plan, wanted);
+    const { key, partition } = await this.#placeOf(plan, wanted, call);
     const range = windowRange(plan, key, { from, to });
     const found: WindowRow<V>[] = [];
     for await (const { rows } of this.#reader.pages(
@@ -189,7 +199,7 @@ export class Queries implements TableQueries {
   }
 
   async *#watch<K, V>(
-    plan: QueryPlan,
+    plan: BoundPlan,
     { signal, timeoutMs, onLoaded }: WatchOptions,
     stop: AbortController,
   ): AsyncGenerator<TableRow<K, V | null>> {
@@ -201,11 +211,9 @@ export class Queries implements TableQueries {
     this.#watches.add(stop);
     let isLoaded = false;
     try {
-      const watch = await (plan.isGlobal ? watchGlobal : watchStore)(
-        this.#reader,
-        plan.store,
-        call,
-      );
+      const watch = await (plan.isGlobal
+        ? watchGlobal(this.#reader, plan, call)
+        : watchStore(this.#reader, plan.store, call));
       for await (const rows of watch.rows())
         yield* (await decoded<K, V>(plan, rows)).filter(isPresent);
       isLoaded = true;
@@ -222,12 +230,12 @@ export class Queries implements TableQueries {
     if (reason instanceof QueryError && (!isLoaded || reason.cause !== undefined)) throw reason;
   }
 
-  #planOf(table: Queryable<unknown, unknown>): QueryPlan {
+  #planOf(table: Queryable<unknown, unknown>): BoundPlan {
     const plan = queryPlanOf(this.#view.plan, table);
-    return { ...plan, keyCodec: codecAt(plan.keyCodec, this.#stores.cluster.platform) };
+    return { ...plan, keys: keyFormOf(plan.keyCodec, this.#stores.cluster.platform) };
   }
 
-  async #placeOf(plan: QueryPlan, key: unknown): Promise<{ key: ByteString; partition: number }> {
+  async #placeOf(plan: BoundPlan, key: unknown, call: CallOptions): Promise<KeyPlace> {
     if (key === null || key === undefined) {
       throw invalidArgument({
         message: `the key for "${plan.store}" is ${key}`,
@@ -240,20 +248,32 @@ export class Queries implements TableQueries {
       const message = `the keys of ${source} are not partitioned by murmur2, so the task of a key is unknown`;
       throw new QueryError("KEYS_MISPLACED", message);
     }
-    const bytes = await plan.keyCodec.encode(key as never);
+    const { keys, store, indexSlot, hasCanonicalKeys } = plan;
+    const bytes = await (hasCanonicalKeys ? keys.encodeCanonical(key) : keys.encode(key));
     const partitions = plan.isGlobal ? 1 : this.#view.partitionsOf(plan.inputs[0]!);
-    return { key: byteString(bytes), partition: partitionOfKey(bytes, partitions) };
+    const likely = { key: bytes, partition: partitionOfKey(bytesOf(bytes), partitions) };
+    if (indexSlot === undefined) return likely;
+    const find = { key: bytes, identity: await keys.identity(bytes), indexSlot };
+    // An instance of an earlier version ignores `find`, and answers `only` with the same key.
+    const request = { store, find, only: { key: bytes, slot: "" } };
+    // A producer that encodes the key differently has also chosen another partition for it.
+    for (let tried = 0; tried < (hasCanonicalKeys ? 1 : partitions); tried++) {
+      const partition = (likely.partition + tried) % partitions;
+      const [row] = (await this.#reader.page({ ...request, partition }, call)).rows;
+      if (row !== undefined) return { key: row.key, partition };
+    }
+    return likely;
   }
 }
 
 async function decoded<K, V>(
-  plan: QueryPlan,
+  plan: BoundPlan,
   stored: readonly StoredRow[],
 ): Promise<TableRow<K, V>[]> {
   const rows: TableRow<unknown, unknown>[] = [];
   for (const row of stored) {
     if (plan.isHidden(row)) continue;
-    const key = await plan.keyCodec.decode(bytesOf(row.key));
+    const key = await plan.keys.decode(row.key);
     const { start, end, value } = plan.rowOf(key, row.slot, row.value);
     rows.push({ key: plan.isWindowed ? { key, start, end } : key, value });
   }

@@ -4,6 +4,8 @@ import { Consumer } from "../../client/consumer/consumer.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
+import type { KeyForm } from "../keys/key-form.ts";
+import { findCommittedKey, type KeySearch } from "../keys/key-index.ts";
 import { byteString } from "../state/byte-string.ts";
 import { addressOfRecord } from "../state/changelog-record.ts";
 import type { StoredRow } from "./page.ts";
@@ -56,7 +58,7 @@ export async function watchStore(
 /** A global table has no changelog. Its topic tells which keys change, and the local store has their values. */
 export async function watchGlobal(
   reader: StoreReader,
-  store: string,
+  { store, keys: form }: { readonly store: string; readonly keys: KeyForm },
   call: CallOptions,
 ): Promise<Watch> {
   const source = await reader.stores.topicOf(store, call);
@@ -73,14 +75,18 @@ export async function watchGlobal(
     async *changes() {
       for await (const records of follow(offsets)) {
         const keys = new Set(records.flatMap(({ key }) => (key === null ? [] : byteString(key))));
+        const searches: KeySearch[] = [];
+        for (const key of keys)
+          searches.push({ key, identity: await form.identity(key), indexSlot: "" });
         yield await reader.global(store, call, (local) => {
           if (records.some(({ partition, offset }) => (local.offset(partition) ?? 0) <= offset))
             return undefined;
-          return [...keys].map((key) => ({
-            key,
-            slot: "",
-            value: local.get(key, "")?.value ?? null,
-          }));
+          return searches.map((search) => {
+            const key =
+              (form.hasSeveralEncodings ? findCommittedKey(local, search) : undefined) ??
+              search.key;
+            return { key, slot: "", value: local.get(key, "")?.value ?? null };
+          });
         });
       }
     },

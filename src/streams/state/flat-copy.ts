@@ -1,3 +1,5 @@
+import { holdsRoundedNumber } from "../../client/topics/json-numbers.ts";
+
 /** What V8 needs for an object, and for each property besides its characters. */
 const OBJECT_BYTES = 32;
 const PROPERTY_BYTES = 48;
@@ -6,7 +8,8 @@ const PROPERTIES_MAX = 64;
 
 /** The memory of a value, if `{ ...value }` is a full copy of it. */
 export function flatBytesOf(value: object): number | undefined {
-  if (Object.getPrototypeOf(value) !== Object.prototype) return undefined;
+  if (Object.getPrototypeOf(value) !== Object.prototype || holdsRoundedNumber(value))
+    return undefined;
   const entries: [string, unknown][] = Object.entries(value);
   if (entries.length > PROPERTIES_MAX) return undefined;
   let bytes = OBJECT_BYTES;

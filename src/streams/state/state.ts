@@ -106,6 +106,8 @@ export interface ChangelogOffset {
 /** The part of a task's state that processing uses. */
 export interface WorkingState {
   store(name: string): Store;
+  /** Without it, a task takes its stores to be new. */
+  committed?(store: string): CommittedStore;
   /** The estimated size of the changelog records for the rows that have changed. */
   readonly changedBytes: number;
   /** Begins the writes of one record. */

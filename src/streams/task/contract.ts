@@ -1,6 +1,8 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
+import type { Warn } from "../../client/reading/topic-decoder.ts";
 import type { NewField, NewHeader } from "../../records/build.ts";
+import type { KeyPlacements } from "../keys/key-placement.ts";
 
 /** A record to send in the next transaction. Its partition follows from its key. */
 export interface Output {
@@ -85,6 +87,10 @@ export interface ProcessorHost {
   wake(): void;
   /** Called for each such record, so a log must limit its rate. */
   dropped?(record: DroppedRecord): void;
+  /** May be called for each record, so a log must limit its rate. */
+  readonly warn?: Warn | undefined;
+  /** The tasks of an instance share it, so that they notice a key in two partitions. */
+  readonly keyPlacements?: KeyPlacements | undefined;
   /** A schema registry is unavailable. The processor tries again by itself. */
   registryOutage?(error: Error): void;
   /** The partition count of a source, to check its keys against murmur2 where that matters. */

@@ -1,6 +1,5 @@
-import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
-import { MoldauError } from "../../core/errors.ts";
+import type { PlacementGuard } from "../keys/placement-guard.ts";
 import { Item } from "../operators/item.ts";
 import type { Job } from "../operators/operator.ts";
 import type { Input } from "../operators/source.ts";
@@ -40,16 +39,10 @@ export class InputReader {
   /** Whether it feeds a table that is looked up after `mapAsync`. Its records then wait for the earlier calls. */
   readonly followsCalls: boolean;
   readonly #runner: JobRunner;
-  /** Known if the keys must be where a repartition would put them. */
-  readonly #partitions: number | undefined;
+  readonly #guard: PlacementGuard | undefined;
   #head: { readonly record: ConsumerRecord; decoded: Decoded } | undefined;
 
-  constructor(
-    input: Input,
-    topic: string,
-    runner: JobRunner,
-    { plan, stage, host }: ProcessorOptions,
-  ) {
+  constructor(input: Input, topic: string, runner: JobRunner, { stage }: ProcessorOptions) {
     this.input = input;
     this.#runner = runner;
     this.followsCalls = stage.steps.some(
@@ -58,13 +51,7 @@ export class InputReader {
         topicsBefore(inputs.slice(1)).includes(topic) &&
         upstreamOf(inputs.slice(0, 1)).some((step) => step.kind === "mapAsync"),
     );
-    const isInternal = (name: string) =>
-      stage.inputs.some((one) => one.topic === name && one.kind === "repartition");
-    const meetsRepartition = plan.copartitions.some(
-      (group) => group.includes(topic) && group.some(isInternal),
-    );
-    this.#partitions =
-      meetsRepartition && !isInternal(topic) ? host.partitionsOf?.(topic) : undefined;
+    this.#guard = runner.keys.guard(topic, input.place.keyCodec);
   }
 
   timeOf(record: ConsumerRecord): number | undefined {
@@ -76,8 +63,9 @@ export class InputReader {
   }
 
   take(record: ConsumerRecord): Decoded {
-    if (this.#partitions !== undefined) checkPartition(record, this.#partitions);
     const decoded = this.#peek(record);
+    if (decoded instanceof Item && decoded.rawKey !== null)
+      this.#guard?.check(record, decoded.rawKey);
     if (!(decoded instanceof Promise)) this.#head = undefined;
     return decoded;
   }
@@ -102,20 +90,4 @@ export class InputReader {
       this.#head.decoded = outcome.status === "fulfilled" ? outcome.value : outcome;
     this.#runner.wake();
   }
-}
-
-function checkPartition(
-  { topic, partition, offset, keyBytes }: ConsumerRecord,
-  partitions: number,
-): void {
-  const expected = keyBytes === null ? partition : partitionOfKey(keyBytes, partitions);
-  if (expected === partition) return;
-  throw new MoldauError(
-    `the key of the record ${topic}-${partition}@${offset} belongs in partition ${expected}, so a join would miss it`,
-    {
-      code: "WRONG_PARTITION",
-      remedy:
-        "Repartition this source with keyBy (and toTable), or write it with Kafka's default partitioner (librdkafka: partitioner=murmur2_random).",
-    },
-  );
 }

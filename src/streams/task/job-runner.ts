@@ -1,12 +1,13 @@
 import { codecAt } from "../../client/topics/codec.ts";
 import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
+import { TaskKeys } from "../keys/task-keys.ts";
 import type { Item } from "../operators/item.ts";
 import { MapAsync } from "../operators/map-async.ts";
 import type { Job, Operator, TaskContext } from "../operators/operator.ts";
 import { encodePlainData } from "../operators/plain-data.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
-import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
+import type { ByteString } from "../state/byte-string.ts";
 import type { Store, WorkingState } from "../state/state.ts";
 import { FUTURE_MS_MAX } from "../topology/options.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
@@ -70,6 +71,8 @@ export class JobRunner implements TaskContext {
   readonly futureMsMax: number;
   readonly outputs: Outputs;
   readonly codecWaits: CodecWaits;
+  readonly keys: TaskKeys;
+  readonly warn;
   sequence = 0;
   current: Operator | undefined;
   /** Whether work has been begun that `resume` must end. No other job may run until then. */
@@ -99,6 +102,8 @@ export class JobRunner implements TaskContext {
     this.futureMsMax = plan.options.futureMsMax ?? FUTURE_MS_MAX;
     this.outputs = new Outputs(host);
     this.codecWaits = new CodecWaits(host);
+    this.warn = host.warn;
+    this.keys = new TaskKeys(options, (name, argument, call) => this.#settle(name, argument, call));
     const { steps } = options.stage;
     this.#changeCarriers = new Set(steps.filter(carriesCommittedChanges).map(({ id }) => id));
     this.#tableSteps = new Set(Array.from(stepsThatDeriveTables(steps), ({ id }) => id));
@@ -198,11 +203,11 @@ export class JobRunner implements TaskContext {
   }
 
   store(name: string): Store {
-    return this.#options.state.store(name);
+    return this.keys.indexed(name, this.#options.state.store(name));
   }
 
   globalStore(name: string): Store {
-    return this.#options.globalState(name).store(name);
+    return this.keys.indexed(name, this.#options.globalState(name).store(name));
   }
 
   topicOf(planned: string): string {
@@ -222,21 +227,11 @@ export class JobRunner implements TaskContext {
   }
 
   encodeKey(codec: AnyCodec, key: unknown): ByteString {
-    const bound = this.codecAt(codec);
-    const bytes = bound.encode(key);
-    return byteString(
-      bytes instanceof Promise
-        ? this.#lateKey(`encode ${encodePlainData(key)}`, bytes, () => bound.encode(key))
-        : bytes,
-    );
+    return this.#settle("encode", key, () => this.keys.form(codec).encode(key));
   }
 
   decodeKey(codec: AnyCodec, bytes: ByteString): unknown {
-    const bound = this.codecAt(codec);
-    const key = bound.decode(bytesOf(bytes));
-    return key instanceof Promise
-      ? this.#lateKey(`decode ${bytes}`, key, () => bound.decode(bytesOf(bytes)))
-      : key;
+    return this.#settle("decode", bytes, () => this.keys.form(codec).decode(bytes));
   }
 
   send(output: Output, row?: UpdatedRow): void {
@@ -265,12 +260,15 @@ export class JobRunner implements TaskContext {
     if (!this.#isClosed) this.#options.host.wake();
   }
 
-  #lateKey<T>(call: string, promise: Promise<T>, again: () => T | Promise<T>): T {
-    const id = `${this.current?.place.id} ${call}`;
+  /** The result of a key's codec. If the codec has to wait, the job is repeated with its result. */
+  #settle<T>(name: string, argument: unknown, call: () => T | Promise<T>): T {
+    const promise = call();
+    if (!(promise instanceof Promise)) return promise;
+    const id = `${this.current?.place.id} ${name} ${encodePlainData(argument)}`;
     const known = this.#lateKeys.get(id);
     if (known === undefined) {
       throw new KeyPending(
-        this.codecWaits.outcome(promise, again).then((outcome) => this.#lateKeys.set(id, outcome)),
+        this.codecWaits.outcome(promise, call).then((outcome) => this.#lateKeys.set(id, outcome)),
       );
     }
     promise.catch(() => undefined);

@@ -1,5 +1,6 @@
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { assert } from "../../core/assert.ts";
+import { reviewStoredKeys } from "../keys/stored-keys.ts";
 import { Subscriptions } from "../operators/foreign-key-join.ts";
 import { Item } from "../operators/item.ts";
 import { MapAsync } from "../operators/map-async.ts";
@@ -41,6 +42,8 @@ export class TaskProcessor implements Processor {
   readonly #laterBounds = new Map<string, TimeBounds>();
   #next: RecordJob | undefined;
   #sequence = 0;
+  /** No job runs until this has ended. */
+  #keyReview: Iterator<void> | undefined;
   readonly #budget: WorkBudget | undefined;
   /** The size of the next commit as the budget knows it. */
   #spentBytes = 0;
@@ -51,6 +54,7 @@ export class TaskProcessor implements Processor {
   constructor(options: ProcessorOptions) {
     this.#runner = new JobRunner(options);
     this.#budget = options.host.budget;
+    this.#keyReview = reviewStoredKeys(this.#runner, options);
     const created = new Map<Step, Operator>();
     for (const step of options.stage.steps) {
       const inputs = step.inputs.flatMap((input) => created.get(input) ?? []);
@@ -183,8 +187,17 @@ export class TaskProcessor implements Processor {
     else this.#next = job;
   }
 
+  /** Runs a slice of the review of stored keys, and returns whether the review has ended. */
+  #reviewKeys(review: Iterator<void>): boolean {
+    if (!this.#runner.isWaiting && review.next().done === true) this.#keyReview = undefined;
+    else this.hasWork = !this.#runner.isWaiting;
+    if (this.hasWork) this.#spend();
+    return this.#keyReview === undefined;
+  }
+
   #work(settles: boolean): void {
     this.hasWork = false;
+    if (this.#keyReview !== undefined && !this.#reviewKeys(this.#keyReview)) return;
     for (this.#jobsInSlice = 0; !this.#runner.isWaiting; this.#jobsInSlice++) {
       if (this.#laterBounds.size > 0 && !this.#isBusy) {
         for (const [topic, bounds] of this.#laterBounds) this.setTime(topic, bounds);

@@ -59,6 +59,7 @@ export class Task {
       },
       mark: () => this.state.mark(),
       undo: () => this.state.undo(),
+      committed: (name: string) => this.state.committed(name),
       store: (name: string) => this.#counted(this.state.store(name)),
     };
     const host = { clock: this.clock, wake() {}, ...this.#host };
@@ -72,11 +73,11 @@ export class Task {
     });
   }
 
-  send(topic: string, key: string, value: string | Buffer, timestamp = 0): void {
+  send(topic: string, key: string, value: string | Buffer | null, timestamp = 0): void {
     const output = {
       topic,
       key: Buffer.from(key),
-      value: Buffer.from(value),
+      value: value === null ? null : Buffer.from(value),
       timestamp,
       headers: [],
     };

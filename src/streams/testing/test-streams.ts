@@ -5,10 +5,11 @@ import { TopicDecoder } from "../../client/reading/topic-decoder.ts";
 import { headersToWrite, type HeadersInput } from "../../client/topics/headers.ts";
 import { topic as declareTopic, type AnyTopic, type Topic } from "../../client/topics/topic.ts";
 import { planOf, type App } from "../app.ts";
+import { keyFormOf } from "../keys/key-form.ts";
+import { findCommittedKey } from "../keys/key-index.ts";
 import { UsageError } from "../operators/callback.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
 import { withoutLimit } from "../operators/stream-time.ts";
-import { byteString, bytesOf } from "../state/byte-string.ts";
 import type { DroppedRecord } from "../task/contract.ts";
 import type { Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
@@ -119,14 +120,19 @@ class Driver {
     await this.#ended();
     const query = queryPlanOf(this.#plan, table);
     const window = query.isWindowed ? (key as Windowed<unknown>) : undefined;
-    const bytes = await encoded(query.keyCodec, window === undefined ? key : window.key);
-    const row =
-      bytes &&
-      this.#tasks
-        .stateOf(query.stage)
-        .committed(query.store)
-        .get(byteString(bytes), query.slotOf(window));
-    const found = row && query.rowOf(window?.key ?? key, row.slot, row.value);
+    const wanted = window === undefined ? key : window.key;
+    if (wanted === null) return undefined;
+    const { indexSlot, hasCanonicalKeys } = query;
+    const keys = keyFormOf(query.keyCodec);
+    const bytes = await (hasCanonicalKeys ? keys.encodeCanonical(wanted) : keys.encode(wanted));
+    const identity = await keys.identity(bytes);
+    const store = this.#tasks.stateOf(query.stage).committed(query.store);
+    const stored =
+      indexSlot === undefined
+        ? bytes
+        : findCommittedKey(store, { key: bytes, identity, indexSlot });
+    const row = store.get(stored ?? bytes, query.slotOf(window));
+    const found = row && query.rowOf(wanted, row.slot, row.value);
     return found?.end === window?.end ? (found?.value ?? undefined) : undefined;
   }
 
@@ -139,7 +145,7 @@ class Driver {
       .committed(query.store)
       .range({ limit: Number.MAX_SAFE_INTEGER })) {
       if (query.isHidden(stored)) continue;
-      const key = await query.keyCodec.decode(bytesOf(stored.key));
+      const key = await keyFormOf(query.keyCodec).decode(stored.key);
       const row = query.rowOf(key, stored.slot, stored.value);
       if (row.value === null) continue;
       rows.push({

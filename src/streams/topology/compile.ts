@@ -4,6 +4,8 @@ import {
 } from "../../client/admin/stream-programs/program-names.ts";
 import { checkTopicName } from "../../client/topics/topic.ts";
 import { assert } from "../../core/assert.ts";
+import { keyFormOf } from "../keys/key-form.ts";
+import { indexSlot, isIndexKey } from "../keys/key-index.ts";
 import { isHiddenSlot } from "../operators/sliding-window.ts";
 import { isTimeSlot } from "../operators/timed-operator.ts";
 import { extentOf, slotOf } from "../operators/window.ts";
@@ -11,7 +13,15 @@ import type { StepDescription } from "./description.ts";
 import { allInputsOf, upstreamOf, type Graph, type Step } from "./graph.ts";
 import { QueryHandle } from "./handle.ts";
 import type { StreamsOptions } from "./options.ts";
-import type { InputPlan, Plan, QueryPlan, RepartitionPlan, StagePlan, StorePlan } from "./plan.ts";
+import type {
+  InputPlan,
+  KeyGroup,
+  Plan,
+  QueryPlan,
+  RepartitionPlan,
+  StagePlan,
+  StorePlan,
+} from "./plan.ts";
 import { invalidTopology } from "./topology-error.ts";
 
 /** Cuts the steps into stages. No step can be added afterwards. */
@@ -31,9 +41,7 @@ export function compile(graph: Graph, options: StreamsOptions): Plan {
     ),
   );
   all.sort((a, b) => (a.name < b.name ? -1 : 1));
-  const keyed = steps.filter(
-    (step) => step.stores !== undefined || (step.kind === "lookup" && step.remote === undefined),
-  );
+  const keyGroups = findKeyGroups(steps);
   const sinks = steps.flatMap(({ kind, declared }) =>
     kind === "sink" && declared ? [declared] : [],
   );
@@ -45,10 +53,9 @@ export function compile(graph: Graph, options: StreamsOptions): Plan {
     globals: all.filter(isGlobal),
     repartitions: steps
       .filter(({ kind }) => kind === "receive")
-      .map((step) => repartitionOf(all, step)),
-    copartitions: united(keyed.map((step) => topicsBefore([step]))).filter(
-      (topics) => topics.length > 1,
-    ),
+      .map((step) => repartitionOf(all, keyGroups, step)),
+    keyGroups,
+    copartitions: keyGroups.map(({ topics }) => topics).filter((topics) => topics.length > 1),
     sinks: [...new Map(sinks.map((topic) => [topic.name, topic])).values()],
     deadLetterTopics: [
       ...new Set(
@@ -73,15 +80,22 @@ export function queryPlanOf(plan: Plan, table: object): QueryPlan {
     );
   }
   const { step, codec, windows, view = (value) => value } = rows;
+  const inputs = topicsBefore([step]);
+  const isIndexed = keyFormOf(step.key).hasSeveralEncodings;
   return {
     stage: stage.name,
     store: step.id,
-    inputs: topicsBefore([step]),
+    inputs,
     isGlobal: isGlobal(stage),
     isWindowed: windows !== undefined,
     keyCodec: step.key,
+    hasCanonicalKeys: !isGlobal(stage) && !meetsSource(plan.keyGroups, inputs[0]!),
+    indexSlot: isIndexed ? indexSlot(step.stores![0]!) : undefined,
     slotOf: (window) => (windows && window ? slotOf(windows, window.start, window.end) : ""),
-    isHidden: ({ slot }) => isTimeSlot(slot) || (windows?.kind === "sliding" && isHiddenSlot(slot)),
+    isHidden: ({ key, slot }) =>
+      (isIndexed && isIndexKey(key)) ||
+      isTimeSlot(slot) ||
+      (windows?.kind === "sliding" && isHiddenSlot(slot)),
     rowOf(key, slot, bytes) {
       const value = bytes === null ? null : view(codec.decode(bytes), () => key);
       return { ...(windows && extentOf(windows, slot)), value };
@@ -94,6 +108,21 @@ export function topicsBefore(steps: readonly Step[]): string[] {
   return upstreamOf(steps).flatMap(({ inputs, topic }) =>
     inputs.length === 0 && topic !== undefined ? [topic] : [],
   );
+}
+
+function findKeyGroups(steps: readonly Step[]): KeyGroup[] {
+  const keyed = steps.filter(({ kind, stores, remote }) =>
+    kind === "lookup" ? remote === undefined : stores !== undefined && kind !== "globalTable",
+  );
+  const sources = upstreamOf(keyed).flatMap(({ declared }) => declared ?? []);
+  return united(keyed.map((step) => topicsBefore([step]))).map((topics) => ({
+    topics,
+    sources: sources.filter(({ name }) => topics.includes(name)),
+  }));
+}
+
+function meetsSource(groups: readonly KeyGroup[], topic: string): boolean {
+  return groups.some(({ topics, sources }) => sources.length > 0 && topics.includes(topic));
 }
 
 /** Unites the groups that share a member. */
@@ -142,10 +171,9 @@ function stageOf(graph: Graph, steps: readonly Step[]): StagePlan {
   };
 }
 
-function storesOf(
-  graph: Graph,
-  { id, name = id, kind, key, format, stores = [] }: Step,
-): StorePlan[] {
+function storesOf(graph: Graph, step: Step): StorePlan[] {
+  const { id, name = id, kind, key, format, stores = [] } = step;
+  const inputs = topicsBefore([step]);
   return stores.map(({ suffix = "", slotBytes }) => ({
     name: id + suffix,
     step: name,
@@ -153,6 +181,8 @@ function storesOf(
     changelog: kind === "globalTable" ? undefined : graph.changelogOf(id + suffix),
     format: { key: key.name, ...format },
     slotBytes,
+    keyCodec: key,
+    onlyInput: inputs.length === 1 ? inputs[0] : undefined,
   }));
 }
 
@@ -162,12 +192,18 @@ function stageNameOf(stages: readonly StagePlan[], step: Step): string {
   return stage.name;
 }
 
-function repartitionOf(stages: readonly StagePlan[], receiver: Step): RepartitionPlan {
+function repartitionOf(
+  stages: readonly StagePlan[],
+  groups: readonly KeyGroup[],
+  receiver: Step,
+): RepartitionPlan {
   const { remote: sender, topic, key, format } = receiver;
   assert(
     sender?.name !== undefined && topic !== undefined,
     "a repartition topic must have a sender",
   );
+  // Canonical keys lie in other partitions than keys that follow the producers of a source.
+  const isCanonical = keyFormOf(key).hasSeveralEncodings && !meetsSource(groups, topic);
   return {
     name: sender.id,
     step: sender.name,
@@ -176,7 +212,7 @@ function repartitionOf(stages: readonly StagePlan[], receiver: Step): Repartitio
     from: stageNameOf(stages, sender),
     to: stageNameOf(stages, receiver),
     upstream: topicsBefore([sender]),
-    format: { key: key.name, ...format },
+    format: { key: key.name, ...(isCanonical && { canonicalKeys: true }), ...format },
   };
 }
 

@@ -16,7 +16,7 @@ import { GlobalLookup, Lookup } from "../operators/lookup.ts";
 import { MapAsync, type MapAsyncSettings } from "../operators/map-async.ts";
 import { Operator } from "../operators/operator.ts";
 import { Process, WALL_TIMER_STORE, type ProcessSettings } from "../operators/process.ts";
-import { GroupChanges, KeyBy } from "../operators/repartition.ts";
+import { GroupChanges, KeyBy, sameKey } from "../operators/repartition.ts";
 import {
   pairCodec,
   plainCodec,
@@ -153,7 +153,7 @@ export class StreamHandle extends Handle {
 
   repartition(name: string, options?: object): StreamHandle {
     const settings = { ...repartitionOptions.read(options), key: this.step.key };
-    return this.keyBy(name, (_value, { key }) => key, settings);
+    return this.keyBy(name, sameKey, settings);
   }
 
   distinct(name: string, options?: object): StreamHandle {
@@ -451,7 +451,10 @@ export class TableHandle extends QueryHandle {
       );
       return new TableHandle(this.graph, step, codec);
     }
-    const foreignKey = { by: rowCallback(byOptions.read(options).by), codec: other.step.key };
+    const foreignKey = {
+      by: rowCallback(byOptions.read(options).by),
+      requests: { topic: this.graph.repartitionTopic(`${name}-requests`), key: other.step.key },
+    };
     const step = this.add(
       {
         ...join,

@@ -85,7 +85,7 @@ export class Graph {
   /** Adds the two ends of a repartition topic, and returns the one that reads it. */
   repartition({ sender, create, key, value }: NewRepartition): Step {
     checkName(sender.name, "step");
-    const topic = `${this.name}-${sender.name}${sender.suffix ?? ""}-repartition`;
+    const topic = this.repartitionTopic(sender.name + (sender.suffix ?? ""));
     checkTopicName(topic);
     const remote = this.add({
       ...sender,
@@ -102,6 +102,10 @@ export class Graph {
       format,
       create: (place) => new Receiver(place, value),
     });
+  }
+
+  repartitionTopic(sender: string): string {
+    return `${this.name}-${sender}-repartition`;
   }
 
   changelogOf(store: string): string {

@@ -18,6 +18,9 @@ export interface StorePlan {
   /** All that gives the stored bytes their meaning, such as codecs and window sizes. If it changes, rows are misread. */
   readonly format: StepSettings;
   readonly slotBytes: StoreSpec["slotBytes"];
+  readonly keyCodec: Codec<never, unknown>;
+  /** The topic from which all its keys come, if there is only one. */
+  readonly onlyInput: string | undefined;
 }
 
 /** A topic that a stage reads. */
@@ -62,6 +65,13 @@ export interface RepartitionPlan {
   readonly format: StepSettings;
 }
 
+/** Topics whose equal keys must reach one task, because they meet in a store or a lookup. */
+export interface KeyGroup {
+  readonly topics: readonly string[];
+  /** Those of the topics that are not repartition topics. */
+  readonly sources: readonly AnyTopic[];
+}
+
 /** A compiled topology. */
 export interface Plan {
   readonly name: string;
@@ -73,6 +83,8 @@ export interface Plan {
   readonly repartitions: readonly RepartitionPlan[];
   /** Disjoint groups of at least two topics, sources and repartitions, that need equal partition counts. */
   readonly copartitions: readonly (readonly string[])[];
+  /** As `copartitions`, but also with the groups of a single topic. */
+  readonly keyGroups: readonly KeyGroup[];
   /** The topics of `to` and `late`. */
   readonly sinks: readonly AnyTopic[];
   readonly deadLetterTopics: readonly string[];
@@ -97,6 +109,10 @@ export interface QueryPlan {
   readonly isWindowed: boolean;
   /** The task of a key is `partitionOfKey` of its bytes, with the partition count of `inputs`. */
   readonly keyCodec: Codec<never, unknown>;
+  /** Whether all its keys come from repartition topics that meet no source. */
+  readonly hasCanonicalKeys: boolean;
+  /** The slot of its index rows, if its keys have several encodings. */
+  readonly indexSlot: ByteString | undefined;
   /** The slot of a window. The key of a row is the bytes of the program's key, and a table's slot is empty. */
   slotOf(window?: { readonly start: number; readonly end: number }): ByteString;
   /** Whether a stored row is internal bookkeeping, which queries leave out. */

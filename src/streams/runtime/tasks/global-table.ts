@@ -1,5 +1,6 @@
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
+import { keyFormOf } from "../../keys/key-form.ts";
 import type { Changelog, TaskState } from "../../state/state.ts";
 import type { Processor } from "../../task/contract.ts";
 import type { StagePlan } from "../../topology/plan.ts";
@@ -9,6 +10,7 @@ import { highWatermarks } from "../reading/log-bounds.ts";
 import { isOutOfRange, lagOf, Reader } from "../reading/reader.ts";
 import { inBackground, pause, persist } from "../retries.ts";
 import type { TaskView } from "../view.ts";
+import { OldestFirst } from "./oldest-first.ts";
 import type { Processors } from "./processors.ts";
 import { CAUGHT_UP_EVERY_MS, TombstoneWatch } from "./tombstone-watch.ts";
 
@@ -33,6 +35,7 @@ export class GlobalTable {
   readonly #processor: Processor;
   readonly #reader: Reader;
   readonly #tombstones: TombstoneWatch;
+  readonly #merge: OldestFirst | undefined;
   #partitions: AssignedPartition[] = [];
   #stop = new AbortController();
   /** By partition, until they are reached. */
@@ -59,6 +62,8 @@ export class GlobalTable {
     );
     this.#reader.onTopic = (_topic, count) => this.#read(count);
     this.#tombstones = new TombstoneWatch(context, [source]);
+    const { hasSeveralEncodings } = keyFormOf(stage.stores[0]!.keyCodec);
+    this.#merge = hasSeveralEncodings ? new OldestFirst(this.#reader) : undefined;
     this.#load(partitions);
   }
 
@@ -91,6 +96,8 @@ export class GlobalTable {
     this.#turn++;
     if (!processor.isSettled) return processor.hasWork;
     const hasMoved = this.#commit();
+    // The table is not loaded until the keys of its stored rows are indexed.
+    if (processor.hasWork) return true;
     const ends = this.#ends;
     const isAtEnds =
       ends !== undefined &&
@@ -107,6 +114,10 @@ export class GlobalTable {
 
   #next(): ConsumerRecord | undefined {
     const partitions = this.#partitions;
+    if (this.#merge !== undefined) {
+      const ends = this.isLoaded ? [] : this.#ends;
+      return ends && this.#merge.next(partitions, ends);
+    }
     for (let left = partitions.length; left > 0; left--, this.#turn++) {
       const record = this.#reader.next(partitions[this.#turn % partitions.length]!);
       if (record !== undefined) return record;
@@ -115,7 +126,8 @@ export class GlobalTable {
   }
 
   #positionOf({ partition, position }: AssignedPartition): number {
-    return this.#head?.partition === partition ? this.#head.offset : position;
+    if (this.#head?.partition === partition) return this.#head.offset;
+    return this.#merge?.waitingOffset(partition) ?? position;
   }
 
   #commit(): boolean {
@@ -124,7 +136,7 @@ export class GlobalTable {
     const moved = this.#partitions.filter(
       (one) => this.#positionOf(one) > (committed.offset(one.partition) ?? 0),
     );
-    if (moved.length === 0) return false;
+    if (moved.length === 0 && !this.state.hasChanges) return false;
     // Every instance meets a bad record at every load, so it is counted and logged, but gets no dead letter.
     this.#processor.flush();
     this.state.takeChanges(() => undefined);
@@ -160,6 +172,7 @@ export class GlobalTable {
     this.#stop = new AbortController();
     this.#reader.remove(this.#partitions);
     this.#partitions = [];
+    this.#merge?.clear();
     this.#head = undefined;
     this.#ends = undefined;
     this.isLoaded = false;

@@ -1,3 +1,4 @@
+import type { KeyPlacements } from "../../keys/key-placement.ts";
 import type { PreparedProgram } from "../../manifest/prepare.ts";
 import type { TaskState } from "../../state/state.ts";
 import type { DroppedRecord, Processor, StepCounters } from "../../task/contract.ts";
@@ -17,6 +18,7 @@ export class Processors {
   readonly #globalState: (stage: string) => TaskState;
   readonly #open = new Set<Processor>();
   readonly #closedCounters = new Map<string, StepCounters>();
+  readonly #keyPlacements: KeyPlacements = new Map();
   readonly #warnedAtMs = new Map<string, number>();
 
   constructor(
@@ -56,6 +58,9 @@ export class Processors {
         checkOutput: (output) => this.refusedResults.check(output),
         topicIdOf: (topic) => program?.topicIdOf(topic),
         dropped: (record) => this.#dropped(record),
+        warn: (message, facts) =>
+          this.#warn(`${message} ${facts["topic"] ?? facts["step"]}`, message, facts),
+        keyPlacements: this.#keyPlacements,
         registryOutage: ({ message: reason }) =>
           this.#warn("registry", "a task waits for the schema registry", { reason }),
         partitionsOf: (topic) => program?.partitionsOf(topic),

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { z } from "zod";
+import { json, type Codec } from "./codec.ts";
+import { mayHaveLongNumber, roundedIntegerCount } from "./json-numbers.ts";
+
+const ID = "1790000000000000001";
+
+async function write(codec: Codec<unknown>, value: unknown): Promise<string> {
+  return Buffer.from(await codec.encode(value)).toString();
+}
+
+test("a number that a double cannot hold is found at every position", () => {
+  const cases: [string, boolean][] = [
+    ["9007199254740991", false],
+    ["9007199254740993", true],
+    ["-9007199254740993", true],
+    [`"${ID}"`, false],
+    ["0.30000000000000004", false],
+    ["1234567890.12345678", true],
+    ["[1234567890123456,9007199254740993]", true],
+  ];
+  for (const [text, expected] of cases) {
+    for (let spaces = 0; spaces <= 32; spaces++) {
+      for (const neighbour of ["9", '"']) {
+        const bytes = Buffer.from(neighbour + " ".repeat(spaces) + text + neighbour);
+        assert.equal(
+          mayHaveLongNumber(bytes, 1, bytes.length - 1),
+          expected,
+          `${text} at ${spaces}`,
+        );
+      }
+    }
+  }
+});
+
+test("json() gives numbers, counts the rounded integers, and writes unchanged digits", async () => {
+  const text = `{"id":${ID},"list":[1790000000000000000,-${ID}],"price":1234567890.1234567891}`;
+  const schema = z.object({ id: z.number(), list: z.array(z.number()), price: z.number() });
+  const asynchronous = schema.refine(() => Promise.resolve(true));
+  for (const codec of [json<z.infer<typeof schema>>(), json(schema), json(asynchronous)]) {
+    const before = roundedIntegerCount();
+    const value = await codec.decode(Buffer.from(text));
+    assert.deepEqual(value, JSON.parse(text));
+    assert.equal(roundedIntegerCount() - before, 2);
+    assert.equal(await write(codec, value), text);
+    value.id = 5;
+    assert.equal(await write(codec, value), text.replace(ID, "5"));
+  }
+});
+
+test("with bigint, json() reads and writes large integers exactly", async () => {
+  const text = `[9007199254740991,9007199254740992,-${ID},0.5]`;
+  const before = roundedIntegerCount();
+  for (const codec of [json({ bigint: true }), json(z.unknown(), { bigint: true })]) {
+    const value = await codec.decode(Buffer.from(text));
+    assert.deepEqual(value, [2 ** 53 - 1, 2n ** 53n, -BigInt(ID), 0.5]);
+    assert.equal(await write(codec, value), text);
+  }
+  assert.equal(roundedIntegerCount(), before);
+});
+
+test("json() writes the contents of a Set or a Map, or refuses it", async () => {
+  for (const codec of [json(), json({ bigint: true })]) {
+    assert.equal(
+      await write(codec, [new Map([[1, new Set(["a"])]]), {}, null]),
+      '[{"1":["a"]},{},null]',
+    );
+    for (const keys of [[{}], [1, "1"]]) {
+      const map = new Map<unknown, number>(keys.map((key) => [key, 0]));
+      await assert.rejects(write(codec, map), /a Map has keys that cannot be/);
+    }
+  }
+});

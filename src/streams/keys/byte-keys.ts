@@ -1,0 +1,92 @@
+import type { AnyCodec } from "../operators/row-codec.ts";
+import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
+
+/** A codec returns a promise only if it has to wait, for example for a schema registry. */
+export type Awaitable<T> = T | Promise<T>;
+
+export function andThen<T, R>(
+  value: Awaitable<T>,
+  convert: (value: T) => Awaitable<R>,
+): Awaitable<R> {
+  return value instanceof Promise ? value.then(convert) : convert(value);
+}
+
+/** Two writers encode equal keys differently if their keys have one shape and two styles. */
+export interface KeyStyle {
+  /** The structure of a key, without its values. */
+  readonly shape: string;
+  /** The choices of the writer, such as a schema id or spaces. */
+  readonly style: string;
+}
+
+const ONLY_STYLE: KeyStyle = { shape: "", style: "" };
+
+/** Keys that are equal if their bytes are. Subclasses handle keys with several encodings. */
+export class ByteKeys {
+  readonly hasSeveralEncodings: boolean = false;
+  /** Changes if the codec would give stored keys other identities. */
+  readonly fingerprint: string = "1";
+  protected readonly codec: AnyCodec;
+
+  constructor(codec: AnyCodec) {
+    this.codec = codec;
+  }
+
+  decode(bytes: ByteString): unknown {
+    return this.codec.decode(bytesOf(bytes));
+  }
+
+  /** Encodes a key in order to look it up. No method of a key form registers a schema. */
+  encode(key: unknown): Awaitable<ByteString> {
+    return andThen(this.codec.encode(key), byteString);
+  }
+
+  /** The bytes by which the producers of the codec's topic choose the partition of a key. */
+  encodeAsProducer(key: unknown): Awaitable<ByteString> {
+    return this.encode(key);
+  }
+
+  /** Encodes equal keys with equal bytes, which `decode` can read. */
+  encodeCanonical(key: unknown): Awaitable<ByteString> {
+    return andThen(this.encode(key), (bytes) => this.identity(bytes));
+  }
+
+  /** The canonical encoding of a key. Two keys are equal exactly if their identities are. */
+  identity(bytes: ByteString): Awaitable<ByteString> {
+    return bytes;
+  }
+
+  /** Converts an encoding of a key to that of `encodeAsProducer`. */
+  asProducer(bytes: ByteString): Awaitable<ByteString> {
+    return this.identity(bytes);
+  }
+
+  styleOf(_bytes: ByteString, _identity: ByteString): KeyStyle {
+    return ONLY_STYLE;
+  }
+}
+
+const NOT_ASCII = /[\x80-\xff]/;
+
+/** Text in ASCII is its own bytes, so most keys need no conversion. */
+export class TextKeys extends ByteKeys {
+  override decode(bytes: ByteString): unknown {
+    return NOT_ASCII.test(bytes) ? super.decode(bytes) : bytes;
+  }
+}
+
+/** A UUID is the same in upper and lower case. */
+export class UuidKeys extends ByteKeys {
+  override readonly hasSeveralEncodings = true;
+
+  override identity(bytes: ByteString): ByteString {
+    return bytes.replace(/[A-F]/g, (letter) => letter.toLowerCase());
+  }
+
+  override styleOf(bytes: ByteString, identity: ByteString): KeyStyle {
+    return {
+      shape: /[a-f]/.test(identity) ? "letters" : "digits",
+      style: bytes === identity ? "lower case" : "upper case",
+    };
+  }
+}

@@ -1,0 +1,22 @@
+import type { AnyCodec } from "../operators/row-codec.ts";
+import type { ByteString } from "../state/byte-string.ts";
+import type { KeyForm } from "./key-form.ts";
+
+/** A repartition topic of the plan, with the codec of its keys. */
+export interface KeyRoute {
+  readonly topic: string;
+  readonly key: AnyCodec;
+}
+
+/** What operators do with keys. If a codec has to wait, a call throws and the job is repeated. */
+export interface KeyContext {
+  form(codec: AnyCodec): KeyForm;
+  /** Notes the header that names the schema of a key which has just been read. */
+  noteSchemaHeader(codec: AnyCodec, key: ByteString, header: Uint8Array): void;
+  identity(codec: AnyCodec, key: ByteString): ByteString;
+  areEqual(codec: AnyCodec, a: ByteString | null, b: ByteString | null): boolean;
+  /** Encodes a key so that a repartition topic brings it to the task of its equals. */
+  encodeFor(route: KeyRoute, key: unknown): ByteString;
+  /** As `encodeFor`, from the bytes of a key. Decoding could round or transform the key. */
+  recodeFor(route: KeyRoute, key: ByteString): ByteString;
+}

@@ -1,0 +1,19 @@
+import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
+import { codecAt, codecOf } from "../../client/topics/codec.ts";
+import { registryCodecOf } from "../../client/topics/schema-codecs.ts";
+import type { AnyCodec } from "../operators/row-codec.ts";
+import { ByteKeys, TextKeys, UuidKeys } from "./byte-keys.ts";
+import { JsonKeys } from "./json-keys.ts";
+import { RegistryKeys } from "./registry-keys.ts";
+
+/** How the keys of one codec are encoded and compared. */
+export type KeyForm = ByteKeys;
+
+export function keyFormOf(codec: AnyCodec, platform?: ClientPlatform): KeyForm {
+  if (codec === codecOf("string")) return new TextKeys(codec);
+  const bound = codecAt(codec, platform);
+  const registry = registryCodecOf(bound);
+  if (registry !== undefined) return new RegistryKeys(bound, registry);
+  if (codec.name === "json") return new JsonKeys(bound);
+  return codec.name === "uuid" ? new UuidKeys(bound) : new ByteKeys(bound);
+}

@@ -1,0 +1,150 @@
+import { crc32 } from "node:zlib";
+import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
+import { bytesOf, type ByteString } from "../state/byte-string.ts";
+import type { KeyStyle } from "./byte-keys.ts";
+
+/** The keys whose partitions are remembered, for each partition of a topic. */
+const SAMPLE_KEYS_MAX = 256;
+const WRITERS_MAX = 64;
+/** If this many keys fit a partitioner, that is no coincidence, even with two partitions. */
+const CONVINCING_KEYS = 24;
+/** Fewer keys may be markers that a producer sends to every partition on purpose. */
+const CONVINCING_SPLITS = 3;
+
+type Partitioner = (key: Buffer, partitions: number) => number;
+
+/** The default partitioners of Java and of librdkafka. */
+const PARTITIONERS: readonly Partitioner[] = [
+  partitionOfKey,
+  (key, partitions) => crc32(key) % partitions,
+];
+
+/** What the tasks of an instance have observed, by the first topic of each key group. */
+export type KeyPlacements = Map<string, KeyPlacement>;
+
+/** A key in a partition. */
+export interface PlacedKey extends KeyStyle {
+  readonly topic: string;
+  readonly partition: number;
+  readonly key: ByteString;
+  readonly identity: ByteString;
+}
+
+/** Evidence that equal keys lie in different partitions. */
+export interface Misplacement {
+  readonly message: string;
+  /** If not, the results may still be right, and the program only warns. */
+  readonly isCertain: boolean;
+}
+
+export interface PlacementRules {
+  readonly partitions: number;
+  /** Whether each key is known to be placed by murmur2 of its bytes. */
+  readonly usesMurmur2: boolean;
+  /** A single stream may be split on purpose, for an aggregation in two stages. */
+  readonly isSingleStream: boolean;
+}
+
+/** The keys of one topic that have the same shape and style. */
+interface Writer extends KeyStyle {
+  readonly topic: string;
+  /** The partitioners that explain the partitions of all its keys. */
+  partitioners: readonly Partitioner[];
+  /** Different keys, until there are enough to convince. */
+  readonly keys: Set<ByteString>;
+}
+
+interface Sighting {
+  readonly writer: Writer;
+  readonly partition: number;
+}
+
+/**
+ * Watches topics whose keys meet. Producers may use any partitioner as long as they agree, so it
+ * looks for disagreement: one key in two partitions, or two writers that hash keys differently.
+ * The second sign also shows to an instance that has a single partition.
+ */
+export class KeyPlacement {
+  readonly #rules: PlacementRules;
+  readonly #writers: Writer[] = [];
+  readonly #sample = new Map<ByteString, Sighting>();
+  readonly #sampleSizes = new Map<string, number>();
+  readonly #splitKeys = new Set<ByteString>();
+
+  constructor(rules: PlacementRules) {
+    this.#rules = rules;
+  }
+
+  observe(placed: PlacedKey): Misplacement | undefined {
+    const { partition, key, identity } = placed;
+    const writer = this.#findWriter(placed);
+    const earlier = this.#sample.get(identity);
+    if (earlier?.writer === writer && earlier.partition === partition) return undefined;
+    const bytes = bytesOf(key);
+    writer.partitioners = writer.partitioners.filter(
+      (partitioner) => partitioner(bytes, this.#rules.partitions) === partition,
+    );
+    if (writer.keys.size < CONVINCING_KEYS) writer.keys.add(key);
+    if (earlier === undefined) this.#remember(identity, { writer, partition });
+    else if (earlier.partition !== partition)
+      return this.#split(identity, earlier, { writer, partition });
+    return this.#disagreement(writer);
+  }
+
+  #findWriter({ topic, shape, style }: PlacedKey): Writer {
+    for (const known of this.#writers)
+      if (known.topic === topic && known.shape === shape && known.style === style) return known;
+    const writer = { topic, shape, style, partitioners: PARTITIONERS, keys: new Set<ByteString>() };
+    if (this.#writers.length < WRITERS_MAX) this.#writers.push(writer);
+    return writer;
+  }
+
+  #remember(identity: ByteString, sighting: Sighting): void {
+    const name = partitionName(sighting);
+    const size = this.#sampleSizes.get(name) ?? 0;
+    if (size === SAMPLE_KEYS_MAX) return;
+    this.#sampleSizes.set(name, size + 1);
+    this.#sample.set(identity, sighting);
+  }
+
+  #split(identity: ByteString, first: Sighting, second: Sighting): Misplacement {
+    if (this.#splitKeys.size < CONVINCING_SPLITS) this.#splitKeys.add(identity);
+    const isFrequent = this.#splitKeys.size === CONVINCING_SPLITS && !this.#rules.isSingleStream;
+    return {
+      message: `equal keys lie in the partitions ${partitionName(first)} and ${partitionName(second)}, so they do not meet`,
+      isCertain: isFrequent || (isHashed(first.writer) && isHashed(second.writer)),
+    };
+  }
+
+  #disagreement(writer: Writer): Misplacement | undefined {
+    const other = this.#writers.find((known) => disagree(known, writer));
+    if (other === undefined) return undefined;
+    const { usesMurmur2, isSingleStream } = this.#rules;
+    const topics = [...new Set([other.topic, writer.topic])]
+      .map((topic) => `"${topic}"`)
+      .join(" and ");
+    const cause = other.style === writer.style ? "partitioners" : "schema ids or formatting";
+    return {
+      message: `the keys of ${topics} were written with different ${cause}, so equal keys can lie in different partitions`,
+      isCertain: usesMurmur2 || (!isSingleStream && isConvincing(other) && isConvincing(writer)),
+    };
+  }
+}
+
+function partitionName({ writer, partition }: Sighting): string {
+  return `${writer.topic}-${partition}`;
+}
+
+function isHashed({ partitioners }: Writer): boolean {
+  return partitioners.length > 0;
+}
+
+function isConvincing(writer: Writer): boolean {
+  return isHashed(writer) && writer.keys.size === CONVINCING_KEYS;
+}
+
+/** Nothing is known about two writers that both have their own partitioner. */
+function disagree(a: Writer, b: Writer): boolean {
+  if (a.shape !== b.shape || !(isHashed(a) || isHashed(b))) return false;
+  return a.style !== b.style || !a.partitioners.some((shared) => b.partitioners.includes(shared));
+}

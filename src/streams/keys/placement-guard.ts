@@ -1,0 +1,94 @@
+import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
+import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
+import { MoldauError } from "../../core/errors.ts";
+import { resetRemedy } from "../manifest/refusal.ts";
+import type { ByteString } from "../state/byte-string.ts";
+import type { ProcessorHost } from "../task/contract.ts";
+import type { KeyGroup, Plan, StagePlan } from "../topology/plan.ts";
+import type { KeyForm } from "./key-form.ts";
+import { KeyPlacement, type KeyPlacements } from "./key-placement.ts";
+
+/** Keys with a single encoding are all observed at first, and then only as a sample. */
+const FIRST_RECORDS = 1_000;
+const SAMPLE_EVERY = 101;
+
+/** The task whose keys are handled. */
+export interface KeyedTask {
+  readonly plan: Plan;
+  readonly stage: StagePlan;
+  readonly partition: number;
+  readonly host: ProcessorHost;
+}
+
+interface GuardedInput {
+  readonly topic: string;
+  readonly group: KeyGroup;
+  readonly form: KeyForm;
+  readonly partitions: number;
+}
+
+/** Stops a program, or warns, if the keys of an input do not reach the task of their equals. */
+export class PlacementGuard {
+  readonly #input: GuardedInput;
+  readonly #task: KeyedTask;
+  readonly #placement: KeyPlacement;
+  /** A source that meets a repartition topic must be partitioned as that topic is. */
+  readonly #needsMurmur2: boolean;
+  #records = 0;
+
+  constructor(input: GuardedInput, task: KeyedTask, placements: KeyPlacements) {
+    const { topic, group, partitions } = input;
+    const usesMurmur2 = group.sources.length < group.topics.length;
+    const isTable = task.stage.inputs.some((planned) => planned.topic === topic && planned.isTable);
+    const isSingleStream = group.topics.length === 1 && !isTable;
+    const name = group.topics[0]!;
+    this.#input = input;
+    this.#task = task;
+    this.#needsMurmur2 = usesMurmur2 && group.sources.some((source) => source.name === topic);
+    this.#placement =
+      placements.get(name) ?? new KeyPlacement({ partitions, usesMurmur2, isSingleStream });
+    placements.set(name, this.#placement);
+  }
+
+  /** Checks a record after it was decoded, which has loaded the schema of its key. */
+  check(record: ConsumerRecord, key: ByteString): void {
+    const { form } = this.#input;
+    if (this.#needsMurmur2) this.#checkMurmur2(record);
+    const isSampled = ++this.#records <= FIRST_RECORDS || this.#records % SAMPLE_EVERY === 0;
+    if (!isSampled && !form.hasSeveralEncodings) return;
+    const identity = form.identity(key);
+    if (identity instanceof Promise) identity.catch(() => undefined);
+    else this.observe(key, identity);
+  }
+
+  observe(key: ByteString, identity: ByteString): void {
+    const { topic, form } = this.#input;
+    const { partition, host } = this.#task;
+    const { shape, style } = form.styleOf(key, identity);
+    const found = this.#placement.observe({ topic, partition, key, identity, shape, style });
+    if (found === undefined) return;
+    if (found.isCertain) throw this.#error(found.message);
+    host.warn?.("equal keys may not meet", {
+      topic,
+      reason: found.message,
+      remedy: this.#remedy(),
+    });
+  }
+
+  #checkMurmur2({ topic, partition, offset, keyBytes }: ConsumerRecord): void {
+    const expected = partitionOfKey(keyBytes!, this.#input.partitions);
+    if (expected === partition) return;
+    throw this.#error(
+      `the key of the record ${topic}-${partition}@${offset} belongs in partition ${expected}, so a join would miss it`,
+    );
+  }
+
+  #error(message: string): MoldauError {
+    return new MoldauError(message, { code: "WRONG_PARTITION", remedy: this.#remedy() });
+  }
+
+  #remedy(): string {
+    const sources = this.#input.group.sources.map(({ name }) => `"${name}"`).join(" and ");
+    return `Repartition ${sources}: add .repartition("NAME") or keyBy after app.stream, and pass { repartition: true } to app.table. Or write all keys in one encoding with Kafka's default partitioner (librdkafka: partitioner=murmur2_random). Then reset the program. ${resetRemedy(this.#task.plan.name)}`;
+  }
+}

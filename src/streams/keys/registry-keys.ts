@@ -1,0 +1,114 @@
+import type { RegistryCodec } from "../../client/topics/registry-codec.ts";
+import { SchemaProblem } from "../../schemas/schema-problem.ts";
+import { schemaNameOf } from "../../schemas/wire-format.ts";
+import { isMissing } from "../operators/item.ts";
+import { decodePlainData, encodePlainData } from "../operators/plain-data.ts";
+import type { AnyCodec } from "../operators/row-codec.ts";
+import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
+import { andThen, ByteKeys, type Awaitable, type KeyStyle } from "./byte-keys.ts";
+import { withoutValues } from "./json-keys.ts";
+import { Memo } from "./memo.ts";
+
+/** Starts a key that is plain data and names no schema. The wire format starts with 0 or 1. */
+const SCHEMALESS = "\xfe\x00";
+/** While a topic has no key schema, the registry is asked again after this many keys. */
+const KEYS_BETWEEN_REQUESTS = 1_000;
+
+/** Keys in Avro, Protobuf or JSON Schema are equal if their fields are, whatever their schemas. */
+export class RegistryKeys extends ByteKeys {
+  override readonly hasSeveralEncodings = true;
+  override readonly fingerprint: string;
+  readonly #registry: RegistryCodec;
+  readonly #identities = new Memo();
+  readonly #headers = new Memo();
+  #keysUntilRequest = 0;
+
+  constructor(codec: AnyCodec, registry: RegistryCodec) {
+    super(codec);
+    this.#registry = registry;
+    this.fingerprint = registry.fingerprint;
+  }
+
+  /** Notes the header that names the schema of a key, for a key that does not name it itself. */
+  noteHeader(bytes: ByteString, header: Uint8Array): void {
+    this.#headers.set(bytes, byteString(header));
+  }
+
+  override decode(bytes: ByteString): unknown {
+    return andThen(this.#fields(bytes), (fields) => this.#registry.validated(fields));
+  }
+
+  override encode(key: unknown): Awaitable<ByteString> {
+    if (this.#keysUntilRequest-- > 0) return this.encodeCanonical(key);
+    return andThen(this.#registry.encodeWithoutRegistering(key), (bytes) => {
+      if (bytes !== undefined) return byteString(bytes);
+      this.#keysUntilRequest = KEYS_BETWEEN_REQUESTS;
+      return this.encodeCanonical(key);
+    });
+  }
+
+  override encodeAsProducer(key: unknown): Awaitable<ByteString> {
+    return andThen(this.#registry.encodeWithoutRegistering(key), (bytes) => {
+      if (bytes !== undefined) return byteString(bytes);
+      // With this code, the task waits and asks again.
+      throw new SchemaProblem(
+        "REGISTRY_UNAVAILABLE",
+        "a joined topic has no key schema yet, so the partition of a key is unknown; write a record to that topic, or read it with repartition: true",
+      );
+    });
+  }
+
+  override encodeCanonical(key: unknown): Awaitable<ByteString> {
+    return andThen(this.#registry.normalize(key), encodeFields);
+  }
+
+  override asProducer(bytes: ByteString): Awaitable<ByteString> {
+    return andThen(this.#fields(bytes), (fields) => this.encodeAsProducer(fields));
+  }
+
+  override identity(bytes: ByteString): Awaitable<ByteString> {
+    const known = this.#identities.get(bytes);
+    if (known !== undefined) return known;
+    if (
+      !bytes.startsWith(SCHEMALESS) &&
+      schemaNameOf(bytesOf(bytes), this.#header(bytes)) === undefined
+    )
+      return bytes;
+    return andThen(this.#fields(bytes), (fields) =>
+      this.#identities.set(bytes, encodeFields(fields)),
+    );
+  }
+
+  override styleOf(bytes: ByteString, identity: ByteString): KeyStyle {
+    const schema =
+      this.#header(bytes) === undefined ? schemaNameOf(bytesOf(bytes), null) : undefined;
+    return { shape: withoutValues(identity), style: JSON.stringify(schema ?? null) };
+  }
+
+  #header(bytes: ByteString): Buffer | undefined {
+    const header = this.#headers.get(bytes);
+    return header === undefined ? undefined : bytesOf(header);
+  }
+
+  #fields(bytes: ByteString): unknown {
+    return bytes.startsWith(SCHEMALESS)
+      ? decodePlainData(bytes.slice(SCHEMALESS.length))
+      : this.#registry.decodeAnySchema(bytesOf(bytes), this.#header(bytes));
+  }
+}
+
+function encodeFields(fields: unknown): ByteString {
+  return SCHEMALESS + encodePlainData(sortFields(fields));
+}
+
+function sortFields(value: unknown): unknown {
+  if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+  if (typeof value !== "object" || value === null || value instanceof Date) return value;
+  if (value instanceof Uint8Array) return Buffer.from(value);
+  if (Array.isArray(value)) return value.map(sortFields);
+  // A new version of a schema may add an optional field, so null counts as missing.
+  const fields = Object.entries(value)
+    .filter(([, field]) => !isMissing(field))
+    .sort(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(fields.map(([name, field]) => [name, sortFields(field)]));
+}

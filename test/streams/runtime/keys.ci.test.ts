@@ -1,0 +1,198 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { crc32 } from "node:zlib";
+import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
+import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
+import { avro, json, topic } from "../../../src/client/index.ts";
+import { streams, type App, type Queryable, type Running } from "../../../src/streams/index.ts";
+import { numbers } from "../../client/kit-scene.ts";
+import { input, output, rowsIn, Scene } from "./scene.fixture.ts";
+
+const registry = "http://registry.invalid";
+const IDS = numbers(8);
+
+/** A topic whose key schema has its own namespace, and further properties in each version. */
+function captured(name: string, version: string | undefined) {
+  const fields = [{ name: "id", type: "int" }];
+  const schema = version && { type: "record", name: "Key", namespace: name, fields, version };
+  return topic(name, {
+    key: avro<{ id: number }>({ registry, schema }),
+    value: json<number>(),
+    tombstones: true,
+  });
+}
+
+async function openShop(partitions: number): Promise<Scene> {
+  const scene = await Scene.open(1, { schemaRegistry: true });
+  for (const name of ["customers", "profiles"])
+    await scene.kafka.admin.createTopic({ name, partitions });
+  return scene;
+}
+
+async function write(
+  scene: Scene,
+  name: string,
+  version: string,
+  ids: number[],
+  value?: null,
+): Promise<void> {
+  await scene.kit.broker.clock.advance(10);
+  const records = ids.map((id) => ({ key: { id }, value: value === null ? null : id }));
+  await scene.kafka.producer().sendAll(captured(name, version), records);
+}
+
+/** Waits until `all` and `get` find exactly these keys. */
+async function untilKeys(
+  scene: Scene,
+  running: Running,
+  table: Queryable<{ id: number }, unknown>,
+  ids: number[],
+): Promise<void> {
+  await scene.until("the table has its keys", async () => {
+    const found: number[] = [];
+    for await (const { key } of running.all(table)) found.push(key.id);
+    assert.deepEqual(
+      found.sort((a, b) => a - b),
+      ids,
+    );
+    return true;
+  });
+  for (const id of IDS)
+    assert.equal((await running.get(table, { id })) !== undefined, ids.includes(id));
+}
+
+async function stopAndReset(scene: Scene, app: App, partitions: number): Promise<void> {
+  const ended = scene.start("wrong", app).then((running) => running.ended);
+  await assert.rejects(ended, {
+    code: "WRONG_PARTITION",
+    remedy: /repartition: true.*streams reset app/,
+  });
+  await scene.kit.broker.clock.advance(5_000);
+  const program = (await findProgram(scene.kafka.cluster, "app"))!;
+  const offsets = program.sources.flatMap((topic) =>
+    numbers(partitions).map((partition) => ({ topic, partition, offset: 0 })),
+  );
+  await resetProgram(scene.kafka.cluster, program, offsets);
+}
+
+function joining(repartition: boolean) {
+  const app = streams("app");
+  const source = captured("customers", "of the reader");
+  const customers = app.table(source, { repartition });
+  const profiles = app.table(captured("profiles", undefined), { repartition });
+  const global = app.globalTable(source);
+  const joins = [
+    profiles.join("by-key", customers),
+    profiles.join("foreign", customers, { by: (id) => ({ id }) }),
+  ];
+  return { app, global, tables: [customers, global, ...joins] };
+}
+
+for (const partitions of [1, 2]) {
+  test(`Avro keys of other namespaces and versions meet, in ${partitions} partitions`, async () => {
+    await using scene = await openShop(partitions);
+    await write(scene, "profiles", "1", IDS);
+    await write(scene, "customers", "1", IDS);
+    await write(scene, "customers", "2", IDS.slice(0, 5), null);
+    if (partitions > 1) await stopAndReset(scene, joining(false).app, partitions);
+    const { app, global, tables } = joining(partitions > 1);
+    await using running = await scene.start("right", app);
+    for (const table of tables) await untilKeys(scene, running, table, [5, 6, 7]);
+
+    const watch = running.watch(global);
+    for (const id of [5, 6, 7])
+      assert.deepEqual((await watch.next()).value, { key: { id }, value: id });
+    await write(scene, "customers", "2", [6]);
+    assert.deepEqual((await watch.next()).value, { key: { id: 6 }, value: 6 });
+    await watch.return?.();
+    await write(scene, "customers", "2", [7], null);
+    for (const table of tables) await untilKeys(scene, running, table, [5, 6]);
+    const versions = await scene.kit.broker.schemaRegistry.fetch(
+      "/subjects/customers-key/versions",
+    );
+    assert.deepEqual(await versions.json(), [1, 2], "the program must not register its schema");
+  });
+}
+
+test("new keys follow the schema id of a partitioned table, as soon as it has one", async () => {
+  await using scene = await openShop(3);
+  await write(scene, "profiles", "1", IDS);
+  const app = streams("app");
+  const source = captured("customers", "of the reader");
+  const joined = app
+    .stream(captured("profiles", undefined))
+    .keyBy("by-customer", (id) => ({ id }), { key: source.key })
+    .toTable("moved")
+    .join("joined", app.table(source));
+  await using running = await scene.start("first", app);
+  await scene.until("the program waits", () =>
+    scene.warnings.includes("a task waits for the schema registry"),
+  );
+  await write(scene, "customers", "1", IDS);
+  await untilKeys(scene, running, joined, IDS);
+});
+
+test("a query finds keys whose schema id is an old one, or is in a header", async () => {
+  await using scene = await openShop(3);
+  await write(scene, "customers", "1", IDS);
+  await write(scene, "customers", "2", [100], null);
+  const headers = { __key_schema_id: Buffer.of(0, 0, 0, 0, 1) };
+  await scene.kafka.producer().sendAll(
+    "profiles",
+    IDS.map((id) => ({ key: Buffer.of(2 * id), value: `${id}`, headers })),
+  );
+  const app = streams("app");
+  const tables = [
+    app.table(captured("customers", undefined)),
+    app.table(captured("profiles", undefined), { repartition: true }),
+  ];
+  await using running = await scene.start("first", app);
+  for (const table of tables) await untilKeys(scene, running, table, IDS);
+});
+
+test("a lookup across two partitioners stops, and its remedy finds every row", async () => {
+  await using scene = await Scene.open(2);
+  const rows = rowsIn("rows");
+  await scene.kafka.admin.createTopic({ name: rows.name, partitions: 2 });
+  const records = IDS.map((id) => ({ key: `k${id}`, value: id }));
+  await scene.kafka.producer().sendAll(rows, records);
+  await scene.kit.broker.clock.advance(10);
+  await scene.kafka.producer().sendAll(
+    input,
+    records.map((record) => ({ ...record, partition: crc32(record.key) % 2 })),
+  );
+  const enriching = (repartition: boolean): App => {
+    const app = streams("app");
+    const stream = repartition ? app.stream(input).repartition("moved") : app.stream(input);
+    stream
+      .lookup(app.table(rows, { repartition }))
+      .map(([, row]) => row ?? -1)
+      .to(output);
+    return app;
+  };
+  await stopAndReset(scene, enriching(false), 2);
+  const earlier = (await scene.results()).length;
+  await scene.start("right", enriching(true));
+  await scene.until(
+    "each record has a result",
+    async () => (await scene.results()).length >= earlier + IDS.length,
+  );
+  assert.deepEqual(
+    (await scene.results()).slice(earlier).sort((a, b) => a.value - b.value),
+    records,
+  );
+});
+
+test("a consumer warns once if json() rounds integers", async () => {
+  await using scene = await Scene.open(1);
+  await scene.kafka.producer().sendAll(
+    input.name,
+    IDS.map((id) => ({ value: `179000000000000000${id}` })),
+  );
+  const warnings: string[] = [];
+  const warn = (message: string): void => void warnings.push(message);
+  const kafka = await scene.kit.connect({ logger: { debug() {}, info() {}, warn, error: warn } });
+  for await (const { value } of kafka.consume(input, { until: "end" }))
+    assert.equal(value, 1.79e18);
+  assert.deepEqual(warnings, ["json() has rounded an integer beyond 2^53"]);
+});
