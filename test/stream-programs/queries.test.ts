@@ -115,6 +115,26 @@ test("queries hide the rows that sessions, sliding windows and versions keep for
   ]);
 });
 
+test("sessions are ordered and selected by their start, also if one encloses another", async () => {
+  await using cluster = await ConsoleCluster.start();
+  await cluster.kafka.admin.ensure(sales);
+  const app = streams("enclosed");
+  const table = app
+    .stream(sales, { time: (time) => time })
+    .window(session({ gapMs: 10, graceMs: 0 }), { keepMs: 1000 })
+    .count("sessions");
+  const records = [100, 111, 102, 95].map((value) => ({ key: "k", value }));
+  await cluster.kafka.producer().sendAll(sales, records);
+  await using running = await app.start(cluster.kafka);
+  const starts = async (range = {}): Promise<number[]> =>
+    (await running.windows(table, "k", range)).map(({ start }) => start);
+  await new Shop(cluster).until("all are counted", async () => (await starts()).includes(95));
+  assert.deepEqual(
+    [await starts(), await starts({ from: 96 }), await starts({ to: 95 })],
+    [[95, 100], [100], [95]],
+  );
+});
+
 test("a watch fails with the error that has stopped its instance", async () => {
   await using cluster = await ConsoleCluster.start();
   const { kafka } = cluster;
@@ -139,6 +159,11 @@ test("a watch gives rows, changes and deletions, also of filtered and global tab
   const set = async (key: string, value: number | null): Promise<void> => {
     for (const topic of [prices, rates]) await cluster.kafka.producer().send(topic, { key, value });
   };
+  await cluster.kafka.producer().send(prices, { key: "tea", value: 5 });
+  await shop.until("the cheap row is stored", () => running.get(shop.tables.prices, "tea"));
+  const loading = new AbortController();
+  const onlyRows = { signal: loading.signal, onLoaded: () => loading.abort() };
+  assert.deepEqual(await allOf(running.watch(shop.tables.dear, onlyRows)), []);
   await set("tea", 150);
   await shop.until("it is stored", () => running.get(shop.tables.dear, "tea"));
   await shop.until("it is loaded", () => running.get(shop.tables.rates, "tea"));

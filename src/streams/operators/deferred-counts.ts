@@ -63,7 +63,9 @@ export class DeferredCounts {
     return { ...row, value, time: Math.max(row.time, times[end - 1]!) };
   }
 
-  /** Yields disjoint ranges that cover all windows with deferred records, and then forgets these. */
+  /**
+   * Yields disjoint ranges that cover all windows with deferred records, and then forgets these.
+   */
   *drain(): Generator<StartRange> {
     for (const [key, { times }] of this.#keys) {
       let first: number | undefined;

@@ -16,11 +16,12 @@ export function isHiddenSlot(slot: ByteString): boolean {
 }
 
 /**
- * There is a window at each start at which a record enters or leaves, unless it would be empty. So a new window has the
- * records of its predecessor, or none if all of those are before its start, and no record needs to be stored.
+ * There is a window at each start at which a record enters or leaves, unless it would be empty. So
+ * a new window has the records of its predecessor, or none if all of those are before its start,
+ * and no record needs to be stored.
  *
- * A closed window stays as a hidden copy while it can be such a predecessor. The copy takes records that come out of
- * order, so that they are not missing from open windows.
+ * A closed window stays as a hidden copy while it can be such a predecessor. The copy takes records
+ * that come out of order, so that they are not missing from open windows.
  */
 export class SlidingWindow extends WindowOperator<SlidingWindows> {
   protected add(item: KeyedItem): boolean {

@@ -1,7 +1,7 @@
 import { NetworkError, type Connection } from "../../platform/network.ts";
 import { FrameReceiver } from "../../wire/frame-receiver.ts";
 
-/** Before its login a peer cannot make this process keep more. */
+/** Limits the memory that a peer can use before it has logged in. */
 const LOGIN_FRAME_BYTES_MAX = 256;
 const FRAME_BYTES_MAX = 256 * 1024 * 1024;
 
@@ -10,7 +10,10 @@ interface Waiter {
   reject(error: Error): void;
 }
 
-/** A connection between two instances that carries frames. It stops receiving while frames are unread. */
+/**
+ * A connection between two instances that carries frames. It stops receiving while frames are
+ * unread.
+ */
 export class Channel {
   readonly #connection: Connection;
   readonly #receiver: FrameReceiver;

@@ -19,7 +19,9 @@ export interface StoreTopic {
   readonly deleteRetentionMs: number;
 }
 
-/** Finds the partitions of a store by its name, which stays the same between versions of a program. */
+/**
+ * Finds the partitions of a store by its name, which stays the same between versions of a program.
+ */
 export class StoreDirectory {
   readonly cluster: Cluster;
   readonly #view: InstanceView;
@@ -48,7 +50,10 @@ export class StoreDirectory {
     return isGlobal ? 1 : this.#view.tasksOf(stage);
   }
 
-  /** Only of an active task, because the rows of others are incomplete. Use it before the next `await`. */
+  /**
+   * Returns a store only if its task is active, because other tasks have incomplete rows. Use it
+   * before the next `await`.
+   */
   local(store: string, partition: number): CommittedStore | undefined {
     const entry = this.#entries.get(store);
     const task = entry && this.#view.task(entry.stage, partition);

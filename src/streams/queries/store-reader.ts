@@ -31,7 +31,7 @@ export class StoreReader {
   }
 
   page(request: PageRequest, call: CallOptions): Promise<Page> {
-    return this.#persist(
+    return this.#retry(
       request,
       call,
       (deadline) => this.#localPage(request) ?? deadline.within(this.#remotePage(request)),
@@ -54,7 +54,7 @@ export class StoreReader {
     call: CallOptions,
     read: (local: CommittedStore) => T | undefined,
   ): Promise<T> {
-    return this.#persist({ store, partition: 0 }, call, () => {
+    return this.#retry({ store, partition: 0 }, call, () => {
       const local = this.stores.local(store, 0);
       const result = local && read(local);
       if (result === undefined)
@@ -63,7 +63,7 @@ export class StoreReader {
     });
   }
 
-  async #persist<T>(
+  async #retry<T>(
     request: PageRequest,
     call: CallOptions,
     attempt: (deadline: Deadline) => T | Promise<T>,
@@ -77,11 +77,11 @@ export class StoreReader {
       try {
         return await attempt(deadline);
       } catch (thrown) {
-        if (!mayPass(thrown)) throw thrown;
+        if (!isTransient(thrown)) throw thrown;
         reason = thrown instanceof TimeoutError ? (reason ?? thrown) : thrown;
       }
       if (deadline.remainingMs() === 0) {
-        const message = `${nameOf(request)} could not be read within ${timeoutMs} ms: ${messageOf(reason)}`;
+        const message = `${describePartition(request)} could not be read within ${timeoutMs} ms: ${messageOf(reason)}`;
         throw new QueryError("STATE_UNAVAILABLE", message, reason);
       }
       await deadline.wait(pauseMs);
@@ -101,7 +101,7 @@ export class StoreReader {
       const which = this.#endpoint === undefined ? "this" : "that";
       throw new QueryError(
         "NO_ENDPOINT",
-        `another instance has ${nameOf(request)}, and ${which} instance has no endpoint`,
+        `another instance has ${describePartition(request)}, and ${which} instance has no endpoint`,
       );
     }
     const page = pageIn(await this.#endpoint.ask(owner.endpoint, frameOf(request)));
@@ -111,8 +111,11 @@ export class StoreReader {
   }
 }
 
-/** The name of a killed instance may be gone too, so every failure of the network counts, except a refused certificate. */
-function mayPass(thrown: unknown): boolean {
+/**
+ * The DNS name of a killed instance may be gone, so each network error is transient, except a
+ * refused certificate.
+ */
+function isTransient(thrown: unknown): boolean {
   return (
     isRetriableError(thrown) ||
     thrown instanceof TimeoutError ||
@@ -120,6 +123,6 @@ function mayPass(thrown: unknown): boolean {
   );
 }
 
-function nameOf({ store, partition }: PageRequest): string {
+function describePartition({ store, partition }: PageRequest): string {
   return `partition ${partition} of the table "${store}"`;
 }

@@ -1,6 +1,7 @@
 /**
- * Bytes as a string with one character from 0 to 255 for each byte. Unlike a `Buffer` it cannot be changed, keeps no
- * fetched batch alive, is a key for a `Map`, and `<` compares it in the order of its bytes.
+ * Bytes as a string with one character from 0 to 255 for each byte. Unlike a `Buffer` it cannot be
+ * changed, keeps no fetched batch alive, is a key for a `Map`, and `<` compares it in the order of
+ * its bytes.
  */
 export type ByteString = string;
 

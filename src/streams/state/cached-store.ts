@@ -51,7 +51,10 @@ interface Parts {
   readonly nowMs: number;
 }
 
-/** One store of a task: the file's rows, the committed rows above them, and the uncommitted rows on top. */
+/**
+ * One store of a task: the file's rows, the committed rows above them, and the uncommitted rows on
+ * top.
+ */
 export class CachedStore implements Store, KeyOwner, IndexedStore {
   readonly spec: StoreSpec;
   readonly #stored: StoredRows;
@@ -59,10 +62,16 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   readonly #undoLog: UndoLog;
   readonly #changes: Parts["changes"];
   readonly #rowBytesMax: number;
-  /** A cached key is in exactly one of these two. It is packed only while all its rows are committed. */
+  /**
+   * A cached key is in exactly one of these two. It is packed only while all its rows are
+   * committed.
+   */
   #keys = new Map<ByteString, CachedKey>();
   #packed: PackedKeys;
-  /** Keys that were unpacked with unwritten rows. They are pinned, so the cache would not pack them again. */
+  /**
+   * Keys that were unpacked with unwritten rows. They are pinned, so the cache would not pack them
+   * again.
+   */
   #unpacked: CachedKey[] = [];
   /** The cells of `#keys` with each of the three flags. */
   #changed: Cell[] = [];
@@ -217,7 +226,8 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
       this.#commitRow(cell, this.#takenRows[at]);
       if (packs) this.pack(cell.parent);
     }
-    // V8 links each outgrown table of a map to the next. Once one is old, all later ones keep their objects alive.
+    // V8 links each outgrown table of a map to the next. Once one is old, all later ones keep their
+    // objects alive.
     if (packs && this.#keys.size < MAP_COPY_RATIO * this.#taken.length)
       this.#keys = new Map(this.#keys);
     this.#cache.uncommittedRows -= this.#taken.length;
@@ -262,8 +272,9 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   }
 
   /**
-   * Writes the committed rows, and yields after each slice. The offsets go last, and are those from before the first
-   * slice. So after a crash in between, the replay of the changelog repairs every row.
+   * Writes the committed rows, and yields after each slice. The offsets go last, and are those from
+   * before the first slice. So after a crash in between, the replay of the changelog repairs every
+   * row.
    */
   *write(sliceRows: number): Generator<void> {
     const progress = this.#progress;
@@ -329,14 +340,17 @@ export class CachedStore implements Store, KeyOwner, IndexedStore {
   }
 
   /**
-   * Once a store has outgrown its objects, each key is packed right after its commit. Objects that lived longer would be
-   * moved to the old generation of the heap.
+   * Once a store has outgrown its objects, each key is packed right after its commit. Objects that
+   * lived longer would be moved to the old generation of the heap.
    */
   get #packsCommitted(): boolean {
     return this.#packed.size > 0 || this.#cache.hasTooManyObjects;
   }
 
-  /** Afterwards the caller must not change a key that it got before, unless that key has uncommitted rows. */
+  /**
+   * Afterwards the caller must not change a key that it got before, unless that key has uncommitted
+   * rows.
+   */
   #packAgain(): void {
     while (this.#unpacked.length > 0) this.pack(this.#unpacked.pop()!);
     this.#cache.trim();

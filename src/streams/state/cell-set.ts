@@ -1,6 +1,9 @@
 import type { Cell } from "./cached-key.ts";
 
-/** Cells in no order. A cell knows its place, so it can be in only one such set, but needs no hash as in a `Set`. */
+/**
+ * Cells in no order. A cell knows its place, so it can be in only one such set, but needs no hash
+ * as in a `Set`.
+ */
 export class CellSet {
   readonly cells: Cell[] = [];
 

@@ -15,8 +15,8 @@ export const DUE_HEADER = "due";
 type Layout = Pick<StoreSpec, "slotBytes">;
 
 /**
- * The record of a row. It makes its buffers when they are read: those of a whole commit would live long enough to be moved
- * to the old generation of the heap.
+ * The record of a row. It makes its buffers when they are read: those of a whole commit would live
+ * long enough to be moved to the old generation of the heap.
  */
 export class RowRecord implements ChangelogRecord {
   readonly #store: Layout;

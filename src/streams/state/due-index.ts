@@ -6,7 +6,7 @@ export const DUE_PAGE_ENTRIES = 256;
 
 /** A search takes about this share of the rows, so that its cost for each row is constant. */
 const SEARCH_SHARE = 1 / 8;
-/** Every so many due times are sorted to find the earliest ones. */
+/** One in this many due times is sampled to find the earliest ones. */
 const SAMPLE_STRIDE = 16;
 
 /** Chooses among rows by their due times. */
@@ -16,7 +16,10 @@ export interface DueRows {
 }
 
 export interface IndexedStore extends Pick<Store, "get"> {
-  /** Offers each row that may differ from the file. Returns about how many rows or keys it had to pass. */
+  /**
+   * Offers each row that may differ from the file. Returns about how many rows or keys it had to
+   * pass.
+   */
   offerDueRows(rows: DueRows): number;
 }
 
@@ -25,7 +28,7 @@ export interface IndexedStore extends Pick<Store, "get"> {
  * replaced before they are due. Each row with a due time is in one of three places:
  *
  * - in the heap. An entry whose row has changed stays there until it comes to the top;
- * - in the file, behind the pages that were read;
+ * - in the file, after the pages that were read;
  * - among the rows that differ from the file, with a due time above `#bound` and at least `#firstLeftOut`.
  */
 export class DueIndex {
@@ -43,7 +46,7 @@ export class DueIndex {
     this.#stored = stored;
   }
 
-  /** A row has got this due time. */
+  /** Call it when a row gets a new due time. */
   add(row: DueEntry): void {
     if (row.due === NEVER) return;
     if (row.due <= this.#bound && this.#heap.length >= this.#entriesMax) this.#emptyHeap();

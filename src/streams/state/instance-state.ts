@@ -13,9 +13,12 @@ import { TaskStores } from "./task-stores.ts";
 export const DEFAULT_CACHE_BYTES = 128 * 1024 * 1024;
 /** After a crash, a task reads about this much of its changelogs again. */
 const WRITE_INTERVAL_MS = 10_000;
-/** SQLite needs about ten milliseconds for so many rows. */
+/** SQLite needs about ten milliseconds for this many rows. */
 const SLICE_ROWS = 1_000;
-/** Processing waits for a write once this share of the cache is pinned. The rest is left for the next commit. */
+/**
+ * Processing waits for a write once this share of the cache is pinned. The rest is left for the
+ * next commit.
+ */
 const PINNED_SHARE_MAX = 0.75;
 
 export interface InstanceStateOptions {
@@ -23,7 +26,10 @@ export interface InstanceStateOptions {
   readonly clock: Clock;
   readonly cacheBytes?: number | undefined;
   readonly sliceRows?: number | undefined;
-  /** Gets a line for the log when local rows are given up, so that they must come from the changelog. */
+  /**
+   * Gets a line for the log when local rows are given up, so that they must come from the
+   * changelog.
+   */
   readonly onDiscard?: ((message: string) => void) | undefined;
 }
 
@@ -64,7 +70,7 @@ class OpenTasks implements InstanceState {
   openTask(task: string, stores: readonly StoreSpec[]): TaskState {
     assert(
       this.#closing === undefined && !this.#tasks.has(task),
-      "a task is opened once, in an open folder",
+      "a task must be opened once, in an open folder",
     );
     try {
       return this.#open(task, stores);
@@ -82,7 +88,7 @@ class OpenTasks implements InstanceState {
   }
 
   removeTask(task: string): void {
-    assert(!this.#tasks.has(task), "an open task is not removed");
+    assert(!this.#tasks.has(task), "an open task must not be removed");
     this.#options.folder.remove(task);
   }
 

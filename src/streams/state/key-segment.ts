@@ -3,15 +3,19 @@ import { Cell, UNWRITTEN, type CachedKey } from "./cached-key.ts";
 import type { DueRows } from "./due-index.ts";
 import { NEVER, type Row } from "./state.ts";
 
-/** The head of an entry: its size (2 bytes), its flags (2), the hash of its key (4) and the length of its key (2). */
+/**
+ * The head of an entry: its size (2 bytes), its flags (2), the hash of its key (4) and the length
+ * of its key (2).
+ */
 const FLAGS_AT = 2;
 const HASH_AT = 4;
 const KEY_LENGTH_AT = 8;
 const KEY_AT = 10;
 
 /**
- * The cells follow the key. Each has its size (2), its flags (1), the length of its slot (1), its size in the file (4)
- * and its slot. Unless the row is deleted, its time (8), its due time (8, if it has one) and its value follow.
+ * The cells follow the key. Each has its size (2), its flags (1), the length of its slot (1), its
+ * size in the file (4) and its slot. Unless the row is deleted, its time (8), its due time (8, if
+ * it has one) and its value follow.
  */
 const SLOT_LENGTH_AT = 3;
 const STORED_AT = 4;

@@ -20,7 +20,10 @@ export function hashOf(key: ByteString, seed: number): number {
   return Math.imul(hash, GOLDEN_RATIO) >>> 1;
 }
 
-/** Finds the addresses of keys by their hashes, with linear probing. It lies outside of the heap, unlike a `Map`. */
+/**
+ * Finds the addresses of keys by their hashes, with linear probing. It lies outside of the heap,
+ * unlike a `Map`.
+ */
 export class KeyTable {
   size = 0;
   readonly #isKeyAt: (address: number, key: ByteString) => boolean;

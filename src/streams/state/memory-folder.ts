@@ -63,8 +63,8 @@ export class MemoryFolder {
   }
 
   /**
-   * Ends the process that has the folder open: its later reads and writes fail. With `random` the machine loses power
-   * too, so that each file loses some of its latest slices.
+   * Ends the process that has the folder open: its later reads and writes fail. With `random` the
+   * machine loses power too, so that each file loses some of its latest slices.
    */
   crash(random?: Pick<Random, "below">): void {
     this.#holder = undefined;

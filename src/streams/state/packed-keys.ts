@@ -7,7 +7,10 @@ import { hashOf, KeyTable, NOWHERE, TABLE_ENTRY_BYTES } from "./key-table.ts";
 /** An address is the id of a segment and a place in it, with 16 bits each. */
 export const SEGMENT_BYTES_MAX = 2 ** 16;
 const SEGMENTS_MAX = 60_000;
-/** This bounds the unused space at the end of a segment. A larger key gains little from being packed. */
+/**
+ * This bounds the unused space at the end of a segment. A larger key gains little from being
+ * packed.
+ */
 const ENTRIES_PER_SEGMENT_MIN = 16;
 /** Removed entries may take this share of the memory while the cache has room. */
 const REMOVED_SHARE_MAX = 1 / 3;
@@ -24,8 +27,9 @@ export interface PackedMemory {
 }
 
 /**
- * Keys of one store with their committed rows, as bytes outside of the heap. They take a sixth of the memory of objects,
- * and the garbage collector never visits them. New entries are appended, and memory is freed from the oldest segment on.
+ * Keys of one store with their committed rows, as bytes outside of the heap. They take a sixth of
+ * the memory of objects, and the garbage collector never visits them. New entries are appended, and
+ * memory is freed from the oldest segment on.
  */
 export class PackedKeys {
   /** Whether a key was evicted, so that the file may have rows of keys that are not cached. */
@@ -62,7 +66,9 @@ export class PackedKeys {
     return freeable > this.#bytes * FREEABLE_SHARE_MIN ? freeable : 0;
   }
 
-  /** Adds a key that is not here. Returns false if the key is too large, or has uncommitted rows. */
+  /**
+   * Adds a key that is not here. Returns false if the key is too large, or has uncommitted rows.
+   */
   add(cached: CachedKey): boolean {
     const size = entryBytesOf(cached);
     if (size > this.#memory.segmentBytes / ENTRIES_PER_SEGMENT_MIN) return false;

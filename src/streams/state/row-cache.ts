@@ -2,9 +2,15 @@ import type { CachedKey } from "./cached-key.ts";
 import { SEGMENT_BYTES_MAX, type PackedKeys, type PackedMemory } from "./packed-keys.ts";
 
 const SPARE_SHARE = 0.7;
-/** Keys are packed once their objects take this share. V8 lets the heap grow to four times its live objects. */
+/**
+ * Keys are packed once their objects take this share. V8 lets the heap grow to four times its live
+ * objects.
+ */
 const OBJECT_SHARE = 1 / 8;
-/** Uncommitted rows are objects. Beyond this share they would displace six times as many packed rows. */
+/**
+ * Uncommitted rows are objects. Beyond this share they would displace six times as many packed
+ * rows.
+ */
 const UNCOMMITTED_SHARE = 1 / 4;
 /** About the memory of a small uncommitted row with its key. */
 const UNCOMMITTED_ROW_BYTES = 640;
@@ -12,8 +18,8 @@ const SEGMENT_BYTES_MIN = 4096;
 const SEGMENTS_PER_CACHE = 256;
 
 /**
- * Counts the memory of all stores of an instance, and evicts keys: first from objects to packed keys, and then from
- * there. A key that was used gets a second chance.
+ * Counts the memory of all stores of an instance, and evicts keys: first from objects to packed
+ * keys, and then from there. A key that was used gets a second chance.
  */
 export class RowCache implements PackedMemory {
   readonly bytesMax: number;

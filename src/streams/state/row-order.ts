@@ -21,14 +21,15 @@ export function isInRange(address: RowAddress, { from, before }: RowRange): bool
   );
 }
 
-/** The first address behind this one. */
+/** The first address after this one. */
 export function addressAfter({ key, slot }: RowAddress): RowAddress {
   return { key, slot: `${slot}\0` };
 }
 
 /**
- * Yields distinct addresses in order, at most `size` at a time. It is a quicksort that goes only as far as the next slice
- * needs, because sorting a full cache at once would block the event loop. It yields at least one slice.
+ * Yields distinct addresses in order, at most `size` at a time. It is a quicksort that goes only as
+ * far as the next slice needs, because sorting a full cache at once would block the event loop. It
+ * yields at least one slice.
  */
 export function* inSlices<T extends RowAddress>(
   addresses: T[],

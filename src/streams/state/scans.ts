@@ -53,7 +53,9 @@ function scanUncached(cached: CachedKey, stored: StoredRows, range: SlotRange): 
   }
 }
 
-/** If a range lies within one key, returns that key and its slots, with `before` as the last one. */
+/**
+ * If a range lies within one key, returns that key and its slots, with `before` as the last one.
+ */
 export function withinOneKey(range: RowRange): (SlotRange & { key: ByteString }) | undefined {
   const { from, before, limit } = range;
   if (from === undefined || from.key !== before?.key) return undefined;

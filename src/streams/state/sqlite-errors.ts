@@ -2,7 +2,10 @@ import { messageOf } from "../../core/errors.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { folderInUse, StateError } from "./state-error.ts";
 
-/** Primary result codes of SQLite. The statements are fixed, so the general error means that a table is not as written. */
+/**
+ * Primary result codes of SQLite. The statements are fixed, so the general error means that a table
+ * is not as written.
+ */
 const SQLITE_ERROR = 1;
 const SQLITE_BUSY = 5;
 const SQLITE_CORRUPT = 11;

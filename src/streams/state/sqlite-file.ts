@@ -8,7 +8,9 @@ import type { Checkpoint, DueEntry, Slice, StoredRows, TaskFile } from "./state-
 import { NEVER, type Row, type RowAddress, type RowRange, type SlotRange } from "./state.ts";
 
 const FORMAT_VERSION = 1;
-/** A file gets this version with its first large value, so that older programs do not misread it. */
+/**
+ * A file gets this version with its first large value, so that older programs do not misread it.
+ */
 const LARGE_VALUES_VERSION = 2;
 const PAGE_CACHE_KIB = 1024;
 
@@ -252,7 +254,8 @@ class SqliteRows implements StoredRows {
       time: Number(time),
       due: Number(due ?? NEVER),
     };
-    // SQLite has no checksums, and a wrong value would spread to the changelog with the next update.
+    // SQLite has no checksums, and a wrong value would spread to the changelog with the next
+    // update.
     if (checksumOf(row) !== crc) throw damaged(this.#file.path, "a row has a wrong checksum");
     return row;
   }

@@ -35,7 +35,9 @@ export async function openStateFolder(options: StateFolderOptions): Promise<Stat
   return new SqliteFolder(await loadSqlite(), options);
 }
 
-/** The state of an instance without a folder. The rows of a task are gone when the task is closed. */
+/**
+ * The state of an instance without a folder. The rows of a task are gone when the task is closed.
+ */
 export async function openMemoryState(instanceId: string): Promise<StateFolder> {
   const Database = await loadSqlite();
   return {
@@ -100,7 +102,8 @@ class SqliteFolder implements StateFolder {
 
   remove(task: string): void {
     this.#guarded(() => {
-      // SQLite ignores a write-ahead log without its database, but would trust a database without its log.
+      // SQLite ignores a write-ahead log without its database, but would trust a database without
+      // its log.
       for (const suffix of ["", "-wal"]) nodeDisk.remove(this.#pathOf(task) + suffix);
       this.#instance = this.#save({
         ...this.#instance,
@@ -113,7 +116,10 @@ class SqliteFolder implements StateFolder {
     this.#lock.close();
   }
 
-  /** An open transaction on an empty database is a lock that ends with its process, and needs no native addon. */
+  /**
+   * An open transaction on an empty database is a lock that ends with its process, and needs no
+   * native addon.
+   */
   #takeLock(): DatabaseSync {
     const path = join(this.#path, LOCK_FILE);
     const lock = new this.#Database(path);
@@ -130,8 +136,9 @@ class SqliteFolder implements StateFolder {
   }
 
   /**
-   * Two instances with one id would fence each other's transactions, so a copy and another host get a new id. A copy
-   * also loses its rows, because files that were copied while in use can be torn without SQLite noticing.
+   * Two instances with one id would fence each other's transactions, so a copy and another host get
+   * a new id. A copy also loses its rows, because files that were copied while in use can be torn
+   * without SQLite noticing.
    */
   #identify(onDiscard: StateFolderOptions["onDiscard"]): Instance {
     const here = identityOfFile(join(this.#path, LOCK_FILE));

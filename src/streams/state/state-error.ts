@@ -1,11 +1,17 @@
 import { MoldauError } from "../../core/errors.ts";
 
-/** The local state cannot be used. No record is at fault, so `onError` must not skip one because of it. */
+/**
+ * The local state cannot be used. No record is at fault, so `onError` must not skip one because of
+ * it.
+ */
 export class StateError extends MoldauError {
   override readonly name = "StateError";
 }
 
-/** Whether closing the task and opening it again helps, because its rows then come from the changelogs. */
+/**
+ * Whether closing the task and opening it again helps, because its rows then come from the
+ * changelogs.
+ */
 export function isDamage(error: unknown): error is StateError {
   return error instanceof StateError && error.code === "STATE_DAMAGED";
 }

@@ -1,7 +1,10 @@
 import type { ByteString } from "./byte-string.ts";
 import type { Row, RowAddress, RowRange, SlotRange, StoreSize } from "./state.ts";
 
-/** Keeps the committed rows of one instance between its runs. Each method here may throw a `StateError`. */
+/**
+ * Keeps the committed rows of one instance between its runs. Each method here may throw a
+ * `StateError`.
+ */
 export interface StateFolder {
   readonly instanceId: string;
   /** Creates the file if there is none. */
@@ -24,7 +27,10 @@ export interface DueEntry extends RowAddress {
   readonly due: number;
 }
 
-/** Says how far the stored rows reflect their changelog. Some rows may be ahead of the offsets, but none is behind. */
+/**
+ * Says how far the stored rows reflect their changelog. Some rows may be ahead of the offsets, but
+ * none is behind.
+ */
 export interface Checkpoint extends StoreSize {
   readonly topicId: string;
   /** Older files lack it until their next write. */

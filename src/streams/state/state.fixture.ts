@@ -79,7 +79,13 @@ export function commit(task: TaskState): ChangelogRecord[] {
 export function openStore(cacheBytes = Infinity) {
   const stored = new MemoryFolder("one").open().open("task").store("sales");
   const cache = new RowCache({ bytesMax: cacheBytes, hashSeed: 0 });
-  const store = new CachedStore(sales, { stored, cache, undoLog: new UndoLog(), nowMs: 0 });
+  const store = new CachedStore(sales, {
+    stored,
+    cache,
+    undoLog: new UndoLog(),
+    changes: { bytes: 0 },
+    nowMs: 0,
+  });
   return {
     store,
     stored,

@@ -21,7 +21,10 @@ export interface Row extends RowAddress {
 
 export interface StoreSpec {
   readonly name: string;
-  /** The length of every slot. The key in the changelog is `key slot`, or `length:int32 key slot` if it is "any". */
+  /**
+   * The length of every slot. The key in the changelog is `key slot`, or `length:int32 key slot` if
+   * it is "any".
+   */
   readonly slotBytes: number | "any";
   /** Absent in tests without a broker. For a global table it is the source topic. */
   readonly changelog?: Changelog | undefined;
@@ -31,9 +34,14 @@ export interface Changelog {
   readonly topic: string;
   /** Local rows that came from a topic with another id are discarded. */
   readonly topicId: string;
-  /** A restore from a backup keeps the topic ids but changes this id, so it discards local rows too. */
+  /**
+   * A restore from a backup keeps the topic ids but changes this id, so it discards local rows too.
+   */
   readonly clusterId?: string | undefined;
-  /** Local rows that have not been up to date for half of this time are discarded, since tombstones may be gone. */
+  /**
+   * Local rows that have not been up to date for half of this time are discarded, since tombstones
+   * may be gone.
+   */
   readonly deleteRetentionMs: number;
   /** `put` refuses a row whose key, slot and value are larger together. */
   readonly rowBytesMax: number;
@@ -47,10 +55,16 @@ export interface SlotRange {
   readonly limit?: number | undefined;
 }
 
-/** What a step sees: the committed rows with the task's own changes. Each method may throw a `StateError`. */
+/**
+ * What a step sees: the committed rows with the task's own changes. Each method may throw a
+ * `StateError`.
+ */
 export interface Store {
   get(key: ByteString, slot: ByteString): Row | undefined;
-  /** A new value of a table's row, mostly without decoding. `decode` must give plain data, and be the same in each call. */
+  /**
+   * Returns a copy of the value of a table's row, mostly without decoding. `decode` must give plain
+   * data, and be the same in each call.
+   */
   lookUp(key: ByteString, decode: (bytes: ByteString) => unknown): unknown;
   /** @throws MoldauError `ROW_TOO_LARGE`, which is an error of the record and not a `StateError` */
   put(key: ByteString, slot: ByteString, value: ByteString, time: number, due?: number): void;
@@ -58,8 +72,8 @@ export interface Store {
   /** The rows of one key, ordered by slot, in a new array. */
   scan(key: ByteString, range?: SlotRange): Row[];
   /**
-   * The first row by due time, key and slot, if its due time is at most `upTo`. The row stays the first until it is
-   * deleted or gets another due time. The call is cheap if no row is due.
+   * The first row by due time, key and slot, if its due time is at most `upTo`. The row stays the
+   * first until it is deleted or gets another due time. The call is cheap if no row is due.
    */
   firstDue(upTo: number): Row | undefined;
 }
@@ -122,23 +136,30 @@ export interface TaskState extends WorkingState {
   /** Whether a row was written since `takeChanges`. */
   readonly hasChanges: boolean;
   /**
-   * Calls `send` once for each row that has changed. `commit` or `abort` must come before the next call. Processing may
-   * go on meanwhile; its writes belong to the next transaction.
+   * Calls `send` once for each row that has changed. `commit` or `abort` must come before the next
+   * call. Processing may go on meanwhile; its writes belong to the next transaction.
    */
   takeChanges(send: (store: string, record: ChangelogRecord) => void): void;
   /** The transaction with the taken changes has committed. It does not touch the disk. */
   commit(offsets: readonly ChangelogOffset[]): void;
-  /** Drops all that is not committed. If the outcome of the transaction is unknown, a restore must follow. */
+  /**
+   * Drops all that is not committed. If the outcome of the transaction is unknown, a restore must
+   * follow.
+   */
   abort(): void;
   /** Applies a committed record of the changelog. The task must have no changes of its own. */
   restore(store: string, record: ChangelogRecord): void;
   /** All records before this offset have been given to `restore`. */
   restoredTo(position: ChangelogOffset): void;
-  /** All stores have reached the ends of their changelogs. A commit does not imply that, since a global table commits while it lags. */
+  /**
+   * All stores have reached the ends of their changelogs. A commit does not imply that, since a
+   * global table commits while it lags.
+   */
   markCaughtUp(): void;
   /**
-   * Clears the stores that have not caught up for so long that they may miss tombstones, and says whether there was one.
-   * `openTask` does that too. A task that stayed open calls it before it reads its changelogs again.
+   * Clears the stores that have not caught up for so long that they may miss tombstones, and says
+   * whether there was one. `openTask` does that too. A task that stayed open calls it before it
+   * reads its changelogs again.
    */
   discardOutdated(): boolean;
   /** Discards the rows and offsets of a store, for example because its offset is out of range. */
@@ -147,20 +168,33 @@ export interface TaskState extends WorkingState {
   close(): Promise<void>;
 }
 
-/** The states of all tasks of an instance. They share one cache, and write committed rows in the background. */
+/**
+ * The states of all tasks of an instance. They share one cache, and write committed rows in the
+ * background.
+ */
 export interface InstanceState {
-  /** The same after a restart and different in a copy of the folder, so that it can be part of a transactional id. */
+  /**
+   * The same after a restart and different in a copy of the folder, so that it can be part of a
+   * transactional id.
+   */
   readonly instanceId: string;
-  /** `task` is any text. A damaged file and rows that do not fit their changelog are discarded. */
+  /**
+   * `task` can be any string. A damaged file and rows that do not fit their changelog are
+   * discarded.
+   */
   openTask(task: string, stores: readonly StoreSpec[]): TaskState;
   /** The tasks that have a file, whether open or not. */
   storedTasks(): string[];
   /** Deletes the file of a task that is not open. */
   removeTask(task: string): void;
-  /** The cache is full of rows that are not in a file: commit and call `whenWritable` before processing more. */
+  /**
+   * The cache is full of rows that are not in a file: commit and call `whenWritable` before
+   * processing more.
+   */
   readonly needsCommit: boolean;
   /**
-   * Call it after each commit and each restored batch. It gives a promise if rows must be written before more arrive.
+   * Call it after each commit and each restored batch. It gives a promise if rows must be written
+   * before more arrive.
    *
    * @throws StateError if a write in the background has failed; the promise may reject with it too
    */

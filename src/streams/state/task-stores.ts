@@ -52,7 +52,7 @@ export class TaskStores implements TaskState {
 
   store(name: string): CachedStore {
     const store = this.#stores.get(name);
-    assert(store !== undefined, "a task uses only its own stores");
+    assert(store !== undefined, "a task must use only its own stores");
     return store;
   }
 
@@ -161,7 +161,8 @@ function whyOutdated(
     return `they came from another topic than today's "${changelog.topic}"`;
   if (progress.clusterId !== changelog.clusterId)
     return "they came from another cluster, or from before a restore of this one";
-  // The other half is left for the restore itself. A clock that went back far leaves the age unknown.
+  // The other half is left for the restore itself. A clock that went back far leaves the age
+  // unknown.
   if (Math.abs(nowMs - progress.caughtUpMs) > changelog.deleteRetentionMs / 2) {
     return `they are so old that compaction may have removed tombstones from "${changelog.topic}"`;
   }

@@ -12,7 +12,8 @@ export class UndoLog {
   }
 
   forget(): void {
-    // Setting the length to 0 would free the arrays' memory, and each record would allocate it again.
+    // Setting the length to 0 would free the arrays' memory, and each record would allocate it
+    // again.
     while (this.#cells.pop() !== undefined) this.#rows.pop();
   }
 

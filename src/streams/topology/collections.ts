@@ -26,7 +26,9 @@ export interface MapState<K extends MapKey, V> extends Iterable<[K, V]> {
   /** Returns whether the map had the key. */
   delete(key: K): boolean;
   clear(): void;
-  /** Reads entries in the order of their keys, as far as the loop goes. The loop may change the map. */
+  /**
+   * Reads entries in the order of their keys, as far as the loop goes. The loop may change the map.
+   */
   entries(range?: MapRange): IterableIterator<[K, V]>;
 }
 
