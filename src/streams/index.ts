@@ -4,7 +4,12 @@ export type { ErrorPolicy, StreamsOptions } from "./topology/options.ts";
 export { streams, type App } from "./app.ts";
 export type { DroppedRecord } from "./task/contract.ts";
 export { StepError } from "./task/failure.ts";
-export { testStreams, type StreamsTest, type TestInput } from "./testing/test-streams.ts";
+export {
+  testStreams,
+  type StreamsTest,
+  type StreamsTestOptions,
+  type TestInput,
+} from "./testing/test-streams.ts";
 export type {
   Cell,
   Fold,

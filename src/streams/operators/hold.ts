@@ -1,4 +1,4 @@
-import { int64 } from "../state/byte-string.ts";
+import { int64, type ByteString } from "../state/byte-string.ts";
 import type { Row } from "../state/state.ts";
 import { encodeItem, type Item } from "./item.ts";
 import type { Place } from "./operator.ts";
@@ -38,10 +38,17 @@ export class HoldUpdates extends Holder {
 
 /** The grace period of a lookup (KIP-923). */
 export class Delay extends Holder {
+  onArrival: ((item: Item) => void) | undefined;
+
+  isWaiting(key: ByteString, { from, before }: { from: number; before: number }): boolean {
+    return this.store.scan(key, { from: int64(from), to: int64(before), limit: 1 }).length > 0;
+  }
+
   override receive(item: Item): void {
     if (!this.requireValue(item)) return;
     const { rawKey, time } = item;
     if (rawKey === null) return this.forward(item);
+    this.onArrival?.(item);
     this.time.observe(time);
     this.store.put(
       rawKey,

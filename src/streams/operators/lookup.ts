@@ -1,28 +1,47 @@
+import type { ByteString } from "../state/byte-string.ts";
 import { sync } from "./callback.ts";
 import { Delay } from "./hold.ts";
 import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
+import { SortedStream, type Sorter } from "./sorter.ts";
 import type { Callback } from "./stateless.ts";
-import { tableAt, valueIn } from "./table.ts";
+import { tableAt, valueIn, type HistoryReader, type TableReader } from "./table.ts";
 
-/** Its inputs are a stream and a table. Only the stream has results, and only its time is passed on. */
-export class Lookup extends Operator {
-  readonly #table;
-  readonly #stream = { limit: -1 };
+const TOO_OLD = "it is older than the history of the table, and goes on without a row";
+const WAITING_REMEDY =
+  ". If the table ran ahead while the record waited, give the lookup keepRows: true";
 
-  constructor(place: Place) {
+/** Its inputs are a stream and a table. Only the stream has results and passes on its time. */
+export class Lookup extends Operator implements HistoryReader {
+  limit = -1;
+  readonly keepsRows: boolean;
+  readonly #table: TableReader;
+  readonly #sorter: Sorter | undefined;
+  readonly #delay: Delay | undefined;
+
+  constructor(place: Place, keepsRows: boolean) {
     super({ ...place, inputs: place.inputs.slice(0, 1) });
+    const [input] = place.inputs;
+    this.#sorter = input instanceof SortedStream ? input.sorter : undefined;
+    const stream = this.#sorter?.place.inputs[0] ?? input;
+    this.#delay = stream instanceof Delay ? stream : undefined;
     this.#table = tableAt(place, 1);
-    this.#table.keepFor?.(this.#stream);
+    this.keepsRows = keepsRows;
+    if (keepsRows && this.#delay) this.#delay.onArrival = (item) => this.#checkArrival(item);
+    this.#table.keepFor?.(this);
   }
 
-  /** Time gets here only after the earlier steps have released their due records, which still need the old versions. */
+  /** Runs only after the earlier steps have released their due records, which need old versions. */
   override updateTime(): void {
     super.updateTime();
-    const input = this.place.inputs[0];
-    // The history is longer than the grace period, so it covers the records that still wait there.
-    this.#stream.limit = input instanceof Delay ? input.time.limit : this.bounds.limit;
+    // A quiet stream must not stop the whole history, so `isWaiting` covers the grace period.
+    const limit = this.#delay?.time.limit ?? this.bounds.limit;
+    this.limit = Math.min(limit, this.#sorter?.oldestWaiting ?? Infinity);
+  }
+
+  isWaiting(key: ByteString, range: { from: number; before: number }): boolean {
+    return this.keepsRows && this.#delay?.isWaiting(key, range) === true;
   }
 
   override receive(item: Item): void {
@@ -30,15 +49,18 @@ export class Lookup extends Operator {
     if (item.rawKey !== null && this.#table.lookUp !== undefined)
       return this.forward(item.with([item.value, this.#table.lookUp(item.rawKey)]));
     const row = item.rawKey === null ? undefined : this.#table.read(item.rawKey, item.time);
-    if (row === undefined && this.#table.hasForgotten?.(item.time) === true) {
-      this.task.drop(
-        "late",
-        this,
-        item,
-        "it is older than the history of the table, and goes on without a row",
-      );
+    if (row === undefined && !this.keepsRows && this.#table.hasForgotten?.(item.time) === true) {
+      const remedy = this.#delay === undefined ? "" : WAITING_REMEDY;
+      this.task.drop("late", this, item, TOO_OLD + remedy);
     }
     this.forward(item.with([item.value, row?.value]));
+  }
+
+  /** With `keepRows`, a record is late only if its row was gone before it began to wait. */
+  #checkArrival(item: Item): void {
+    if (this.#table.hasForgotten?.(item.time) !== true) return;
+    if (this.#table.read(item.rawKey!, item.time) === undefined)
+      this.task.drop("late", this, item, TOO_OLD);
   }
 }
 

@@ -5,6 +5,7 @@ import type { KeyContext } from "../keys/key-context.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { Row, RowAddress, Store } from "../state/state.ts";
 import type { Output, UpdatedRow, StepCounters } from "../task/contract.ts";
+import type { StepOrder } from "../topology/step-order.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import type { AnyCodec } from "./row-codec.ts";
 import { UNKNOWN_BOUNDS, type OutputBounds } from "./stream-time.ts";
@@ -50,6 +51,7 @@ export interface Place {
   readonly keyCodec: AnyCodec;
   /** Whether a later step depends on stream time, in this stage or another. */
   readonly feedsTime: boolean;
+  readonly order: StepOrder;
 }
 
 /** Work that succeeds or is undone as a whole. */

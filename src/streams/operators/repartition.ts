@@ -1,12 +1,15 @@
 import { codecOf } from "../../client/topics/codec.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
+import type { Output, SenderTime } from "../task/contract.ts";
 import { sync, type RowCallback } from "./callback.ts";
-import { isMissing, type Item } from "./item.ts";
+import { isMissing, type Item, type Origin } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
 import { utf8Of } from "./plain-data.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { inheritedHeaders } from "./sink.ts";
+import { SORT_TIME_HEADER, sortTimeOf } from "./sort-time.ts";
 import type { Callback } from "./stateless.ts";
+import { TrustedTime } from "./trusted-time.ts";
 
 /** A repartition topic of the plan, with the codecs of its keys and values. */
 export interface Route {
@@ -18,10 +21,16 @@ export interface Route {
 /** An operator that writes a repartition topic. */
 export abstract class Sender extends Operator {
   readonly topic: string;
-  /** The largest time sent. */
-  sent = -1;
   readonly #codec: RowCodec;
-  #markedSent = -1;
+  /** The largest time sent. */
+  #newest = -1;
+  #trusted = new TrustedTime();
+  /** The results of one record cannot confirm each other's time. */
+  #lastOrigin: Origin | undefined;
+  /** A time up to this is not too far ahead, so that the clock need not be read for each record. */
+  #plausibleUpTo = 0;
+  #markedNewest = -1;
+  readonly #markedTrusted = new TrustedTime();
 
   constructor(place: Place, { topic, codec }: Route) {
     super(place);
@@ -30,22 +39,55 @@ export abstract class Sender extends Operator {
   }
 
   override mark(): void {
-    this.#markedSent = this.sent;
+    this.#markedNewest = this.#newest;
+    this.#markedTrusted.copyFrom(this.#trusted);
   }
 
   override undo(): void {
-    this.sent = this.#markedSent;
+    this.#newest = this.#markedNewest;
+    this.#trusted.copyFrom(this.#markedTrusted);
+    this.#lastOrigin = undefined;
+  }
+
+  resume({ reached, newest }: Pick<SenderTime, "reached" | "newest">): void {
+    this.#trusted = new TrustedTime(reached);
+    this.#newest = newest;
+  }
+
+  sentTime(hasLag: boolean): SenderTime {
+    if (!hasLag) this.#trusted.confirmAt(this.task.clock.nowMs());
+    const reached = Math.max(this.#trusted.time, this.bounds.reached);
+    return { ...this.bounds, reached, newest: this.#newest };
   }
 
   protected send(item: Item, key: ByteString | null, value: unknown, time = item.time): void {
+    this.#observe(item, time);
     this.task.send({
       topic: this.topic,
       key: key === null ? null : bytesOf(key),
       value: value === null ? null : bytesOf(this.#codec.encode(value)),
       timestamp: time,
-      headers: inheritedHeaders(item.headers),
+      headers: this.#headersOf(item, time),
     });
-    this.sent = Math.max(this.sent, time);
+  }
+
+  #observe({ origin }: Item, time: number): void {
+    if (origin === undefined || origin !== this.#lastOrigin) this.#trusted.observe(time);
+    this.#lastOrigin = origin;
+    // The sources of a program without windows or timers accept any time.
+    if (time > this.#plausibleUpTo)
+      this.#plausibleUpTo = Math.floor(this.task.clock.nowMs()) + this.task.futureMsMax;
+    this.#newest = Math.max(this.#newest, Math.min(time, this.#plausibleUpTo));
+  }
+
+  #headersOf(item: Item, time: number): Output["headers"] {
+    const headers = inheritedHeaders(item.headers);
+    const { feedsSorter, getsChanges, isUnordered } = this.place.order;
+    if (!feedsSorter || !getsChanges) return headers;
+    // A task that mixes the changes of several senders passes on the order that they have set.
+    const sortTime = isUnordered ? sortTimeOf(item) : this.#newest;
+    if (sortTime === time) return headers;
+    return [...headers, { key: SORT_TIME_HEADER, value: Buffer.from(`${sortTime}`) }];
   }
 }
 

@@ -12,6 +12,16 @@ export interface TableRow {
   readonly time: number;
 }
 
+/** A stream that is looked up in a versioned table. */
+export interface HistoryReader {
+  /** Records from this time on may still be on their way. */
+  readonly limit: number;
+  /** Whether the table keeps the versions for waiting records beyond its history. */
+  readonly keepsRows: boolean;
+  /** Whether a record of the key waits for its grace period, with a time in this range. */
+  isWaiting(key: ByteString, range: { from: number; before: number }): boolean;
+}
+
 /** An operator whose output is the changes of a table. */
 export interface TableReader {
   /** The current row, or in a versioned table the row that was valid at `time`. */
@@ -21,7 +31,7 @@ export interface TableReader {
   /** Whether versions that were valid at this time may have been deleted. */
   hasForgotten?(time: number): boolean;
   /** Keeps the versions that the records which are still on their way to `stream` need. */
-  keepFor?(stream: { readonly limit: number }): void;
+  keepFor?(stream: HistoryReader): void;
 }
 
 /** Applies `filter` or `map` to the value of a row. Null stands for no row. */
@@ -159,7 +169,7 @@ export class TableView extends Operator implements TableReader {
     return this.#table.hasForgotten?.(time) ?? false;
   }
 
-  keepFor(stream: { readonly limit: number }): void {
+  keepFor(stream: HistoryReader): void {
     this.#table.keepFor?.(stream);
   }
 }

@@ -76,7 +76,7 @@ export abstract class TimedOperator extends Operator {
 
   /** Keeps the time of `output` behind the results to come, so that they are not late there. */
   holdBack({ place, bounds }: Operator): void {
-    if (!place.feedsTime) return;
+    if (!place.feedsTime && !place.order.feedsSorter) return;
     const { closedUpTo, limit, graceMs } = this.time;
     const isEmpty = this.store.firstDue(Number.MAX_SAFE_INTEGER) === undefined;
     const earliest = Math.max(-1, this.earliestResult(closedUpTo));

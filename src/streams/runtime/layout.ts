@@ -46,17 +46,7 @@ export class Layout {
         changelog: program.changelogOf(name),
       }));
       return Array.from({ length: program.tasksOf(stage.name) }, (_, partition) => {
-        const inputs = stage.inputs
-          .toSorted((a, b) => Number(b.isTable) - Number(a.isTable))
-          .map(({ topic, kind, isTable, movesTime }) => ({
-            topic: program.topicOf(topic),
-            partition,
-            kind,
-            isTable: isTable && !movesTime,
-            checkedPartitions:
-              kind === "source" && stores.length > 0 ? program.partitionsOf(topic) : undefined,
-          }))
-          .filter(({ topic }) => partition < program.partitionsOf(topic));
+        const inputs = inputsOfTask(stage, partition, program);
         return { id: taskId(stage.name, partition), stage, partition, inputs, stores };
       });
     });
@@ -65,4 +55,22 @@ export class Layout {
   get partitions(): InputSpec[] {
     return this.tasks.flatMap(({ inputs }) => inputs);
   }
+}
+
+export function inputsOfTask(
+  stage: StagePlan,
+  partition: number,
+  program: Pick<PreparedProgram, "topicOf" | "partitionsOf">,
+): InputSpec[] {
+  return stage.inputs
+    .toSorted((a, b) => Number(b.isTable) - Number(a.isTable))
+    .map(({ topic, kind, isTable, movesTime }) => ({
+      topic: program.topicOf(topic),
+      partition,
+      kind,
+      isTable: isTable && !movesTime,
+      checkedPartitions:
+        kind === "source" && stage.stores.length > 0 ? program.partitionsOf(topic) : undefined,
+    }))
+    .filter(({ topic }) => partition < program.partitionsOf(topic));
 }

@@ -121,7 +121,7 @@ export class TaskManager {
         context,
         tickMs(this.#layout.partitions.length),
         "fetching the times of other tasks",
-        () => this.#times.round(receiversOf(this.tasks.active)),
+        () => this.#times.round(this.tasks.active),
       );
       every(context, PURGE_EVERY_MS, "deleting processed records", () =>
         this.#purger.purge(receiversOf(this.tasks.active), context.stopped),

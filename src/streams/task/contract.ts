@@ -39,6 +39,15 @@ export interface TimeBounds {
   readonly drained: number;
 }
 
+/** The bounds that the waiting records of a task need from its inputs. */
+export type AwaitedTime = Pick<TimeBounds, "limit" | "drained">;
+
+/** The time of one task in a repartition topic that it writes. */
+export interface SenderTime extends TimeBounds {
+  /** The largest time sent. `reached` leaves out a single record that is far ahead. */
+  readonly newest: number;
+}
+
 /** Counts of one step since its task was created. */
 export interface StepCounters {
   /** The records that reached the step. */
@@ -122,6 +131,10 @@ export interface Processor {
   readonly largestJob: LargestJob;
   /** The wall-clock time at which `run` has a timer to fire, or `Infinity`. */
   readonly nextWallMs: number;
+  /** The stream time of the step that is furthest behind, once a step has one. */
+  readonly streamTime: number | undefined;
+  /** `undefined` unless the bounds of the inputs keep a record or stream time waiting. */
+  readonly awaitedTime: AwaitedTime | undefined;
   /** By the id of the step. */
   readonly counters: ReadonlyMap<string, Readonly<StepCounters>>;
   /** The event time of an undecoded head record. `undefined` while it is decoded; `wake` follows. Never throws. */
@@ -134,10 +147,12 @@ export interface Processor {
    */
   setTime(topic: string, bounds: TimeBounds): void;
   /**
-   * The time of a repartition topic that this task writes. `reached` is at least the largest time sent. `limit` is
-   * finite if an input has a limit or a step holds results back: it binds the receivers even if this task has no lag.
+   * The time of a repartition topic that this task writes. `limit` is finite if an input has a limit
+   * or a step holds results back, and then binds the receivers even if this task has no lag.
    */
-  sentTime(topic: string): TimeBounds;
+  sentTime(topic: string, hasLag?: boolean): SenderTime;
+  /** Continues with the times that the task has last committed for a repartition topic. */
+  resumeSending(topic: string, times: Pick<SenderTime, "reached" | "newest">): void;
   /** Goes on with finished calls, closed windows and due timers. With `settle`, it starts only what `isSettled` needs. */
   run(mode?: "settle"): void;
   /** Writes the times into the stores and hands over the outputs. Call it when settled, before taking the state's changes. */

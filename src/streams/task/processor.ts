@@ -12,15 +12,19 @@ import { Input, Source, undecodedItem } from "../operators/source.ts";
 import { TimedOperator } from "../operators/timed-operator.ts";
 import type { Step } from "../topology/graph.ts";
 import type {
+  AwaitedTime,
   LargestJob,
   OutputList,
   Processor,
+  SenderTime,
   StepCounters,
   TimeBounds,
   WorkBudget,
 } from "./contract.ts";
+import { createOperators, needsTime } from "./create-operators.ts";
 import { InputReader, RecordJob } from "./input-reader.ts";
 import { JobRunner, KeyPending, type ProcessorOptions } from "./job-runner.ts";
+import { awaitedTimeOf, slowestStreamTime } from "./task-progress.ts";
 
 /** Ends a slice even if no time passes, as on a virtual clock. */
 const JOBS_PER_SLICE = 1_000;
@@ -55,17 +59,12 @@ export class TaskProcessor implements Processor {
     this.#runner = new JobRunner(options);
     this.#budget = options.host.budget;
     this.#keyReview = reviewStoredKeys(this.#runner, options);
-    const created = new Map<Step, Operator>();
-    for (const step of options.stage.steps) {
-      const inputs = step.inputs.flatMap((input) => created.get(input) ?? []);
-      created.set(step, this.#create(step, inputs, options));
-    }
-    const all = [...created.values()];
+    const created = [...createOperators(this.#runner, options.stage.steps)];
+    for (const [step, { operator }] of created) this.#register(step, operator, options);
+    const all = created.flatMap(([, { sorting, operator }]) => [...sorting, operator]);
     this.#operators = all;
-    this.#timePath = [...created].flatMap(([{ usesTime, feedsTime }, one]) =>
-      usesTime === true || one instanceof Subscriptions || (feedsTime && !(one instanceof Input))
-        ? [one]
-        : [],
+    this.#timePath = created.flatMap(([step, { sorting, operator }]) =>
+      needsTime(step) ? [...sorting, operator] : sorting,
     );
     this.#asyncSteps = all.filter((one) => one instanceof MapAsync);
     this.#processSteps = all.filter((one) => one instanceof Process);
@@ -98,8 +97,20 @@ export class TaskProcessor implements Processor {
     return this.#processSteps.reduce((first, step) => Math.min(first, step.nextWallMs), Infinity);
   }
 
+  get streamTime(): number | undefined {
+    return slowestStreamTime(this.#timePath);
+  }
+
+  get awaitedTime(): AwaitedTime | undefined {
+    return awaitedTimeOf(this.#timePath);
+  }
+
   get #isBusy(): boolean {
     return this.#runner.isWaiting || this.#next !== undefined;
+  }
+
+  get #hasUnappliedRecords(): boolean {
+    return this.#isBusy || this.#deferred.size > 0;
   }
 
   timeOf(record: ConsumerRecord): number | undefined {
@@ -118,19 +129,24 @@ export class TaskProcessor implements Processor {
     const { input } = this.#readerOf(topic);
     this.#isStale = true;
     // These bounds speak of the records after the one that is still waiting, and could make that one late.
-    if (this.#isBusy) return void this.#laterBounds.set(topic, bounds);
+    if (this.#hasUnappliedRecords) return void this.#laterBounds.set(topic, bounds);
+    this.#laterBounds.delete(topic);
     input.bounds.limit = Math.floor(bounds.limit);
     input.bounds.reached = Math.floor(bounds.reached);
     input.bounds.drained = bounds.drained;
   }
 
-  sentTime(topic: string): TimeBounds {
-    const sender = this.#operators.find((one) => one instanceof Sender && one.topic === topic);
-    assert(sender instanceof Sender, "the task writes this repartition topic", { topic });
-    if (!this.#isBusy) this.#firstWithDueRow(this.#operators);
-    const bounds = { ...sender.bounds, reached: Math.max(sender.sent, sender.bounds.reached) };
-    if (sender instanceof Subscriptions) sender.holdBack(bounds);
-    return bounds;
+  sentTime(topic: string, hasLag = false): SenderTime {
+    const hasDueRows = this.#isBusy || this.#firstWithDueRow(this.#operators) !== undefined;
+    const sender = this.#senderOf(topic);
+    const time = sender.sentTime(hasLag);
+    if (sender instanceof Subscriptions) sender.holdBack(time);
+    // The input of due rows is committed before their results, so receivers cannot see this lag.
+    return hasDueRows ? { ...time, limit: Math.min(time.limit, time.reached), drained: -1 } : time;
+  }
+
+  resumeSending(topic: string, times: Pick<SenderTime, "reached" | "newest">): void {
+    this.#senderOf(topic).resume(times);
   }
 
   run(mode?: "settle"): void {
@@ -152,18 +168,20 @@ export class TaskProcessor implements Processor {
     this.#runner.close();
   }
 
-  #create(step: Step, inputs: readonly Operator[], options: ProcessorOptions): Operator {
+  #register({ id, topic }: Step, operator: Operator, options: ProcessorOptions): void {
     const task = this.#runner;
-    const { id, key: keyCodec, feedsTime, topic } = step;
-    const operator = step.create({ task, id, inputs, keyCodec, feedsTime });
-    operator.place.inputs.forEach((input, side) => input.connect({ operator, side }));
     task.register(operator);
     this.counters.set(id, operator.counters);
     if (operator instanceof Input && topic !== undefined) {
       const reader = new InputReader(operator, topic, task, options);
       this.#readers.set(operator instanceof Source ? topic : task.topicOf(topic), reader);
     }
-    return operator;
+  }
+
+  #senderOf(topic: string): Sender {
+    const sender = this.#operators.find((step) => step instanceof Sender && step.topic === topic);
+    assert(sender instanceof Sender, "the task must write this repartition topic", { topic });
+    return sender;
   }
 
   #readerOf(topic: string): InputReader {
@@ -199,9 +217,8 @@ export class TaskProcessor implements Processor {
     this.hasWork = false;
     if (this.#keyReview !== undefined && !this.#reviewKeys(this.#keyReview)) return;
     for (this.#jobsInSlice = 0; !this.#runner.isWaiting; this.#jobsInSlice++) {
-      if (this.#laterBounds.size > 0 && !this.#isBusy) {
+      if (this.#laterBounds.size > 0 && !this.#hasUnappliedRecords) {
         for (const [topic, bounds] of this.#laterBounds) this.setTime(topic, bounds);
-        this.#laterBounds.clear();
       }
       if (settles && this.isSettled) {
         this.hasWork = this.#firstWithDueRow(this.#timePath) !== undefined;

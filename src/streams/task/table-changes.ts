@@ -3,8 +3,8 @@ import type { Step } from "../topology/graph.ts";
 
 /** The steps that send the changes of a table to other tasks. */
 const SENDERS: readonly StepKind[] = ["send", "subscriptions"];
-/** The steps that apply those changes. */
-const APPLIERS: readonly StepKind[] = ["regroup", "subscriptions", "foreignKeyJoin"];
+/** The steps that apply those changes, or changes that have waited in their sorters. */
+const APPLIERS: readonly StepKind[] = ["regroup", "subscriptions", "foreignKeyJoin", "tableJoin"];
 
 /**
  * Whether the jobs that begin at this step carry a change that a table has already committed. If
@@ -17,9 +17,7 @@ export function carriesCommittedChanges({ kind, remote }: Step): boolean {
 /** The steps that must see each such change. Other steps only lose a result if they miss one. */
 export function stepsThatDeriveTables(steps: readonly Step[]): Set<Step> {
   const found = new Set(
-    steps.filter(
-      (step) => carriesCommittedChanges(step) || step.kind === "send" || step.kind === "tableJoin",
-    ),
+    steps.filter((step) => carriesCommittedChanges(step) || step.kind === "send"),
   );
   for (const { inputs } of found)
     for (const input of inputs)

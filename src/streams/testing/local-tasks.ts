@@ -1,29 +1,33 @@
+import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import { ConsumerRecord } from "../../client/reading/consumer-record.ts";
-import { assert } from "../../core/assert.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { smallest } from "../../core/lists.ts";
+import { murmur2OfText } from "../../core/murmur2.ts";
+import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { BatchBuilder } from "../../records/build.ts";
 import { RecordBatchView } from "../../records/record-batch.ts";
-import { memoryTaskState } from "../state/memory-task-state.ts";
-import type { ChangelogRecord, TaskState } from "../state/state.ts";
-import type { DroppedRecord, Output, ProcessorHost, TimeBounds } from "../task/contract.ts";
-import { TaskProcessor } from "../task/processor.ts";
+import { withoutLimit } from "../operators/stream-time.ts";
+import { inputsOfTask } from "../runtime/layout.ts";
+import { byPartition, nameOf } from "../runtime/reading/partition-map.ts";
+import { ProgramTimes } from "../runtime/time/program-times.ts";
+import type { TaskState } from "../state/state.ts";
+import type { DroppedRecord, Output, ProcessorHost } from "../task/contract.ts";
 import type { Plan, StagePlan } from "../topology/plan.ts";
+import { LocalInput, LocalTask } from "./local-task.ts";
 
 /** A program that writes to its own source may never come to rest. */
 const COMMITS_MAX = 100_000;
 
-interface LocalTask {
-  readonly stage: StagePlan;
-  readonly state: TaskState;
-  readonly processor: TaskProcessor;
-  /** Its compacted changelogs. */
-  readonly changes: Map<string, readonly [store: string, record: ChangelogRecord]>;
+export interface LocalCluster {
+  readonly clock: Clock;
+  readonly partitionsOf: (topic: string) => number;
+  /** Decides how unevenly the tasks work through a backlog. */
+  readonly seed: number;
 }
 
-/** An output as a consumer would get it from partition 0. */
-export function recordOf(output: Output, offset: number): ConsumerRecord {
+/** An output as a consumer would get it. */
+export function recordOf(output: Output, offset: number, partition = 0): ConsumerRecord {
   const batch = new BatchBuilder({ initialBytes: 256 });
   batch.appendAt(0, output.timestamp, output.key, output.value, output.headers);
   const cursor = new RecordBatchView(batch.finish()).cursor();
@@ -32,7 +36,7 @@ export function recordOf(output: Output, offset: number): ConsumerRecord {
   return new ConsumerRecord(
     {
       topic,
-      partition: 0,
+      partition,
       bytes: cursor.bytes,
       baseOffset: offset,
       baseTimestamp,
@@ -43,22 +47,31 @@ export function recordOf(output: Output, offset: number): ConsumerRecord {
   );
 }
 
-/** One task for each stage of a plan, connected in memory. */
+/** All tasks of a plan, connected in memory. */
 export class LocalTasks {
   readonly dropped: DroppedRecord[] = [];
-  /** What the program has written to its sinks and dead letter topics. */
+  /** The records that the program has written to its sinks and dead letter topics. */
   readonly written: ReadonlyMap<string, ConsumerRecord[]>;
   readonly #plan: Plan;
+  readonly #cluster: LocalCluster;
   readonly #host: ProcessorHost;
-  readonly #offsets = new Map<string, number>();
-  readonly #bounds = new Map<string, TimeBounds>();
+  readonly #ends = new Map<string, number>();
+  /** The inputs that read each partition. A global table and a stage may read the same topic. */
+  readonly #readers = new Map<string, LocalInput[]>();
+  readonly #times: ProgramTimes;
+  #globals: readonly LocalTask[];
   #tasks: readonly LocalTask[];
+  #reached = -1;
+  #draws = 0;
   #waiting: PromiseWithResolvers<void> | undefined;
 
-  constructor(plan: Plan, clock: Clock) {
+  constructor(plan: Plan, cluster: LocalCluster) {
     this.#plan = plan;
+    this.#cluster = cluster;
     this.#host = {
-      clock,
+      clock: cluster.clock,
+      partitionsOf: cluster.partitionsOf,
+      keyPlacements: new Map(),
       wake: () => this.#waiting?.resolve(),
       registryOutage: (error) => this.#waiting?.reject(error),
       dropped: ({ source: at, ...rest }) => {
@@ -71,54 +84,76 @@ export class LocalTasks {
     this.written = new Map(
       [...plan.sinks.map(({ name }) => name), ...plan.deadLetterTopics].map((name) => [name, []]),
     );
-    this.#tasks = [...plan.globals, ...plan.stages].map((stage) => this.#open(stage, new Map()));
+    this.#globals = plan.globals.map((stage) =>
+      this.#open(stage, 0, this.#inputsByTask(stage).flat()),
+    );
+    this.#tasks = plan.stages.flatMap((stage) =>
+      this.#inputsByTask(stage).map((inputs, partition) => this.#open(stage, partition, inputs)),
+    );
+    const tasks = this.#tasks.map(({ parts: { stage, inputs } }) => ({
+      stage,
+      inputs: inputs.map(({ spec }) => spec),
+    }));
+    this.#times = new ProgramTimes({ tasks, repartitions: plan.repartitions });
   }
 
   get nextWallMs(): number {
     return smallest(this.#tasks.map(({ processor }) => processor.nextWallMs));
   }
 
-  stateOf(stage: string): TaskState {
-    const task = this.#tasks.find((one) => one.stage.name === stage);
-    assert(task !== undefined, "each stage has a task");
-    return task.state;
+  /** The state of each task of a stage. */
+  statesOf(stage: string): TaskState[] {
+    const tasks = [...this.#globals, ...this.#tasks].filter(
+      ({ parts }) => parts.stage.name === stage,
+    );
+    return tasks.map(({ state }) => state);
   }
 
-  /** Gives the output the next offset of its topic. */
-  append(output: Output): ConsumerRecord {
-    const offset = this.#offsets.get(output.topic) ?? 0;
-    this.#offsets.set(output.topic, offset + 1);
-    return recordOf(output, offset);
+  append(output: Output, partition = this.#partitionOf(output)): ConsumerRecord {
+    const record = recordOf(output, this.#endOf({ topic: output.topic, partition }), partition);
+    this.#ends.set(nameOf(record), record.offset + 1);
+    for (const { unread } of this.#readers.get(nameOf(record)) ?? []) unread.push(record);
+    return record;
   }
 
-  async timeOf(record: ConsumerRecord): Promise<number> {
-    const processor = this.#readersOf(record.topic).at(-1);
-    assert(processor !== undefined, "a source has a task");
-    for (;;) {
-      const time = processor.timeOf(record);
-      if (time !== undefined) return time;
-      await this.#woken();
-    }
+  /** The event time of a record for a source. */
+  timeOf(output: Output): Promise<number> {
+    const record = recordOf(output, 0);
+    const input = this.#readers.get(nameOf(record))!.at(-1)!;
+    return [...this.#globals, ...this.#tasks]
+      .find(({ parts }) => parts.inputs.includes(input))!
+      .timeOf(record);
   }
 
-  async deliver(record: ConsumerRecord): Promise<void> {
-    for (const processor of this.#readersOf(record.topic)) {
-      processor.process(record);
-      await this.#finish(processor);
-    }
+  /** Moves the time of all sources, once their present records are processed. */
+  reach(time: number): void {
+    this.#reached = time;
+    for (const input of this.#tasks.flatMap(({ parts }) => parts.inputs))
+      if (input.time.isSource) input.time.expect(this.#endOf(input), withoutLimit(time));
   }
 
-  setTime(topic: string, bounds: TimeBounds): void {
-    this.#bounds.set(topic, bounds);
-    for (const processor of this.#readersOf(topic)) processor.setTime(topic, bounds);
-  }
-
-  /** Commits until no task has anything more to tell another. */
-  async settle(): Promise<void> {
+  /** Commits until no task has any work. With `"uneven"`, some tasks are far ahead of others. */
+  async settle(pace?: "uneven"): Promise<void> {
+    const inputs = this.#tasks.flatMap(({ parts }) => parts.inputs);
+    const inputAt = byPartition(inputs);
     for (let commits = 0; commits < COMMITS_MAX; commits++) {
-      let hasNews = false;
-      for (const task of this.#tasks) if (await this.#commit(task)) hasNews = true;
-      if (!hasNews) return;
+      for (const task of this.#globals) await task.turn(Infinity);
+      let hasWorked = false;
+      for (const task of this.#tasks) {
+        const outputs = await task.turn(pace === "uneven" ? this.#shareOf(task.lag) : Infinity);
+        hasWorked ||= outputs !== undefined;
+        for (const output of outputs ?? []) {
+          const record = this.append(output);
+          this.written.get(output.topic)?.push(record);
+        }
+      }
+      if (!hasWorked) return;
+      const ends = new Map(this.#ends);
+      this.#times.inform(
+        inputs,
+        (where) => inputAt(where)?.committed,
+        (where) => ends.get(nameOf(where)) ?? 0,
+      );
     }
     throw new MoldauError(`the program still feeds itself after ${COMMITS_MAX} commits`, {
       code: "INVALID_TOPOLOGY",
@@ -128,67 +163,55 @@ export class LocalTasks {
 
   /** Builds all tasks again from their changelogs. */
   restart(): void {
-    for (const { processor } of this.#tasks) processor.close();
-    this.#tasks = this.#tasks.map(({ stage, changes }) => this.#open(stage, changes));
-    for (const [topic, bounds] of this.#bounds) this.setTime(topic, bounds);
+    const reopen = ({ processor, parts }: LocalTask): LocalTask => {
+      processor.close();
+      return new LocalTask(parts);
+    };
+    this.#globals = this.#globals.map(reopen);
+    this.#tasks = this.#tasks.map(reopen);
+    this.reach(this.#reached);
   }
 
-  #open(stage: StagePlan, changes: LocalTask["changes"]): LocalTask {
-    const state = memoryTaskState(stage.stores.map(({ name, slotBytes }) => ({ name, slotBytes })));
-    for (const [store, record] of changes.values()) state.restore(store, record);
-    const globalState = (name: string) => this.stateOf(name);
-    const processor = new TaskProcessor({
+  #inputsByTask(stage: StagePlan): LocalInput[][] {
+    const program = { topicOf: String, partitionsOf: this.#cluster.partitionsOf };
+    const tasks: LocalInput[][] = [];
+    for (;;) {
+      const specs = inputsOfTask(stage, tasks.length, program);
+      if (specs.length === 0) return tasks;
+      tasks.push(specs.map((spec) => new LocalInput(spec)));
+    }
+  }
+
+  #open(stage: StagePlan, partition: number, inputs: readonly LocalInput[]): LocalTask {
+    for (const input of inputs)
+      this.#readers.set(nameOf(input), [...(this.#readers.get(nameOf(input)) ?? []), input]);
+    return new LocalTask({
       plan: this.#plan,
       stage,
-      partition: 0,
-      state,
-      globalState,
+      partition,
+      inputs,
+      changes: new Map(),
       host: this.#host,
+      globalState: (name) => this.statesOf(name)[0]!,
+      woken: () => (this.#waiting = Promise.withResolvers()).promise,
     });
-    return { stage, state, processor, changes };
   }
 
-  async #commit({ stage, state, processor, changes }: LocalTask): Promise<boolean> {
-    processor.run();
-    await this.#finish(processor);
-    const outputs = [...processor.flush()];
-    state.takeChanges((store, record) => {
-      const row = `${store} ${record.key.toString("latin1")}`;
-      if (record.value === null) changes.delete(row);
-      else changes.set(row, [store, record]);
-    });
-    state.commit([]);
-    const times = stage.repartitions.map((topic) => [topic, processor.sentTime(topic)] as const);
-    let hasNews = outputs.some(({ topic }) => this.#readersOf(topic).length > 0);
-    for (const [topic, next] of times) {
-      const { limit, reached } = this.#bounds.get(topic) ?? { limit: Infinity, reached: -1 };
-      hasNews ||= limit !== next.limit || reached !== next.reached;
-      this.setTime(topic, { limit: Math.min(limit, next.limit), reached, drained: -1 });
-    }
-    for (const output of outputs) {
-      const record = this.append(output);
-      this.written.get(output.topic)?.push(record);
-      await this.deliver(record);
-    }
-    for (const [topic, next] of times) this.setTime(topic, next);
-    return hasNews;
+  #endOf(partition: TopicPartition): number {
+    return this.#ends.get(nameOf(partition)) ?? 0;
   }
 
-  async #finish(processor: TaskProcessor): Promise<void> {
-    while (processor.hasWork || !processor.isSettled) {
-      if (!processor.hasWork) await this.#woken();
-      processor.run();
-    }
+  #partitionOf({ topic, key }: Output): number {
+    const count = this.#cluster.partitionsOf(topic);
+    return key === null ? this.#randomBelow(count) : partitionOfKey(Buffer.from(key), count);
   }
 
-  #woken(): Promise<void> {
-    this.#waiting = Promise.withResolvers();
-    return this.#waiting.promise;
+  /** The records that a task takes in one turn. In half of its turns it takes none. */
+  #shareOf(lag: number): number {
+    return this.#randomBelow(2) * (1 + this.#randomBelow(lag + 1));
   }
 
-  #readersOf(topic: string): TaskProcessor[] {
-    return this.#tasks
-      .filter(({ stage }) => stage.inputs.some((input) => input.topic === topic))
-      .map(({ processor }) => processor);
+  #randomBelow(bound: number): number {
+    return (murmur2OfText(`${this.#cluster.seed} ${this.#draws++}`) >>> 0) % bound;
   }
 }

@@ -1,4 +1,4 @@
-import { unchecked } from "../../client/options/kinds.ts";
+import { unchecked, whole } from "../../client/options/kinds.ts";
 import { checkArgument, declareOptions } from "../../client/options/options.ts";
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { TopicDecoder } from "../../client/reading/topic-decoder.ts";
@@ -7,9 +7,10 @@ import { topic as declareTopic, type AnyTopic, type Topic } from "../../client/t
 import { planOf, type App } from "../app.ts";
 import { keyFormOf } from "../keys/key-form.ts";
 import { findCommittedKey } from "../keys/key-index.ts";
+import { partitionCounts } from "../manifest/partition-counts.ts";
 import { UsageError } from "../operators/callback.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
-import { withoutLimit } from "../operators/stream-time.ts";
+import { byAddress } from "../state/row-order.ts";
 import type { DroppedRecord } from "../task/contract.ts";
 import type { Queryable, Windowed } from "../topology/api.ts";
 import { queryPlanOf } from "../topology/compile.ts";
@@ -25,9 +26,21 @@ export interface TestInput<K, V> {
   /** Default: the time of the test's wall clock. */
   readonly timestamp?: number;
   readonly headers?: HeadersInput;
+  /** Default: the partition that Kafka's default partitioner chooses for the key. */
+  readonly partition?: number;
 }
 
-/** A program that runs without a broker, with one partition for each topic and a commit after each record. */
+/** The options of {@link testStreams}. */
+export interface StreamsTestOptions {
+  /** The wall clock starts here, and only `advance` moves it. Default: it follows the records. */
+  readonly startMs?: number;
+  /** The partition count of all topics, or counts by the names of topics. Default: 1. */
+  readonly partitions?: number | Readonly<Record<string, number>>;
+  /** Decides which tasks are ahead of the others in a `backlog`. Default: 0. */
+  readonly seed?: number;
+}
+
+/** A program that runs without a broker, with a commit after each record. */
 export interface StreamsTest {
   /** The records that were late, were skipped or have failed. */
   readonly dropped: readonly DroppedRecord[];
@@ -37,6 +50,11 @@ export interface StreamsTest {
     topic: string,
     ...records: TestInput<string | Uint8Array, string | Uint8Array | null>[]
   ): Promise<void>;
+  /**
+   * Pauses the program while `write` sends records. Then its tasks catch up at different speeds, as
+   * after a first start or an outage.
+   */
+  backlog(write: () => Promise<unknown>): Promise<void>;
   /** The records that the program has written to a topic since the last call. */
   read<K, V, H>(topic: Topic<never, K, never, V, H>): Promise<ConsumerRecord<K | null, V, H>[]>;
   read(topic: string): Promise<ConsumerRecord[]>;
@@ -51,21 +69,28 @@ export interface StreamsTest {
   restart(): Promise<void>;
 }
 
-const testOptions = declareOptions({ startMs: spanMs });
+const partitionCount = whole({ min: 1, max: 1_000 });
+const testOptions = declareOptions({
+  startMs: spanMs,
+  partitions: unchecked("a number, or numbers by topic"),
+  seed: whole({ min: 0 }),
+});
 const inputFields = declareOptions({
   key: unchecked("a key"),
   value: unchecked("a value").required(),
   timestamp: unchecked("milliseconds since 1970"),
   headers: unchecked("headers"),
+  partition: whole({ min: 0 }),
 });
 
 /**
  * Runs a program in a unit test, on the same steps and stores as `start`. The wall clock follows the times of the
  * records. With `startMs` it starts there and only `advance` moves it.
  */
-export function testStreams(app: App, options?: { startMs?: number }): StreamsTest {
+export function testStreams(app: App, options: StreamsTestOptions = {}): StreamsTest {
+  testOptions.check(options);
   // The codecs of the topics and tables give the values their types.
-  return new Driver(planOf(app), testOptions.read(options).startMs) as StreamsTest;
+  return new Driver(planOf(app), options) as StreamsTest;
 }
 
 class Driver {
@@ -74,20 +99,23 @@ class Driver {
   readonly #tasks: LocalTasks;
   readonly #sources: readonly string[];
   readonly #followsRecords: boolean;
+  readonly #partitionsOf: (topic: string) => number;
+  #isPaused = false;
   #lastRecordMs: number;
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(plan: Plan, startMs: number | undefined) {
+  constructor(plan: Plan, { startMs, partitions, seed = 0 }: StreamsTestOptions) {
     this.#followsRecords = startMs === undefined;
     this.#plan = this.#followsRecords
       ? { ...plan, options: { ...plan.options, futureMsMax: Infinity } }
       : plan;
     this.#lastRecordMs = startMs ?? 0;
     this.#clock = new ManualClock(this.#lastRecordMs);
-    this.#tasks = new LocalTasks(this.#plan, this.#clock);
     this.#sources = [...plan.stages, ...plan.globals].flatMap(({ inputs }) =>
       inputs.flatMap(({ declared }) => declared?.name ?? []),
     );
+    const partitionsOf = (this.#partitionsOf = decidePartitions(plan, this.#sources, partitions));
+    this.#tasks = new LocalTasks(this.#plan, { clock: this.#clock, partitionsOf, seed });
   }
 
   get dropped(): readonly DroppedRecord[] {
@@ -98,10 +126,26 @@ class Driver {
     const declared = typeof topic === "string" ? declareTopic(topic) : topic;
     if (!this.#sources.includes(declared.name))
       throw unusedTopic(declared.name, "read", this.#sources);
-    for (const record of records) inputFields.check(record);
+    const existing = whole({ min: 0, max: this.#partitionsOf(declared.name) - 1 });
+    for (const record of records) {
+      inputFields.check(record);
+      checkArgument(existing, record.partition ?? 0, "partition");
+    }
     await this.#inTurn(async () => {
       for (const record of records) await this.#send(declared, record);
     });
+  }
+
+  async backlog(write: () => Promise<unknown>): Promise<void> {
+    await this.#inTurn(() => void (this.#isPaused = true));
+    try {
+      await write();
+    } finally {
+      await this.#inTurn(() => {
+        this.#isPaused = false;
+        return this.#tasks.settle("uneven");
+      });
+    }
   }
 
   async read(topic: AnyTopic | string): Promise<unknown[]> {
@@ -126,12 +170,14 @@ class Driver {
     const keys = keyFormOf(query.keyCodec);
     const bytes = await (hasCanonicalKeys ? keys.encodeCanonical(wanted) : keys.encode(wanted));
     const identity = await keys.identity(bytes);
-    const store = this.#tasks.stateOf(query.stage).committed(query.store);
-    const stored =
-      indexSlot === undefined
-        ? bytes
-        : findCommittedKey(store, { key: bytes, identity, indexSlot });
-    const row = store.get(stored ?? bytes, query.slotOf(window));
+    const [row] = this.#tasks.statesOf(query.stage).flatMap((state) => {
+      const store = state.committed(query.store);
+      const stored =
+        indexSlot === undefined
+          ? bytes
+          : findCommittedKey(store, { key: bytes, identity, indexSlot });
+      return store.get(stored ?? bytes, query.slotOf(window)) ?? [];
+    });
     const found = row && query.rowOf(wanted, row.slot, row.value);
     return found?.end === window?.end ? (found?.value ?? undefined) : undefined;
   }
@@ -140,10 +186,10 @@ class Driver {
     await this.#ended();
     const query = queryPlanOf(this.#plan, table);
     const rows = [];
-    for (const stored of this.#tasks
-      .stateOf(query.stage)
-      .committed(query.store)
-      .range({ limit: Number.MAX_SAFE_INTEGER })) {
+    const all = this.#tasks
+      .statesOf(query.stage)
+      .flatMap((state) => state.committed(query.store).range({ limit: Number.MAX_SAFE_INTEGER }));
+    for (const stored of all.sort(byAddress)) {
       if (query.isHidden(stored)) continue;
       const key = await keyFormOf(query.keyCodec).decode(stored.key);
       const row = query.rowOf(key, stored.slot, stored.value);
@@ -190,38 +236,62 @@ class Driver {
   }
 
   async #send(topic: AnyTopic, input: TestInput<unknown, unknown>): Promise<void> {
-    const record = this.#tasks.append({
+    const output = {
       topic: topic.name,
       key: await encoded(topic.key, input.key ?? null),
       value: await encoded(topic.value, input.value),
       timestamp: input.timestamp ?? this.#clock.nowMs(),
       headers: headersToWrite(input.headers),
-    });
-    if (this.#followsRecords) await this.#moveClock(await this.#tasks.timeOf(record));
+    };
+    if (this.#followsRecords) await this.#moveClock(await this.#tasks.timeOf(output));
     this.#lastRecordMs = this.#clock.nowMs();
-    await this.#tasks.deliver(record);
-    await this.#tasks.settle();
+    this.#tasks.append(output, input.partition);
+    if (!this.#isPaused) await this.#tasks.settle();
   }
 
   async #moveClock(toMs: number): Promise<void> {
-    while (this.#tasks.nextWallMs <= toMs) {
+    while (!this.#isPaused && this.#tasks.nextWallMs <= toMs) {
       this.#clock.moveTo(this.#tasks.nextWallMs);
       await this.#tasks.settle();
     }
     this.#clock.moveTo(toMs);
   }
 
-  #reach(time: number): Promise<void> {
-    for (const topic of this.#sources) this.#tasks.setTime(topic, withoutLimit(time));
-    return this.#tasks.settle();
+  async #reach(time: number): Promise<void> {
+    this.#tasks.reach(time);
+    if (!this.#isPaused) await this.#tasks.settle();
   }
+}
+
+/** Repartition topics get the counts that `start` would give them. */
+function decidePartitions(
+  plan: Plan,
+  sources: readonly string[],
+  given: StreamsTestOptions["partitions"],
+): (topic: string) => number {
+  if (given === undefined) return () => 1;
+  const topics = [...sources, ...plan.sinks.map(({ name }) => name), ...plan.deadLetterTopics];
+  const isByTopic = typeof given === "object" && given !== null;
+  const chosen = new Map(topics.map((topic) => [topic, isByTopic ? 1 : given]));
+  for (const [topic, count] of isByTopic ? Object.entries(given) : []) {
+    if (!chosen.has(topic)) throw unusedTopic(topic, "use", topics);
+    chosen.set(topic, count);
+  }
+  for (const count of chosen.values())
+    checkArgument(partitionCount.required(), count, "partitions");
+  const counts = partitionCounts(plan, { sources: chosen, existing: new Map() });
+  return (topic) => counts.get(topic) ?? 1;
 }
 
 async function encoded(codec: AnyCodec, value: unknown): Promise<Uint8Array | null> {
   return value === null ? null : codec.encode(value);
 }
 
-function unusedTopic(name: string, verb: "read" | "write", known: readonly string[]): UsageError {
+function unusedTopic(
+  name: string,
+  verb: "read" | "write" | "use",
+  known: readonly string[],
+): UsageError {
   return new UsageError(
     `the program does not ${verb} the topic "${name}"`,
     `It ${verb}s: ${known.join(", ") || "no topic"}.`,

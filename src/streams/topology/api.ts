@@ -174,7 +174,7 @@ export interface Stream<K, V> {
   /** Pairs each record with the row of its key. A record can wait `graceMs` for the rows of a versioned table. */
   lookup<R>(
     table: Table<NonNullable<K>, R>,
-    options?: { name: string; graceMs: number },
+    options?: { name: string; graceMs: number; keepRows?: boolean },
   ): Stream<K, [NonNullable<V>, R | undefined]>;
   /** Pairs each record with the row of any key, without a repartition. */
   lookup<G, R>(

@@ -13,6 +13,7 @@ import type { StepDescription } from "./description.ts";
 import { allInputsOf, upstreamOf, type Graph, type Step } from "./graph.ts";
 import { QueryHandle } from "./handle.ts";
 import type { StreamsOptions } from "./options.ts";
+import { planOrder } from "./order-plan.ts";
 import type {
   InputPlan,
   KeyGroup,
@@ -34,6 +35,7 @@ export function compile(graph: Graph, options: StreamsOptions): Plan {
     );
   }
   graph.seal();
+  for (const [step, order] of planOrder(steps)) step.order = order;
   const all = united(steps.map((step) => [step, ...step.inputs])).map((group) =>
     stageOf(
       graph,
@@ -163,7 +165,7 @@ function stageOf(graph: Graph, steps: readonly Step[]): StagePlan {
   return {
     name: steps.find(({ kind }) => kind === "globalTable")?.id ?? first,
     inputs,
-    stores: steps.flatMap((step) => storesOf(graph, step)),
+    stores: steps.flatMap((step) => [...storesOf(graph, step), ...sorterStoreOf(graph, step)]),
     repartitions: steps.flatMap(({ name, topic }) =>
       name !== undefined && topic !== undefined ? [topic] : [],
     ),
@@ -184,6 +186,24 @@ function storesOf(graph: Graph, step: Step): StorePlan[] {
     keyCodec: key,
     onlyInput: inputs.length === 1 ? inputs[0] : undefined,
   }));
+}
+
+function sorterStoreOf(graph: Graph, { key, order: { sorter } }: Step): StorePlan[] {
+  if (sorter === undefined) return [];
+  const { store: name, owner: step } = sorter;
+  const format = { key: key.name, holds: "order" };
+  return [
+    {
+      name,
+      step,
+      kind: "hold",
+      changelog: graph.changelogOf(name),
+      format,
+      slotBytes: "any",
+      keyCodec: key,
+      onlyInput: undefined,
+    },
+  ];
 }
 
 function stageNameOf(stages: readonly StagePlan[], step: Step): string {
@@ -225,7 +245,7 @@ function describe(graph: Graph, stages: readonly StagePlan[], step: Step): StepD
     stage: stageNameOf(stages, step),
     inputs: allInputsOf(step).map((input) => input.id),
     ...(topic !== undefined && { topic }),
-    stores: storesOf(graph, step).map((store) => store.name),
+    stores: [...storesOf(graph, step), ...sorterStoreOf(graph, step)].map((store) => store.name),
     settings: { ...step.format, ...step.settings },
   };
 }

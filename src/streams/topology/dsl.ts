@@ -14,6 +14,7 @@ import { Delay, HoldUpdates } from "../operators/hold.ts";
 import { HoppingWindow } from "../operators/hopping-window.ts";
 import { GlobalLookup, Lookup } from "../operators/lookup.ts";
 import { MapAsync, type MapAsyncSettings } from "../operators/map-async.ts";
+import { NewestTable } from "../operators/newest-table.ts";
 import { Operator } from "../operators/operator.ts";
 import { Process, WALL_TIMER_STORE, type ProcessSettings } from "../operators/process.ts";
 import { GroupChanges, KeyBy, sameKey } from "../operators/repartition.ts";
@@ -71,7 +72,11 @@ const windowOptions = declareOptions({
   keepMs: spanMs.or(0),
 });
 const updatesOptions = declareOptions({ coalesce: flag().or(false) });
-const graceOptions = declareOptions({ name: text().required(), graceMs: requiredMs });
+const graceOptions = declareOptions({
+  name: text().required(),
+  graceMs: requiredMs,
+  keepRows: flag().or(false),
+});
 const holdOptions = declareOptions({ name: text().required(), holdMs: requiredMs });
 const byOptions = declareOptions({ by: callback<GivenRowCallback>().required() });
 const joinOptions = declareOptions({
@@ -183,7 +188,11 @@ export class StreamHandle extends Handle {
       kind: "table",
       name,
       ...tableStore(codec),
-      create: (place) => new StoredTable(place, codec),
+      needsOrder: { affects: "results", codecs: [codec] },
+      create(place) {
+        const goesByTime = place.order.sorter !== undefined && !place.order.getsChanges;
+        return goesByTime ? new NewestTable(place, codec) : new StoredTable(place, codec);
+      },
     });
     return new TableHandle(graph, step, codec);
   }
@@ -236,10 +245,16 @@ export class StreamHandle extends Handle {
       return this.#stream(step, pairCodec(this.codec, table.codec));
     }
     checkTable(table);
-    const stream = options === undefined ? this : this.#delayed(table, graceOptions.read(options));
+    const grace = options === undefined ? undefined : graceOptions.read(options);
+    const stream = grace === undefined ? this : this.#delayed(table, grace);
     const usesTime = table.rows.historyMs !== undefined;
     const step = stream.add(
-      { kind: "lookup", usesTime, create: (place) => new Lookup(place) },
+      {
+        kind: "lookup",
+        usesTime,
+        needsOrder: { affects: "results", codecs: [this.codec, table.codec] },
+        create: (place) => new Lookup(place, grace?.keepRows === true),
+      },
       table.step,
     );
     return this.#stream(step, pairCodec(this.codec, table.codec));
@@ -272,6 +287,7 @@ export class StreamHandle extends Handle {
       kind: "aggregate",
       name,
       ...tableStore(fold.codec),
+      needsOrder: { affects: fold === counting ? "updates" : "results", codecs: [this.codec] },
       create: (place) => new Aggregate(place, fold),
     });
     return new TableHandle(this.graph, step, fold.codec);
@@ -299,6 +315,7 @@ export class StreamHandle extends Handle {
       stores: [{ slotBytes: slotBytesOf(windows) }],
       format: { window: kind, ...sizes, value: fold.codec.name },
       settings: { graceMs, keepMs },
+      needsOrder: { affects: fold === counting ? "updates" : "results", codecs: [this.codec] },
       create(place) {
         if (windows.kind === "session") return new SessionWindow(place, { windows, fold, keepMs });
         if (windows.kind === "sliding" && fold === counting)
@@ -409,6 +426,7 @@ export class TableHandle extends QueryHandle {
       inputs: [changes],
       key: textKeys,
       ...tableStore(fold.codec),
+      needsOrder: { affects: "updates", codecs: [pairCodec(this.codec, this.codec)] },
       create: (place) => new Regroup(place, fold),
     });
     return new TableHandle(this.graph, step, fold.codec);
@@ -446,7 +464,12 @@ export class TableHandle extends QueryHandle {
     const join = { name, sides, ...tableStore(codec), format: { type, value: codec.name } };
     if (options === undefined) {
       const step = this.add(
-        { ...join, kind: "tableJoin", create: (place) => new TableJoin(place, codec, type) },
+        {
+          ...join,
+          kind: "tableJoin",
+          needsOrder: { affects: "updates", codecs: [this.codec, other.codec] },
+          create: (place) => new TableJoin(place, codec, type),
+        },
         other.step,
       );
       return new TableHandle(this.graph, step, codec);
@@ -459,6 +482,7 @@ export class TableHandle extends QueryHandle {
       {
         ...join,
         kind: "foreignKeyJoin",
+        needsOrder: { affects: "updates", codecs: [this.codec, pairCodec(rawCodec, other.codec)] },
         create: (place) => new ForeignKeyJoin(place, codec, type, foreignKey),
       },
       this.#responses(name, other, foreignKey),
@@ -480,6 +504,7 @@ export class TableHandle extends QueryHandle {
         name,
         suffix: "-subscriptions",
         inputs: [right.step, requests],
+        needsOrder: { affects: "updates", codecs: [right.codec, rawCodec] },
         key: right.step.key,
         stores: [{ slotBytes: "any" }],
       },

@@ -5,7 +5,15 @@ import type { AnyCodec, RowCodec } from "../operators/row-codec.ts";
 import { Receiver } from "../operators/source.ts";
 import type { StoreSpec } from "../state/state.ts";
 import type { StepKind, StepSettings } from "./description.ts";
+import type { OrderNeed, StepOrder } from "./step-order.ts";
 import { invalidTopology } from "./topology-error.ts";
+
+const UNPLANNED: StepOrder = {
+  sorter: undefined,
+  feedsSorter: false,
+  isUnordered: false,
+  getsChanges: false,
+};
 
 export interface StepStore {
   /** Follows the id of the step in the name of the store. */
@@ -35,12 +43,15 @@ export interface NewStep {
   /** Settings that may change between runs. */
   readonly settings?: StepSettings;
   readonly usesTime?: boolean;
+  readonly needsOrder?: OrderNeed;
   readonly create: (place: Place) => Operator;
 }
 
 export interface Step extends NewStep {
   readonly id: string;
   feedsTime: boolean;
+  /** Set when the program is compiled. */
+  order: StepOrder;
 }
 
 interface NewRepartition {
@@ -76,7 +87,7 @@ export class Graph {
       );
     }
     const id = "name" in given ? this.#claim(given) : `${given.kind}:${this.steps.length}`;
-    const step = { ...given, id, feedsTime: false };
+    const step = { ...given, id, feedsTime: false, order: UNPLANNED };
     if (step.usesTime === true) markTimeInputs(step);
     this.steps.push(step);
     return step;

@@ -62,7 +62,8 @@ export class SourceSteps {
       stores: [{ slotBytes: 0 }, HISTORY_STORE],
       format: { value: codec.name, versioned: true },
       settings: { historyMs },
-      create: (place) => new VersionedTable(place, codec, historyMs),
+      create: (place) =>
+        new VersionedTable(place, { codec, historyMs, hasTimeInValues: time !== undefined }),
     });
     return new TableHandle(this.graph, step, codec, { step, codec, historyMs });
   }

@@ -1,9 +1,18 @@
 import { murmur2OfText } from "../../../core/murmur2.ts";
+import type { AwaitedTime } from "../../task/contract.ts";
 
 const PREFIX = "moldau-streams-1 ";
 
-/** What a task tells the receivers of a repartition topic. A `limit` of null is no limit. */
-export type SentTime = readonly [limit: number | null, reached: number, leaderEpochSum: number];
+/** A `SenderTime` for the receivers of a repartition topic. Null stands for `Infinity`. */
+export type SentTime = readonly [
+  limit: number | null,
+  reached: number,
+  leaderEpochSum: number,
+  drained?: number | null,
+  newest?: number,
+];
+
+export type TimeMetadata = Pick<OffsetMetadata, "time" | "idle" | "sent" | "awaited">;
 
 /** What a task commits with the offset of each input. Brokers store 4,096 bytes of it, so names are {@link shortKey}s. */
 export interface OffsetMetadata {
@@ -11,10 +20,11 @@ export interface OffsetMetadata {
   readonly commit: number;
   /** Of the input's topic id. */
   readonly topic: string;
-  /** The largest time of a record of this input, or -1. */
+  /** The largest trusted time of a record of this input, or -1. */
   readonly time: number;
   /** Whether the time of this input follows the wall clock. */
   readonly idle: boolean;
+  readonly awaited?: AwaitedTime | undefined;
   /** Whether this input has had a key that murmur2 puts into another partition. */
   readonly misplaced?: true | undefined;
   /** By the name of each repartition topic that records of this input reach. */

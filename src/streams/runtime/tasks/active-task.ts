@@ -1,15 +1,16 @@
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import { largest } from "../../../core/lists.ts";
 import { changelogLoss } from "../../manifest/refusal.ts";
-import { UNKNOWN_BOUNDS, withoutLimit } from "../../operators/stream-time.ts";
+import { withoutLimit } from "../../operators/stream-time.ts";
 import type { ChangelogOffset, ChangelogRecord, TaskState } from "../../state/state.ts";
-import type { LargestJob, Output, Processor, TimeBounds } from "../../task/contract.ts";
+import type { LargestJob, Output, Processor } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
 import type { InputOffset } from "../offsets/offset-copies.ts";
-import { encodeMetadata, shortKey, type SentTime } from "../offsets/offset-metadata.ts";
+import { encodeMetadata, shortKey } from "../offsets/offset-metadata.ts";
 import { leaderEpochSum, type OffsetOf } from "../reading/log-bounds.ts";
+import { TaskTime, timeMetadataOf, type TimeReport } from "../time/task-time.ts";
 import { RecordOrder } from "./record-order.ts";
 import type { TaskInput } from "./task-input.ts";
 
@@ -37,7 +38,6 @@ export interface TaskCommit {
   /** By store. */
   readonly changes: ReadonlyMap<string, readonly ChangelogRecord[]>;
   readonly positions: readonly InputPosition[];
-  readonly sent: readonly (TimeBounds & Pick<RepartitionPlan, "topic" | "upstream">)[];
   /** The ends of the changelogs, added as their records are acknowledged. */
   readonly ends: ChangelogOffset[];
 }
@@ -46,8 +46,7 @@ interface InputPosition {
   readonly input: TaskInput;
   readonly offset: number;
   readonly leaderEpoch: number;
-  readonly time: number;
-  readonly idle: boolean;
+  readonly times: TimeReport;
 }
 
 /** A task from the end of its restore until it is revoked or a commit fails. It feeds records and time to its processor. */
@@ -55,6 +54,7 @@ export class ActiveTask {
   readonly spec: TaskSpec;
   readonly processor: Processor;
   readonly inputs: readonly TaskInput[];
+  readonly time: TaskTime;
   readonly closed: AbortSignal;
   /** Whether it may have something to commit. The first commit tells receivers its time, even without a record. */
   isTouched = true;
@@ -69,7 +69,6 @@ export class ActiveTask {
   lacksCopies: boolean;
   readonly #context: RuntimeContext;
   readonly #state: TaskState;
-  readonly #written: readonly RepartitionPlan[];
   readonly #order: RecordOrder;
   #isWoken = true;
   #commits: number;
@@ -88,15 +87,13 @@ export class ActiveTask {
     this.lacksCopies = inputs.some(({ start }) => start.isNew);
     this.#context = context;
     this.#state = state;
-    this.#written = written;
+    this.time = new TaskTime(processor, inputs, written);
     this.#order = new RecordOrder(context, inputs, closed);
     this.#commits = largest(
       inputs.map(({ start }) => start.metadata?.commit ?? 0),
       0,
     );
     this.#busyAtMs = context.cluster.platform.clock.monotonicMs();
-    for (const { topic, isInformed } of inputs)
-      if (!isInformed) processor.setTime(topic, UNKNOWN_BOUNDS);
   }
 
   get committedOffsets(): InputOffset[] {
@@ -143,12 +140,7 @@ export class ActiveTask {
 
   #run(): void {
     const { processor } = this;
-    for (const input of this.inputs) {
-      const bounds = input.takeBounds();
-      if (bounds === undefined) continue;
-      processor.setTime(input.topic, bounds);
-      this.#isWoken = true;
-    }
+    if (this.time.apply()) this.#isWoken = true;
     if (
       !this.#isWoken &&
       !processor.hasWork &&
@@ -178,7 +170,7 @@ export class ActiveTask {
     }
     if (isBusy) {
       this.#busyAtMs = this.#context.cluster.platform.clock.monotonicMs();
-      for (const input of this.inputs) input.isIdle = false;
+      for (const input of this.inputs) input.time.isIdle = false;
     }
     return count > 0 || hasWork;
   }
@@ -194,8 +186,8 @@ export class ActiveTask {
     const sources = this.quietSources(idleMs);
     if (sources.some((input) => !input.start.isTable && input.position < endOf(input))) return;
     for (const input of sources) {
-      input.isIdle = true;
-      input.expect(endOf(input), withoutLimit(Math.floor(wallMs - idleMs)));
+      input.time.isIdle = true;
+      input.time.expect(endOf(input), withoutLimit(Math.floor(wallMs - idleMs)));
     }
   }
 
@@ -205,19 +197,14 @@ export class ActiveTask {
     this.isSettling = false;
     const { commitBytes: bytes, largestJob } = this.processor;
     const outputs = this.processor.flush();
-    const positions = this.inputs.map((input) => ({
+    const reports = this.time.report(this.#context.cluster.platform.clock.nowMs());
+    const positions = this.inputs.map((input, index) => ({
       input,
       offset: input.position,
       leaderEpoch: input.positionEpoch,
-      time: input.time,
-      idle: input.isIdle,
+      times: reports[index]!,
     }));
-    const sent = this.#written.map(({ topic, upstream }) => ({
-      topic,
-      upstream,
-      ...this.#sentTime(topic),
-    }));
-    const progress = JSON.stringify([positions.map(({ offset, idle }) => [offset, idle]), sent]);
+    const progress = JSON.stringify(positions.map(({ offset, times }) => [offset, times]));
     if (outputs.length === 0 && !this.#state.hasChanges && progress === this.#lastProgress)
       return undefined;
     this.#lastProgress = progress;
@@ -227,14 +214,7 @@ export class ActiveTask {
       this.spec.stores.map(({ name }) => [name, []]),
     );
     this.#state.takeChanges((store, record) => changes.get(store)?.push(record));
-    return { task: this, outputs, bytes, largestJob, changes, positions, sent, ends: [] };
-  }
-
-  /** A receiver may not have seen the time that the former owner has reached. */
-  #sentTime(topic: string): TimeBounds {
-    const bounds = this.processor.sentTime(topic);
-    const before = this.inputs.map(({ start }) => start.metadata?.sent[shortKey(topic)]?.[1] ?? -1);
-    return { ...bounds, reached: largest(before, bounds.reached) };
+    return { task: this, outputs, bytes, largestJob, changes, positions, ends: [] };
   }
 
   /**
@@ -255,23 +235,12 @@ export class ActiveTask {
       const end = commit.ends.find(({ store }) => store === name)?.offset;
       ends[shortKey(changelog.topicId)] = end ?? this.#state.committed(name).offset(partition) ?? 0;
     }
-    return commit.positions.map(({ input, offset, leaderEpoch, time, idle }) => {
-      const sent: Record<string, SentTime> = {};
-      for (const { topic, upstream, limit, reached } of commit.sent) {
-        if (!upstream.includes(input.topic)) continue;
-        sent[shortKey(topic)] = [
-          limit === Infinity ? null : limit,
-          reached,
-          leaderEpochSum(this.#context.cluster, topic),
-        ];
-      }
+    return commit.positions.map(({ input, offset, leaderEpoch, times }) => {
       const metadata = encodeMetadata({
         commit: this.#commits,
         topic: shortKey(input.start.topicId),
-        time,
-        idle,
+        ...timeMetadataOf(times, (topic) => leaderEpochSum(this.#context.cluster, topic)),
         misplaced: input.hasMisplacedKeys || undefined,
-        sent,
         ends,
       });
       return { topic: input.topic, partition, offset, leaderEpoch, metadata };

@@ -79,6 +79,8 @@ export class LocalTask {
         lag: lagOf([fetched]),
       })),
       restoreLag: active === undefined ? this.#follower?.lag : 0,
+      streamTime: active?.processor.streamTime,
+      heldBackBy: active?.time.heldBackBy,
     };
   }
 

@@ -4,10 +4,39 @@ import { highWatermarks } from "../reading/log-bounds.ts";
 import { inBackground, persist } from "../retries.ts";
 import type { TaskInput } from "./task-input.ts";
 
+const hasHead = ({ head }: TaskInput): boolean => head !== undefined;
+
 /**
- * Chooses the next record of a task: the one with the smallest time, and of equal ones that of a table. An input
- * without a buffered record is passed over only if its end was listed after the chosen record was written. The lag in
- * the last Fetch response would not do, because it stays 0 while the leader is unreachable.
+ * The input whose next record has the smallest time. Tables come first in the list, and so win a
+ * tie. Returns `undefined` while an input has a next record whose time is not known yet.
+ */
+export function earliestInput<Input extends Pick<TaskInput, "peek" | "isBehind" | "headTime">>(
+  inputs: readonly Input[],
+  processor: Pick<Processor, "timeOf">,
+): Input | undefined {
+  let first: Input | undefined;
+  let firstTime = Infinity;
+  let mustWait = false;
+  for (const input of inputs) {
+    const head = input.peek();
+    if (head === undefined) {
+      mustWait ||= input.isBehind;
+      continue;
+    }
+    const time = (input.headTime ??= processor.timeOf(head));
+    if (time === undefined) mustWait = true;
+    else if (first === undefined || time < firstTime) {
+      first = input;
+      firstTime = time;
+    }
+  }
+  return mustWait ? undefined : first;
+}
+
+/**
+ * Chooses the next record of a task. An input without a buffered record is passed over only if its
+ * end was listed after the chosen record was written. The lag in the last Fetch response would not
+ * do, because it stays 0 while the leader is unreachable.
  */
 export class RecordOrder {
   readonly #context: RuntimeContext;
@@ -23,26 +52,9 @@ export class RecordOrder {
 
   /** The input whose head record is next, or `undefined` to wait. */
   next(processor: Pick<Processor, "timeOf">): TaskInput | undefined {
-    let first: TaskInput | undefined;
-    let firstTime = Infinity;
-    let hasEmpty = false;
-    let mustWait = false;
-    for (const input of this.#inputs) {
-      const head = input.peek();
-      if (head === undefined) {
-        hasEmpty = true;
-        mustWait ||= input.isBehind;
-        continue;
-      }
-      const time = (input.headTime ??= processor.timeOf(head));
-      if (time === undefined) mustWait = true;
-      else if (first === undefined || time < firstTime) {
-        first = input;
-        firstTime = time;
-      }
-    }
-    if (mustWait || first === undefined) return undefined;
-    if (!hasEmpty || first.position < first.clearedOffset) return first;
+    const first = earliestInput(this.#inputs, processor);
+    if (first === undefined || first.position < first.clearedOffset) return first;
+    if (this.#inputs.every(hasHead)) return first;
     if (!this.#isListing) inBackground(this.#context, this.#closed, this.#listEnds());
     return undefined;
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { shortKey } from "../offsets/offset-metadata.ts";
+import { shortKey, type TimeMetadata } from "../offsets/offset-metadata.ts";
 import { tasksOf } from "../task-specs.fixture.ts";
 import { RepartitionTimes, type CommitOf } from "./repartition-times.ts";
 
@@ -8,13 +8,15 @@ import { RepartitionTimes, type CommitOf } from "./repartition-times.ts";
 interface Sender {
   readonly reached?: number;
   readonly limit?: number;
+  readonly drained?: number;
+  readonly newest?: number;
   readonly offset?: number;
   readonly end?: number;
   readonly idle?: boolean;
 }
 
-/** The stream time that each round allows behind the topic. */
-function limitsOf(rounds: readonly (readonly Sender[])[], joinedTime = -1): (number | undefined)[] {
+/** The bounds of each round. `joined` is the commit of a second input of the receiver. */
+function boundsOf(rounds: readonly (readonly Sender[])[], joined?: Partial<TimeMetadata>[]) {
   const plan = {
     name: "by",
     step: "by",
@@ -27,19 +29,33 @@ function limitsOf(rounds: readonly (readonly Sender[])[], joinedTime = -1): (num
   };
   const tasks = [
     ...tasksOf(["in"], { count: rounds[0]!.length }),
-    ...tasksOf(["by", "joined"], { count: 1 }),
+    ...tasksOf(joined ? ["by", "joined"] : ["by"], { count: 1 }),
   ];
   const times = new RepartitionTimes({ tasks, repartitions: [plan] }, plan);
-  const plain = { commit: 1, topic: "", time: joinedTime, idle: false, sent: {}, ends: {} };
-  return rounds.map((senders) => {
+  const plain = { time: -1, idle: false, sent: {} };
+  return rounds.map((senders, round) => {
     const commitOf: CommitOf = ({ topic, partition }) => {
-      if (topic !== "in") return { offset: 0, metadata: plain };
-      const { reached, limit = null, offset = 0, idle = false } = senders[partition]!;
+      if (topic !== "in") return { offset: 0, metadata: { ...plain, ...joined?.[round] } };
+      const {
+        reached,
+        limit = null,
+        drained = null,
+        newest = -1,
+        offset = 0,
+        idle = false,
+      } = senders[partition]!;
       return reached === undefined
         ? undefined
-        : { offset, metadata: { ...plain, idle, sent: { [shortKey("by")]: [limit, reached, 0] } } };
+        : {
+            offset,
+            metadata: {
+              ...plain,
+              idle,
+              sent: { [shortKey("by")]: [limit, reached, 0, drained, newest] },
+            },
+          };
     };
-    return times.advance(commitOf, ({ partition }) => senders[partition]!.end ?? 0)?.limit;
+    return times.advance(commitOf, ({ partition }) => senders[partition]!.end ?? 0, new Map());
   });
 }
 
@@ -98,8 +114,93 @@ const rows: [string, rounds: Sender[][], limits: (number | undefined)[]][] = [
 ];
 
 for (const [name, rounds, limits] of rows)
-  test(name, () => assert.deepEqual(limitsOf(rounds), limits));
+  test(name, () =>
+    assert.deepEqual(
+      boundsOf(rounds).map((bounds) => bounds?.limit),
+      limits,
+    ),
+  );
 
-test("a quiet topic does not hold back a stream that it is joined with", () => {
-  assert.deepEqual(limitsOf([[{ reached: 5 }, { reached: 7 }]], 400), [400]);
-});
+const quiet = [{ reached: 5 }, { reached: 7 }];
+const awaiting = (limit: number, drained: number) => ({ awaited: { limit, drained } });
+
+/** The last round gives: limit, reached, drained, and the partition that holds time back. */
+const details: [string, Sender[][], Partial<TimeMetadata>[], (number | undefined)[]][] = [
+  [
+    "a quiet topic does not hold back a stream that it is joined with",
+    [quiet],
+    [{ time: 400 }],
+    [400, 7, 7, undefined],
+  ],
+  [
+    "a quiet topic lets waiting records go",
+    [quiet],
+    [awaiting(300, 400)],
+    [300, 7, 400, undefined],
+  ],
+  [
+    "the bounds fall when no record waits any more",
+    [quiet, quiet],
+    [awaiting(300, 400), {}],
+    [7, 7, 7, undefined],
+  ],
+  [
+    "a single sender with lag limits the topic that it is joined with",
+    [[{ reached: 5, end: 9 }]],
+    [{ time: 400 }],
+    [5, 5, -1, 0],
+  ],
+  [
+    "an open window holds back the limit, but no sorted record",
+    [[{ reached: 90 }, { reached: 10, limit: 10 }]],
+    [],
+    [10, 90, 90, 1],
+  ],
+  [
+    "a sender passes on how far its own input is drained",
+    [[{ reached: 90 }, { reached: 90, drained: 30 }]],
+    [],
+    [90, 90, 30, 1],
+  ],
+  [
+    "the slowest of the senders with lag is named",
+    [
+      [
+        { reached: 50, end: 1 },
+        { reached: 20, end: 1 },
+        { reached: 90, end: 1 },
+      ],
+    ],
+    [],
+    [20, 90, -1, 1],
+  ],
+  [
+    "the jump of one sender does not spread",
+    [
+      [
+        { reached: 5, newest: 900 },
+        { reached: 7, newest: 7 },
+      ],
+    ],
+    [],
+    [7, 7, 7, undefined],
+  ],
+  [
+    "a jump of two senders spreads",
+    [
+      [
+        { reached: 5, newest: 800 },
+        { reached: 7, newest: 900 },
+      ],
+    ],
+    [],
+    [800, 800, 800, undefined],
+  ],
+];
+
+for (const [name, rounds, joined, expected] of details) {
+  test(name, () => {
+    const { limit, reached, drained, heldBackBy } = boundsOf(rounds, joined).at(-1)!;
+    assert.deepEqual([limit, reached, drained, heldBackBy?.partition], expected);
+  });
+}

@@ -1,62 +1,73 @@
 import { largest } from "../../../core/lists.ts";
 import type { TopicPartition } from "../../../core/topic-partition.ts";
-import type { TimeBounds } from "../../task/contract.ts";
+import { withoutLimit } from "../../operators/stream-time.ts";
+import type { AwaitedTime, SenderTime } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
-import type { InputSpec, Layout } from "../layout.ts";
-import { shortKey, type OffsetMetadata } from "../offsets/offset-metadata.ts";
+import type { InputSpec, TaskSpec } from "../layout.ts";
+import { shortKey, type TimeMetadata } from "../offsets/offset-metadata.ts";
 import type { OffsetOf } from "../reading/log-bounds.ts";
+import type { InputBounds } from "./input-time.ts";
 
 /** The last commit of an input partition, unless its task has made none. */
 export type CommitOf = (
   partition: TopicPartition,
-) => { readonly offset: number; readonly metadata: OffsetMetadata | undefined } | undefined;
+) => { readonly offset: number; readonly metadata: TimeMetadata | undefined } | undefined;
 
-/** The ends that a sender's inputs had after some task had reached `time`. */
-interface Barrier {
-  readonly time: number;
+export interface TimeLayout {
+  readonly tasks: readonly Pick<TaskSpec, "stage" | "inputs">[];
+  readonly repartitions: readonly RepartitionPlan[];
+}
+
+/** The ends that a sender's inputs had after the receivers began to wait for these times. */
+interface Barrier extends AwaitedTime {
   readonly endOf: OffsetOf;
 }
 
 /** A task that writes the topic. */
 interface Sender {
   readonly inputs: readonly InputSpec[];
-  /** The oldest one that it has not passed. A busy sender would never pass the newest. */
+  /** The oldest barrier that it has not passed. A busy sender would never pass the newest. */
   barrier: Barrier | undefined;
-  passedTime: number;
+  /** The times of the last barrier that it has passed. */
+  passed: AwaitedTime;
 }
 
-interface Report extends TimeBounds {
+interface Report extends SenderTime {
   readonly isIdle: boolean;
   readonly leaderEpochSum: number;
 }
 
 /**
- * Decides how far stream time may advance behind one repartition topic. Senders advance unevenly, and the fastest would
- * close the windows of the others. So time passes T only if each sender has either reached T itself, or has committed
- * all input that existed after T was first seen. The rule uses no clock: a sender that is dead or restoring holds time
- * back exactly if it has unread input.
+ * Decides how far stream time may advance downstream of one repartition topic. Senders advance
+ * unevenly, and the fastest would close the windows of the others. So time passes T only if each
+ * sender has either reached T itself, or has committed all input that existed after T was first
+ * seen. The rule uses no clock: a sender that is dead or restoring holds time back exactly if it
+ * has unread input.
  */
 export class RepartitionTimes {
   readonly plan: RepartitionPlan;
   readonly #key: string;
   readonly #senders: readonly Sender[];
-  /** The streams whose records may meet those of this topic, in its stage or later. */
-  readonly #neighbours: readonly InputSpec[];
+  /** The inputs of all tasks that get records of this topic, directly or through later topics. */
+  readonly #downstream: readonly InputSpec[];
+  /** Whether the records come from one task, and never meet those of another topic. */
+  readonly #isSingleSequence: boolean;
 
-  constructor(layout: Pick<Layout, "tasks" | "repartitions">, plan: RepartitionPlan) {
+  constructor(layout: TimeLayout, plan: RepartitionPlan) {
     this.plan = plan;
     this.#key = shortKey(plan.topic);
     this.#senders = layout.tasks
       .map(({ inputs }) => inputs.filter(({ topic }) => plan.upstream.includes(topic)))
       .filter((inputs) => inputs.length > 0)
-      .map((inputs) => ({ inputs, barrier: undefined, passedTime: -1 }));
-    const downstream = [plan];
+      .map((inputs) => ({ inputs, barrier: undefined, passed: { limit: -1, drained: -1 } }));
+    const topics = [plan];
     for (const next of layout.repartitions) {
-      if (downstream.some(({ topic }) => next.upstream.includes(topic))) downstream.push(next);
+      if (topics.some(({ topic }) => next.upstream.includes(topic))) topics.push(next);
     }
-    this.#neighbours = layout.tasks
-      .filter(({ stage }) => downstream.some(({ to }) => to === stage.name))
-      .flatMap(({ inputs }) => inputs.filter(({ isTable }) => !isTable));
+    const tasks = layout.tasks.filter(({ stage }) => topics.some(({ to }) => to === stage.name));
+    this.#downstream = tasks.flatMap(({ inputs }) => inputs);
+    this.#isSingleSequence =
+      this.#senders.length === 1 && tasks.every(({ inputs }) => inputs.length === 1);
   }
 
   /** The partitions whose ends {@link advance} needs. */
@@ -64,62 +75,111 @@ export class RepartitionTimes {
     return this.#senders.flatMap(({ inputs }) => inputs);
   }
 
-  /** The ends of the topic count only if they come from leaders that are as new as those to which senders wrote. */
+  /** The ends of the topic count only if their leaders are as new as those that senders wrote to. */
   leaderEpochSum(commitOf: CommitOf): number {
     return largest(
-      this.#senders.map((one) => this.#reportOf(one, commitOf)?.leaderEpochSum ?? 0),
+      this.#senders.map((sender) => this.#reportOf(sender, commitOf)?.leaderEpochSum ?? 0),
       0,
     );
   }
 
   /**
-   * The bounds for a receiver that has read all records of these commits. The ends must have been listed after the
-   * commits were fetched. `undefined` until a sender has committed.
+   * The bounds for a receiver that has read all records of these commits, or `undefined` until a
+   * sender has committed. The ends must have been listed after the commits were fetched.
+   *
+   * @param earlier the bounds of the repartition topics upstream, to trace `heldBackBy`
    */
-  advance(commitOf: CommitOf, endOf: OffsetOf): TimeBounds | undefined {
-    const reports = this.#senders.map((one) => this.#reportOf(one, commitOf));
-    if (reports.every((one) => one === undefined)) return undefined;
-    // The records of a single sender arrive in its own order, unless it has a step that holds results back.
-    if (reports.length === 1 && reports[0]?.limit === Infinity) return reports[0];
-    // The wall clock of an idle sender must not close the windows of one that is busy with older records.
-    const areIdle = reports.every((one) => one?.isIdle === true);
-    const reached = largest(reports.map((one) => (one?.isIdle === areIdle ? one.reached : -1)));
-    // A quiet topic must not hold back the streams that it is joined with.
-    const time = largest(
-      this.#neighbours.map((one) => commitOf(one)?.metadata?.time ?? -1),
-      reached,
-    );
-    let limit = time;
+  advance(
+    commitOf: CommitOf,
+    endOf: OffsetOf,
+    earlier: ReadonlyMap<string, InputBounds>,
+  ): InputBounds | undefined {
+    const reports = this.#senders.map((sender) => this.#reportOf(sender, commitOf));
+    if (reports.every((report) => report === undefined)) return undefined;
+    const reached = reachedBy(reports);
+    if (this.#isSingleSequence && reports[0]?.limit === Infinity) return withoutLimit(reached);
+    const awaited = this.#awaitedTime(commitOf, reached);
+    let { limit, drained } = awaited;
+    let heldBackBy: TopicPartition | undefined;
     for (const [index, sender] of this.#senders.entries()) {
-      pass(sender, { time, endOf }, commitOf);
+      const unread = pass(sender, { ...awaited, endOf }, commitOf);
       const report = reports[index];
       const ownTime = report?.isIdle === false ? report.reached : -1;
-      limit = Math.min(limit, report?.limit ?? -1, Math.max(ownTime, sender.passedTime));
+      const senderLimit = Math.min(report?.limit ?? -1, Math.max(ownTime, sender.passed.limit));
+      const senderDrained = Math.min(report?.drained ?? -1, sender.passed.drained);
+      if (senderLimit < limit || (heldBackBy === undefined && senderDrained < drained))
+        heldBackBy = causeOfDelay(sender, unread, earlier);
+      limit = Math.min(limit, senderLimit);
+      drained = Math.min(drained, senderDrained);
     }
-    return { limit, reached, drained: -1 };
+    return { limit, reached, drained, heldBackBy };
+  }
+
+  /**
+   * A quiet topic must not hold back the records that it is joined with, so its bounds follow them.
+   * The bounds fall again once a record with a wrong clock no longer waits.
+   */
+  #awaitedTime(commitOf: CommitOf, reached: number): AwaitedTime {
+    let limit = reached;
+    let drained = reached;
+    for (const input of this.#downstream) {
+      const { time = -1, awaited } = commitOf(input)?.metadata ?? {};
+      limit = Math.max(limit, input.isTable ? -1 : time, awaited?.limit ?? -1);
+      drained = Math.max(drained, awaited?.drained ?? -1);
+    }
+    return { limit, drained };
   }
 
   #reportOf({ inputs }: Sender, commitOf: CommitOf): Report | undefined {
     const all = inputs.map((input) => commitOf(input)?.metadata);
     const sent = all[0]?.sent[this.#key];
     if (sent === undefined) return undefined;
-    const [limit, reached, leaderEpochSum] = sent;
+    const [limit, reached, leaderEpochSum, drained = limit, newest = reached] = sent;
     return {
       limit: limit ?? Infinity,
       reached,
-      drained: -1,
+      drained: drained ?? Infinity,
+      newest,
       leaderEpochSum,
-      isIdle: all.every((one) => one?.idle === true),
+      isIdle: all.every((metadata) => metadata?.idle === true),
     };
   }
 }
 
-function pass(sender: Sender, newest: Barrier, commitOf: CommitOf): void {
+/** The time that spreads to all partitions of the topic. */
+function reachedBy(reports: readonly (Report | undefined)[]): number {
+  // The wall clock of an idle sender must not close the windows of one that has older records.
+  const areIdle = reports.every((report) => report?.isIdle === true);
+  const counted = reports.flatMap((report) => (report?.isIdle === areIdle ? [report] : []));
+  // A jump that a sender does not trust by itself counts if a second sender has made it too.
+  const [, confirmed = -1] = counted.map(({ newest }) => newest).sort((a, b) => b - a);
+  return largest(
+    counted.map(({ reached }) => reached),
+    confirmed,
+  );
+}
+
+/** Moves a sender past the barriers that it has committed, and returns an input that it has not. */
+function pass(sender: Sender, newest: Barrier, commitOf: CommitOf): InputSpec | undefined {
   for (const barrier of [sender.barrier ?? newest, newest]) {
     sender.barrier = barrier;
-    if (sender.inputs.some((input) => (commitOf(input)?.offset ?? -1) < barrier.endOf(input)))
-      return;
-    sender.passedTime = Math.max(sender.passedTime, barrier.time);
+    const unread = sender.inputs.find(
+      (input) => (commitOf(input)?.offset ?? -1) < barrier.endOf(input),
+    );
+    if (unread !== undefined) return unread;
+    sender.passed = barrier;
   }
   sender.barrier = undefined;
+  return undefined;
+}
+
+function causeOfDelay(
+  { inputs }: Sender,
+  unread: InputSpec | undefined,
+  earlier: ReadonlyMap<string, InputBounds>,
+): TopicPartition {
+  const [inherited] = inputs.flatMap(({ topic }) => earlier.get(topic)?.heldBackBy ?? []);
+  // The tables come first among the inputs, and open windows wait for a stream.
+  const { topic, partition } = unread ?? inherited ?? inputs.at(-1)!;
+  return { topic, partition };
 }

@@ -4,8 +4,8 @@ import type { Layout } from "../layout.ts";
 import { decodeMetadata } from "../offsets/offset-metadata.ts";
 import { highWatermarks, leaderEpochSum } from "../reading/log-bounds.ts";
 import { byPartition, nameOf } from "../reading/partition-map.ts";
-import type { TaskInput } from "../tasks/task-input.ts";
-import { RepartitionTimes } from "./repartition-times.ts";
+import type { ActiveTask } from "../tasks/active-task.ts";
+import { ProgramTimes } from "./program-times.ts";
 
 /** While nothing is committed, only one of this many rounds asks the coordinator. */
 const QUIET_ROUNDS = 5;
@@ -14,20 +14,22 @@ const QUIET_ROUNDS = 5;
 export class TimeWatch {
   readonly #context: RuntimeContext;
   readonly #layout: Layout;
-  readonly #topics: readonly RepartitionTimes[];
+  readonly #times: ProgramTimes;
   #lastOffsets = "";
   #unchangedRounds = 0;
 
   constructor(context: RuntimeContext, layout: Layout) {
     this.#context = context;
     this.#layout = layout;
-    this.#topics = layout.repartitions.map((plan) => new RepartitionTimes(layout, plan));
+    this.#times = new ProgramTimes(layout);
   }
 
-  async round(receivers: readonly TaskInput[]): Promise<void> {
-    if (receivers.length === 0) return;
+  async round(tasks: readonly ActiveTask[]): Promise<void> {
+    const receivers = tasks.filter((task) => task.inputs.some(({ time }) => !time.isSource));
+    const inputs = receivers.flatMap((task) => task.inputs);
+    if (inputs.length === 0) return;
     const { cluster, plan, stopped: signal, wake } = this.#context;
-    const areInformed = receivers.every(({ isInformed }) => isInformed);
+    const areInformed = inputs.every(({ time }) => time.isInformed);
     const rounds = ++this.#unchangedRounds;
     if (areInformed && rounds > QUIET_ROUNDS && rounds % QUIET_ROUNDS !== 0) return;
     const query = { group: plan.name, partitions: this.#layout.partitions };
@@ -36,11 +38,9 @@ export class TimeWatch {
     if (areInformed && text === this.#lastOffsets) return;
     this.#unchangedRounds = 0;
     const commitOf = byPartition(
-      offsets.map((one) => ({ ...one, metadata: decodeMetadata(one.metadata) })),
+      offsets.map((commit) => ({ ...commit, metadata: decodeMetadata(commit.metadata) })),
     );
-    const read = this.#topics.filter((times) =>
-      receivers.some(({ topic }) => topic === times.plan.topic),
-    );
+    const read = this.#times.topicsFor(inputs);
     const outdated = read.filter(
       (times) => leaderEpochSum(cluster, times.plan.topic) < times.leaderEpochSum(commitOf),
     );
@@ -52,14 +52,13 @@ export class TimeWatch {
       return;
     }
     const wanted = new Map(
-      [...receivers, ...read.flatMap(({ upstream }) => upstream)].map((one) => [nameOf(one), one]),
+      [...inputs, ...read.flatMap(({ upstream }) => upstream)].map((input) => [
+        nameOf(input),
+        input,
+      ]),
     );
     const endOf = await highWatermarks(cluster, [...wanted.values()], signal);
-    const bounds = new Map(read.map((times) => [times.plan.topic, times.advance(commitOf, endOf)]));
-    for (const receiver of receivers) {
-      const found = bounds.get(receiver.topic);
-      if (found !== undefined) receiver.expect(endOf(receiver), found);
-    }
+    this.#times.inform(inputs, commitOf, endOf);
     this.#lastOffsets = text;
     wake();
   }

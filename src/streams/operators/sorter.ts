@@ -1,0 +1,200 @@
+import { int64, type ByteString } from "../state/byte-string.ts";
+import type { Row } from "../state/state.ts";
+import type { SortedSide, SorterPlan } from "../topology/step-order.ts";
+import { Subscriptions } from "./foreign-key-join.ts";
+import { decodeItem, encodeItem, isUnstorable, Item } from "./item.ts";
+import { Operator, type Place } from "./operator.ts";
+import { sortTimeOf } from "./sort-time.ts";
+import { holdBefore } from "./stream-time.ts";
+import { tableAt, type HistoryReader, type TableReader, type TableRow } from "./table.ts";
+import { TimedOperator } from "./timed-operator.ts";
+
+/**
+ * The key of a waiting record is this prefix and a sequence number, so that records with equal
+ * times keep their order. Its slot is the side, then "k" and the record's key if it has one.
+ * The change of a table has the key of its row. Its slot is the side and a sequence number.
+ */
+const RECORD_PREFIX = "\xff\xfd";
+const PROGRESS_SLOT = "\xffp";
+
+/** Of equal times, the change of a table comes first. */
+const changeDue = (time: number): number => 2 * time;
+const recordDue = (time: number): number => 2 * time + 1;
+const timeOfDue = (due: number): number => Math.floor(due / 2);
+
+/**
+ * Gives a step its inputs in the order of event time. A record waits in a store until no input can
+ * bring an earlier one. It does not wait in its topic, because the task may itself have to send
+ * the records that it is waiting for.
+ */
+export class Sorter extends TimedOperator {
+  /** The step reads these in the place of its inputs. */
+  readonly outputs: readonly SortedStream[];
+  readonly #sides: readonly SortedSide[];
+  /** For each side, the largest time that has waited since the store was last empty. */
+  readonly #newest: number[];
+  #sequence: number;
+  #savedSequence: number;
+
+  constructor(place: Place, { store, sides }: SorterPlan) {
+    super(place, { graceMs: 0, slotBytes: 1, store });
+    this.#sides = sides;
+    const saved = this.store.get("", PROGRESS_SLOT)?.value.split(",").map(Number) ?? [];
+    this.#sequence = this.#savedSequence = saved[0] ?? 0;
+    this.#newest = sides.map((_, side) => saved[side + 1] ?? -1);
+    this.outputs = sides.map(({ kind }, side) => {
+      const own = { ...place, inputs: place.inputs.slice(side, side + 1) };
+      const isTable = kind === "table" || kind === "versioned";
+      return isTable ? new SortedTable(own, this, side) : new SortedStream(own, this);
+    });
+  }
+
+  /** The time of the first waiting record, or `Infinity`. */
+  get oldestWaiting(): number {
+    return timeOfDue(this.store.firstDue(Number.MAX_SAFE_INTEGER)?.due ?? Infinity);
+  }
+
+  /** No record waits once the inputs are drained up to this time. */
+  get newestWaiting(): number {
+    return this.#newest.reduce((newest, time) => Math.max(newest, time));
+  }
+
+  /** A record with the time of the limit may still come, and could be the change of a table. */
+  get #completeUpTo(): number {
+    return Math.max(this.bounds.limit - 1, this.bounds.drained);
+  }
+
+  override receive(item: Item, side: number): void {
+    const output = this.outputs[side]!;
+    if (this.#sides[side]!.kind === "versioned") return;
+    const time = Math.max(sortTimeOf(item), this.#timeOfPredecessor(item, side));
+    if (time <= this.#completeUpTo && time < this.oldestWaiting) return output.release(item);
+    try {
+      this.#keep(item, side, time);
+    } catch (thrown) {
+      if (!isUnstorable(thrown)) throw thrown;
+      const reason = `it goes on without waiting for earlier records: ${thrown.message}. ${thrown.remedy}`;
+      this.task.drop("late", this.outputs[0]!.step ?? this, item, reason);
+      output.release(item);
+    }
+  }
+
+  override firstDue(): Row | undefined {
+    // The remaining responses to a change must not show a later change.
+    const { step } = this.outputs[0]!;
+    if (step instanceof Subscriptions && step.firstDue() !== undefined) return undefined;
+    return this.store.firstDue(Math.min(recordDue(this.#completeUpTo), Number.MAX_SAFE_INTEGER));
+  }
+
+  override saveTime(): void {
+    if (this.#sequence === this.#savedSequence) return;
+    this.store.put("", PROGRESS_SLOT, [this.#sequence, ...this.#newest].join(), 0);
+    this.#savedSequence = this.#sequence;
+  }
+
+  /** The first waiting change of a key. Its value is that of the row before the change. */
+  firstChange(key: ByteString, side: number): Item | undefined {
+    const row = this.#changeAt(key, side, "first");
+    return row && decodeItem(row, null, this.#sides[side]!.codec);
+  }
+
+  /** The sorter has no stream time, so a record with a wrong clock is forgotten once it has left. */
+  protected override advanceTime(): void {
+    if (this.oldestWaiting === Infinity) this.#newest.fill(-1);
+  }
+
+  protected itemOf(row: Row): Item | undefined {
+    const side = Number(row.slot[0]);
+    const { kind, codec } = this.#sides[side]!;
+    if (kind === "table") return this.outputs[side]!.step && this.storedItem(row, codec);
+    if (row.slot.length > 1) return this.storedItem({ ...row, key: row.slot.slice(2) }, codec);
+    const { value, time, origin, path } = decodeItem(row, null, codec);
+    return Object.assign(new Item(null, null, value, time, origin), { path });
+  }
+
+  protected override fire(item: Item, row: Row): void {
+    this.outputs[Number(row.slot[0])]!.release(item);
+  }
+
+  /** The time of the waiting record that this one must not overtake, or -1. */
+  #timeOfPredecessor({ rawKey }: Item, side: number): number {
+    const { kind } = this.#sides[side]!;
+    if (kind === "ordered") return this.#newest[side]!;
+    const last = kind === "table" ? this.#changeAt(rawKey!, side, "last") : undefined;
+    return last === undefined ? -1 : timeOfDue(last.due);
+  }
+
+  #changeAt(key: ByteString, side: number, end: "first" | "last"): Row | undefined {
+    const range = { from: `${side}`, to: `${side}\xff`, reverse: end === "last", limit: 1 };
+    return this.store.scan(key, range)[0];
+  }
+
+  #keep(item: Item, side: number, time: number): void {
+    const { kind, codec } = this.#sides[side]!;
+    const { rawKey } = item;
+    const sequence = int64(this.#sequence++);
+    if (kind === "table") {
+      const former = encodeItem(item.with(item.old?.() ?? null), codec);
+      this.store.put(rawKey!, `${side}${sequence}`, former, item.time, changeDue(time));
+    } else {
+      const slot = rawKey === null ? `${side}` : `${side}k${rawKey}`;
+      const value = encodeItem(item, codec);
+      this.store.put(RECORD_PREFIX + sequence, slot, value, item.time, recordDue(time));
+    }
+    this.#newest[side] = Math.max(this.#newest[side]!, time);
+  }
+}
+
+/** One input of a step, after the sorter. */
+export class SortedStream extends Operator {
+  readonly sorter: Sorter;
+
+  constructor(place: Place, sorter: Sorter) {
+    super(place);
+    this.sorter = sorter;
+  }
+
+  /** The step that gets the records. A lookup does not get the changes of its table. */
+  get step(): Operator | undefined {
+    return this.edges[0]?.operator;
+  }
+
+  override updateTime(): void {
+    super.updateTime();
+    holdBefore(this.bounds, this.sorter.oldestWaiting);
+  }
+
+  release(item: Item): void {
+    this.forward(item);
+  }
+}
+
+/** A table without the changes that still wait in the sorter. */
+class SortedTable extends SortedStream implements TableReader {
+  readonly #table = tableAt(this.place, 0);
+  readonly #side: number;
+
+  constructor(place: Place, sorter: Sorter, side: number) {
+    super(place, sorter);
+    this.#side = side;
+  }
+
+  override release(item: Item): void {
+    if (this.step !== undefined) this.forward(item.with(this.read(item.rawKey!)?.value ?? null));
+  }
+
+  read(key: ByteString, time?: number): TableRow | undefined {
+    const change = this.sorter.firstChange(key, this.#side);
+    if (change === undefined) return this.#table.read(key, time);
+    // The former row is older than the record that reads it, so its time does not matter.
+    return change.value === null ? undefined : { value: change.value, time: 0 };
+  }
+
+  hasForgotten(time: number): boolean {
+    return this.#table.hasForgotten?.(time) ?? false;
+  }
+
+  keepFor(stream: HistoryReader): void {
+    this.#table.keepFor?.(stream);
+  }
+}

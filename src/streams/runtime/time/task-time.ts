@@ -1,0 +1,118 @@
+import { largest } from "../../../core/lists.ts";
+import type { TopicPartition } from "../../../core/topic-partition.ts";
+import type { Processor, SenderTime, TimeBounds } from "../../task/contract.ts";
+import type { RepartitionPlan } from "../../topology/plan.ts";
+import { shortKey, type SentTime, type TimeMetadata } from "../offsets/offset-metadata.ts";
+import type { InputTime } from "./input-time.ts";
+
+export interface TimedInput extends TopicPartition {
+  readonly time: InputTime;
+  /** All records before this offset were given to the processor. */
+  readonly position: number;
+  /** Whether further records are known to exist. */
+  readonly isBehind: boolean;
+}
+
+/** The times that a task commits with the offset of one input. */
+export interface TimeReport extends Omit<TimeMetadata, "sent"> {
+  readonly sent: readonly (SenderTime & { readonly topic: string })[];
+}
+
+/** Gives the processor of a task the bounds of its inputs, and reports its times to other tasks. */
+export class TaskTime {
+  readonly inputs: readonly TimedInput[];
+  readonly #processor: Processor;
+  readonly #written: readonly RepartitionPlan[];
+  readonly #applied = new Map<TimedInput, TimeBounds>();
+
+  constructor(
+    processor: Processor,
+    inputs: readonly TimedInput[],
+    written: readonly RepartitionPlan[],
+  ) {
+    this.inputs = inputs;
+    this.#processor = processor;
+    this.#written = written;
+    for (const { topic } of written) {
+      const before = inputs.map(({ time }) => time.committed?.sent[shortKey(topic)]);
+      processor.resumeSending(topic, {
+        reached: largest(
+          before.map((sent) => sent?.[1] ?? -1),
+          -1,
+        ),
+        newest: largest(
+          before.map((sent) => sent?.[4] ?? sent?.[1] ?? -1),
+          -1,
+        ),
+      });
+    }
+    this.apply();
+  }
+
+  /** The partition that the task's windows, timers or sorted records are waiting for. */
+  get heldBackBy(): TopicPartition | undefined {
+    if (this.#processor.awaitedTime === undefined) return undefined;
+    const bounds = this.inputs.map(({ time, position }) => time.boundsAt(position));
+    const holding = bounds.filter(({ heldBackBy }) => heldBackBy !== undefined);
+    return holding.sort((a, b) => a.limit - b.limit)[0]?.heldBackBy;
+  }
+
+  /** Returns whether the bounds of an input have changed, so that the processor must run. */
+  apply(): boolean {
+    const sourceTime = this.#timeOfLaggingSources();
+    let hasChanged = false;
+    for (const input of this.inputs) {
+      const { limit, drained, reached: sent } = input.time.boundsAt(input.position);
+      const reached = input.time.isSource ? sent : Math.min(sent, sourceTime);
+      const old = this.#applied.get(input);
+      if (old?.limit === limit && old.reached === reached && old.drained === drained) continue;
+      const bounds = { limit, reached, drained };
+      this.#applied.set(input, bounds);
+      this.#processor.setTime(input.topic, bounds);
+      hasChanged = true;
+    }
+    return hasChanged;
+  }
+
+  /** A report for each input. The processor must have been flushed. */
+  report(wallMs: number): TimeReport[] {
+    const processor = this.#processor;
+    const lagging = this.inputs.filter(({ isBehind }) => isBehind).map(({ topic }) => topic);
+    return this.inputs.map(({ topic: input, time, isBehind }) => {
+      if (!isBehind) time.records.confirmAt(wallMs);
+      const sent = this.#written
+        .filter(({ upstream }) => upstream.includes(input))
+        .map(({ topic, upstream }) => {
+          const hasLag = upstream.some((name) => lagging.includes(name));
+          return { topic, ...processor.sentTime(topic, hasLag) };
+        });
+      return { time: time.records.time, idle: time.isIdle, awaited: processor.awaitedTime, sent };
+    });
+  }
+
+  /** The time of a repartition topic must not make the unread records of a source late. */
+  #timeOfLaggingSources(): number {
+    let slowest = Infinity;
+    for (const { time, position } of this.inputs)
+      if (position < time.listedEnd) slowest = Math.min(slowest, time.records.time);
+    return slowest;
+  }
+}
+
+/** The leader epochs must be read after the records of the commit were written. */
+export function timeMetadataOf(
+  report: TimeReport,
+  leaderEpochSumOf: (topic: string) => number,
+): TimeMetadata {
+  const finite = (time: number): number | null => (time === Infinity ? null : time);
+  const sent: Record<string, SentTime> = {};
+  for (const { topic, limit, reached, drained, newest } of report.sent)
+    sent[shortKey(topic)] = [
+      finite(limit),
+      reached,
+      leaderEpochSumOf(topic),
+      finite(drained),
+      newest,
+    ];
+  return { ...report, sent };
+}

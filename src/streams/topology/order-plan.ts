@@ -1,0 +1,132 @@
+/** Decides which steps get a sorter, so that their results do not depend on the speed of tasks. */
+import { murmur2OfText } from "../../core/murmur2.ts";
+import type { StepKind } from "./description.ts";
+import { allInputsOf, upstreamOf, type Step } from "./graph.ts";
+import type { SortedSide, SorterPlan, StepOrder } from "./step-order.ts";
+
+const TABLES: readonly StepKind[] = [
+  "table",
+  "aggregate",
+  "regroup",
+  "tableJoin",
+  "foreignKeyJoin",
+];
+/** These steps emit their results as stream time passes. */
+const SELF_SORTING: readonly StepKind[] = ["process", "distinct", "final"];
+
+/** Each step must stand after its inputs. */
+export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
+  const needsOrder = reachable(
+    steps.filter(
+      ({ kind, needsOrder }) =>
+        needsOrder?.affects === "results" || kind === "process" || kind === "distinct",
+    ),
+    (step) => (step.kind === "final" ? [] : allInputsOf(step)),
+  );
+  const unordered = new Set<Step>();
+  const sorted: Step[] = [];
+  for (const step of steps) {
+    if (step.needsOrder && needsOrder.has(step) && lacksOrder(step, unordered)) sorted.push(step);
+    else if (emitsUnordered(step, unordered)) unordered.add(step);
+  }
+  const feeding = reachable(
+    sorted.flatMap(({ inputs }) => inputs),
+    allInputsOf,
+  );
+  return new Map(
+    steps.map((step) => [
+      step,
+      {
+        sorter: sorted.includes(step)
+          ? { ...sorterName(step, sorted), sides: sidesOf(step, unordered) }
+          : undefined,
+        feedsSorter: feeding.has(step),
+        isUnordered: unordered.has(step),
+        getsChanges: step.inputs.slice(0, 1).some(emitsChanges),
+      },
+    ]),
+  );
+}
+
+function reachable(first: readonly Step[], next: (step: Step) => readonly Step[]): Set<Step> {
+  const found = new Set(first);
+  for (const step of found) for (const input of next(step)) found.add(input);
+  return found;
+}
+
+/** Whether records arrive at these steps later than the task has read its sources. */
+function areDelayed(steps: readonly Step[]): boolean {
+  return upstreamOf(steps).some(({ kind }) => kind === "receive" || kind === "mapAsync");
+}
+
+function lacksOrder({ kind, inputs, usesTime }: Step, unordered: ReadonlySet<Step>): boolean {
+  if (inputs.length === 1) return unordered.has(inputs[0]!);
+  if (kind !== "lookup") return areDelayed(inputs);
+  if (areDelayed(inputs.slice(1))) return true;
+  // A versioned table serves records in any order, and the task lets any table wait for `mapAsync`.
+  return usesTime !== true && upstreamOf(inputs).some((step) => step.kind === "receive");
+}
+
+function emitsUnordered(step: Step, unordered: ReadonlySet<Step>): boolean {
+  if (step.kind === "receive") return true;
+  if (SELF_SORTING.includes(step.kind)) return false;
+  const inputs = recordInputsOf(step);
+  return inputs.length > 1 ? areDelayed(inputs) : inputs.some((input) => unordered.has(input));
+}
+
+/** The inputs whose records pass through a step. */
+function recordInputsOf(step: Step): readonly Step[] {
+  return step.kind === "lookup" ? step.inputs.slice(0, 1) : allInputsOf(step);
+}
+
+/** A stream with tombstones also starts with a step of the kind `updates`. */
+function emitsChanges(last: Step): boolean {
+  const steps = reachable([last], (step) =>
+    SELF_SORTING.includes(step.kind) ? [] : recordInputsOf(step),
+  );
+  return [...steps].some(({ kind }) => kind === "updates" || TABLES.includes(kind));
+}
+
+/** The step that stores the rows if `step` is a table, or a view of one. */
+function tableOf(step: Step): Step | undefined {
+  if (step.kind === "filter" || step.kind === "map") return tableOf(step.inputs[0]!);
+  return TABLES.includes(step.kind) ? step : undefined;
+}
+
+function sidesOf(step: Step, unordered: ReadonlySet<Step>): SortedSide[] {
+  return step.inputs.map((input, side) => {
+    const codec = step.needsOrder!.codecs[side]!;
+    if (tableOf(input) !== undefined)
+      return { kind: step.usesTime === true ? "versioned" : "table", codec };
+    return { kind: unordered.has(input) ? "unordered" : "ordered", codec };
+  });
+}
+
+/**
+ * The name of the store ends with a hash of all that gives its records their meaning. A lookup has
+ * no name, so its table and the sources of its stream identify it. If several lookups share both,
+ * adding one renames them all, so that none gets the records of another.
+ */
+function sorterName(step: Step, sorted: readonly Step[]): Pick<SorterPlan, "store" | "owner"> {
+  const hash = (text: string): string => (murmur2OfText(text) >>> 0).toString(36);
+  const codecs = step.needsOrder!.codecs.map(({ name }) => name).join();
+  if (step.name !== undefined)
+    return { store: `${step.id}-order-${hash(codecs)}`, owner: step.name };
+  const table = tableOf(step.inputs[1]!)!;
+  const sources = sourcesOf(step);
+  const alike = sorted.filter(
+    (other) =>
+      other.kind === "lookup" &&
+      tableOf(other.inputs[1]!) === table &&
+      sourcesOf(other) === sources,
+  );
+  const identity = `${codecs} ${sources} ${alike.indexOf(step)}/${alike.length}`;
+  return { store: `${table.id}-lookup-${hash(identity)}`, owner: table.id };
+}
+
+function sourcesOf(step: Step): string {
+  return [...reachable([step], recordInputsOf)]
+    .flatMap(({ declared }) => declared?.name ?? [])
+    .sort()
+    .join();
+}

@@ -1,0 +1,41 @@
+import type { RowCodec } from "../operators/row-codec.ts";
+
+/** How the order of its records matters to a step. */
+export interface OrderNeed {
+  /**
+   * With `updates`, the final rows are the same in any order, as those of a count. Such a step
+   * needs order only if a later step depends on its intermediate rows.
+   */
+  readonly affects: "results" | "updates";
+  /** How the values of each input are stored while they wait. */
+  readonly codecs: readonly RowCodec[];
+}
+
+export interface SortedSide {
+  /**
+   * - `unordered`: records from several tasks, which are sorted by time.
+   * - `ordered`: records that wait for the other side, and keep their order.
+   * - `table`: the table changes at once, but the step sees the former row until the change is due.
+   * - `versioned`: a table that has its own history, so only the other side waits.
+   */
+  readonly kind: "unordered" | "ordered" | "table" | "versioned";
+  readonly codec: RowCodec;
+}
+
+export interface SorterPlan {
+  readonly store: string;
+  readonly sides: readonly SortedSide[];
+  /** The name under which `renamed` and `dropped` find the store. */
+  readonly owner: string;
+}
+
+/** The part of a step in keeping records in order. */
+export interface StepOrder {
+  readonly sorter: SorterPlan | undefined;
+  /** Whether its records reach a sorter, in this stage or another. */
+  readonly feedsSorter: boolean;
+  /** Whether it gets the records of several tasks in no particular order. */
+  readonly isUnordered: boolean;
+  /** Whether its first input is the changes of a table, whose order counts more than their times. */
+  readonly getsChanges: boolean;
+}
