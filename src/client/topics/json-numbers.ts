@@ -49,6 +49,15 @@ export function shareDigits<T extends object>(original: object, copy: T): T {
   return copy;
 }
 
+/** Gives the result of a callback the digits of its argument, if it looks like `{ ...argument }`. */
+export function shareDigitsIfSpread(argument: unknown, result: unknown): unknown {
+  if (!hasKeptDigits || !isHolder(argument) || !isHolder(result) || Array.isArray(result))
+    return result;
+  const isSpread =
+    !digitsByHolder.has(result) && Object.keys(argument).every((name) => name in result);
+  return isSpread ? shareDigits(argument, result) : result;
+}
+
 /** Gives the result of a schema, which is mostly a deep copy, the digits of the parsed JSON. */
 export function shareDigitsDeeply(parsed: unknown, result: unknown): void {
   if (!hasKeptDigits || parsed === result || !isHolder(parsed) || !isHolder(result)) return;

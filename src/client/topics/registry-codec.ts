@@ -107,14 +107,18 @@ export class RegistryCodec {
   }
 
   /** Decodes without validation. Bytes that the codec's schema cannot read are read as written. */
-  decodeAnySchema(bytes: Buffer, header: Buffer | undefined): unknown {
+  decodeAnySchema(
+    bytes: Buffer,
+    header: Buffer | undefined,
+    dates = this.#settings.dates,
+  ): unknown {
     if (this.#decoding === undefined)
-      return this.#loadDecoding().then(() => this.decodeAnySchema(bytes, header));
-    const { subject } = this.#decoding;
+      return this.#loadDecoding().then(() => this.decodeAnySchema(bytes, header, dates));
+    const { subject, reading } = this.#decoding;
     const asWritten = (): unknown =>
-      this.#serde.decode(bytes, header, { subject, reading: { dates: this.#settings.dates } });
+      this.#serde.decode(bytes, header, { subject, reading: { dates } });
     try {
-      const value = this.#serde.decode(bytes, header, this.#decoding);
+      const value = this.#serde.decode(bytes, header, { subject, reading: { ...reading, dates } });
       if (!(value instanceof Promise)) return value;
       return value.catch((thrown: unknown) => {
         if (outageIn(thrown) !== undefined) throw thrown;

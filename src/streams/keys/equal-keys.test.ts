@@ -74,6 +74,16 @@ for (const [first, second] of PAIRS) {
   });
 }
 
+test("the calls of mapAsync for equal keys run in turn", () => {
+  const app = streams("app");
+  const started: string[] = [];
+  app.stream(a).mapAsync((value) => Promise.resolve(started.push(value)));
+  const task = new Task(app);
+  for (const key of [...ENCODINGS, "{}"]) task.send("a", key, key);
+  task.processor.close();
+  assert.deepEqual(started, [ENCODINGS[0], "{}"]);
+});
+
 /** A task whose table has rows but no index, as an earlier version has left them. */
 function taskWithRows(keys: readonly string[], host: Partial<ProcessorHost> = {}): Task {
   const app = streams("app");

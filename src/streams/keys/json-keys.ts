@@ -7,8 +7,8 @@ import { Memo } from "./memo.ts";
 const LONG_NUMBER = /[\d.]{16}/;
 /** A string, with the colon that follows if it is a name, or the digits before a decimal point. */
 const TOKEN = /"(?:[^"\\]|\\.)*"(\s*:)?|-?\d+/g;
-/** Characters that some JSON libraries escape, and their escapes. */
-const ESCAPABLE = /[/<>&='\x80-\xff]/;
+/** Each JSON library escapes some of these kinds of characters. The last kind has four bytes. */
+const ESCAPABLE = [/\//, /[<>&]/, /[=']/, /[\x80-\xff]/, /[\xf0-\xff]/];
 const ESCAPED = /\\[u/]/;
 /** The name of the schema in a key from Kafka Connect. */
 const CONNECT_NAME = /("[^"]*")\},"payload":/;
@@ -32,7 +32,7 @@ export class JsonKeys extends ByteKeys {
     const schemaName = CONNECT_NAME.exec(bytes)?.[1];
     const isEscaped = ESCAPED.test(bytes) && !ESCAPED.test(identity);
     return {
-      shape: ESCAPABLE.test(identity) ? `${shape} escapable` : shape,
+      shape: shape + ESCAPABLE.reduce((kinds, kind) => 2 * kinds + Number(kind.test(identity)), 0),
       style: `${style}${schemaName ?? ""}${isEscaped ? " escaped" : ""}`,
     };
   }

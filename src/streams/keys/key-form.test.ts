@@ -5,6 +5,7 @@ import { avro } from "../../client/topics/schema-codecs.ts";
 import { utf8Of } from "../operators/plain-data.ts";
 import { keyFormOf } from "./key-form.ts";
 import { Memo } from "./memo.ts";
+import { hasRoundedDate } from "./registry-keys.ts";
 
 const wrapped = (name: string, id: number): string =>
   JSON.stringify({ schema: { type: "struct", optional: false, name }, payload: { id } });
@@ -33,6 +34,7 @@ const CASES: [CodecName, string, string, Relation][] = [
   ["json", "1234567890.1234567891", "1234567890.1234567892", "different in the same style"],
   ["json", '"\xe9"', '"\xe8"', "different in the same style"],
   ["json", '"e"', '"\\u00e9"', "of another shape"],
+  ["json", '"/"', '"\\u00e9"', "of another shape"],
   ["json", '{"a":1}', '{"b":1}', "of another shape"],
   ["json", "1", '"1"', "of another shape"],
   ["json", "{", "[", "of another shape"],
@@ -87,6 +89,15 @@ test("a canonical key of a schema codec keeps its values, and needs no registry"
   const withSchema = keyFormOf(avro({ registry, schema }));
   assert.equal(await withSchema.encodeCanonical({}), await form.encodeCanonical({ id: 7 }));
   assert.notEqual(withSchema.fingerprint, form.fingerprint);
+});
+
+test("a Date is rounded if its timestamp has a fraction of a millisecond", () => {
+  const isRounded = (at: unknown): boolean =>
+    hasRoundedDate({ id: 1, none: null, at: [new Date(5)] }, { at: [at] });
+  for (const at of [5, 5_000, 5_000_000n, "1970-01-01T00:00:00.005000Z"])
+    assert.equal(isRounded(at), false);
+  for (const at of [5_001, 5_001_000n, "1970-01-01T00:00:00.005001Z"])
+    assert.equal(isRounded(at), true);
 });
 
 test("a memo forgets its results when they take too much memory", () => {

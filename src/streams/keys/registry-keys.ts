@@ -67,16 +67,20 @@ export class RegistryKeys extends ByteKeys {
   }
 
   override identity(bytes: ByteString): Awaitable<ByteString> {
-    const known = this.#identities.get(bytes);
+    const known = bytes.startsWith(SCHEMALESS) ? bytes : this.#identities.get(bytes);
     if (known !== undefined) return known;
-    if (
-      !bytes.startsWith(SCHEMALESS) &&
-      schemaNameOf(bytesOf(bytes), this.#header(bytes)) === undefined
-    )
-      return bytes;
-    return andThen(this.#fields(bytes), (fields) =>
-      this.#identities.set(bytes, encodeFields(fields)),
-    );
+    const [encoded, header] = [bytesOf(bytes), this.#header(bytes)];
+    if (schemaNameOf(encoded, header) === undefined) return bytes;
+    return andThen(this.#registry.decodeAnySchema(encoded, header), (fields) => {
+      const identity = encodeFields(fields);
+      if (!identity.includes('["date",')) return this.#identities.set(bytes, identity);
+      return andThen(this.#registry.decodeAnySchema(encoded, header, false), (exact) =>
+        this.#identities.set(
+          bytes,
+          hasRoundedDate(fields, exact) ? `${identity}\n${encodeFields(exact)}` : identity,
+        ),
+      );
+    });
   }
 
   override styleOf(bytes: ByteString, identity: ByteString): KeyStyle {
@@ -92,9 +96,26 @@ export class RegistryKeys extends ByteKeys {
 
   #fields(bytes: ByteString): unknown {
     return bytes.startsWith(SCHEMALESS)
-      ? decodePlainData(bytes.slice(SCHEMALESS.length))
+      ? decodePlainData(bytes.slice(SCHEMALESS.length).split("\n")[0]!)
       : this.#registry.decodeAnySchema(bytesOf(bytes), this.#header(bytes));
   }
+}
+
+/**
+ * Whether a `Date` in a key has lost the microseconds of its timestamp, which is a number in Avro
+ * and text in Protobuf. The identity then gets the exact fields too, so that such keys stay apart.
+ */
+export function hasRoundedDate(value: unknown, exact: unknown): boolean {
+  if (value instanceof Date) {
+    if (typeof exact === "string") return /\.\d{3}0*[1-9]/.test(exact);
+    return [1n, 1_000n, 1_000_000n].every(
+      (perMs) => `${BigInt(value.getTime()) * perMs}` !== String(exact),
+    );
+  }
+  if (typeof value !== "object" || value === null) return false;
+  return Object.entries(value).some(([name, field]) =>
+    hasRoundedDate(field, Reflect.get(Object(exact), name)),
+  );
 }
 
 function encodeFields(fields: unknown): ByteString {

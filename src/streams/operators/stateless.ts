@@ -1,3 +1,4 @@
+import { shareDigitsIfSpread } from "../../client/topics/json-numbers.ts";
 import { sync } from "./callback.ts";
 import type { Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
@@ -26,7 +27,7 @@ export class Filter extends CallbackOperator<unknown> {
 
 export class MapValues extends CallbackOperator<unknown> {
   override receive(item: Item): void {
-    this.forward(item.with(this.call(item)));
+    this.forward(item.with(shareDigitsIfSpread(item.value, this.call(item))));
   }
 }
 

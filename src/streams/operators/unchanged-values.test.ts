@@ -66,6 +66,24 @@ test("a value that is a bare number keeps its digits unless a step changes it", 
   );
 });
 
+test("a spread keeps the digits of its fields, and no other field gets them", async () => {
+  const app = streams("app");
+  const extend = (value: object): object => ({ ...value, paid: true });
+  app.stream(input).map(extend).to(output);
+  app.table(input).map(extend).to(output);
+  app
+    .stream(input)
+    .map(() => ({ id: Number(IDS[1]) }))
+    .to(output);
+  const fields = `"id":${IDS[0]},"other":${IDS[1]}`;
+  const results = await run(app, [{ key: "1", value: `{${fields}}` }]);
+  const extended = `{${fields},"paid":true}`;
+  assert.deepEqual(
+    results.map(({ value }) => value),
+    [extended, extended, '{"id":1790000000000000000}'],
+  );
+});
+
 test("a source warns of the first record in which it rounds an integer", () => {
   const app = streams("app");
   app.stream(input).to(output);

@@ -2,6 +2,7 @@
 import { callback, flag, text, unchecked, whole } from "../../client/options/kinds.ts";
 import { declareOptions } from "../../client/options/options.ts";
 import { codecOf } from "../../client/topics/codec.ts";
+import { shareDigitsIfSpread } from "../../client/topics/json-numbers.ts";
 import type { AnyTopic } from "../../client/topics/topic.ts";
 import { rowCallback, type GivenRowCallback } from "../operators/callback.ts";
 import {
@@ -389,7 +390,7 @@ export class TableHandle extends QueryHandle {
     checkCallback(change, "map");
     const changed = rowCallback(change);
     return this.#view("map", plainCodec, (value, readKey) =>
-      value === null ? null : (changed(value, readKey) ?? null),
+      value === null ? null : (shareDigitsIfSpread(value, changed(value, readKey)) ?? null),
     );
   }
 

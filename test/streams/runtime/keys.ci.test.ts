@@ -150,6 +150,33 @@ test("a query finds keys whose schema id is an old one, or is in a header", asyn
   for (const table of tables) await untilKeys(scene, running, table, IDS);
 });
 
+test("keys that differ by a microsecond stay apart although their Dates are equal", async () => {
+  await using scene = await Scene.open(1, { schemaRegistry: true });
+  const schema = { type: "long", logicalType: "timestamp-micros" };
+  const readings = topic(input.name, {
+    key: avro({ registry, schema, dates: true }),
+    value: json<number>(),
+  });
+  await scene.kafka.producer().sendAll(
+    readings,
+    [5_000, 5_001, 5_002, 5_001].map((key) => ({ key, value: key })),
+  );
+  const app = streams("app");
+  app
+    .stream(readings)
+    .repartition("moved")
+    .count("counts")
+    .updates()
+    .map(Number)
+    .to(output, { key: (_count, { key }) => `${Number(key)}` });
+  await scene.start("first", app);
+  await scene.until("all records are counted", async () => (await scene.results()).length === 4);
+  assert.deepEqual(
+    await scene.results(),
+    [1, 1, 1, 2].map((value) => ({ key: "5", value })),
+  );
+});
+
 test("a lookup across two partitioners stops, and its remedy finds every row", async () => {
   await using scene = await Scene.open(2);
   const rows = rowsIn("rows");
