@@ -37,8 +37,10 @@ export function upstreamTopics(
 function findStep(plan: Plan, { role, name }: InternalTopic): Step {
   return plan.stages
     .flatMap(({ steps }) => steps)
-    .find(({ id, stores = [] }) =>
-      role === "repartition" ? id === name : stores.some(({ suffix = "" }) => id + suffix === name),
+    .find(({ id, order, stores = [] }) =>
+      role === "repartition"
+        ? id === name
+        : order.sorter?.store === name || stores.some(({ suffix = "" }) => id + suffix === name),
     )!;
 }
 
