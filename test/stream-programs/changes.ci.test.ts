@@ -15,6 +15,9 @@ test("a keyBy before rows of another partitioner is refused, and so is its remov
   await using site = await Deployment.open();
   await site.send(clicks, { partition: 0 });
   await site.run(counting());
+  const [running, counts] = await site.start(counting());
+  await assert.rejects(running.get(counts, "a"), { code: "KEYS_MISPLACED" });
+  await running.close();
   await site.resetAfter(rekeyed(), "TOPOLOGY_CHANGED");
   await site.expect(rekeyed(), 2);
   await site.refused(counting("counts", { dropped: ["by-user"] }), "TOPOLOGY_CHANGED", /Undo/);

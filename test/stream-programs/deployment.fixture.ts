@@ -64,9 +64,11 @@ export class Deployment implements AsyncDisposable {
   /** Writes the value 1 for each user. */
   async send(
     to: typeof clicks | typeof views = clicks,
-    place: { partition?: number; timestamp?: number } = {},
+    place: { partition?: number } = {},
   ): Promise<void> {
-    await this.kafka.producer().sendAll(
+    // A new client knows the present partitions.
+    await using kafka = await this.cluster.connect("writer");
+    await kafka.producer().sendAll(
       to,
       USERS.map((key) => ({ key, value: 1, ...place })),
     );

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TopicRow } from "../../src/console/shared/api.ts";
 import type { ProgramRow } from "../../src/console/shared/streams-api.ts";
-import { streams } from "../../src/streams/index.ts";
+import { streams, tumbling } from "../../src/streams/index.ts";
 import { commandsOf } from "../cli/pairs/commands.fixture.ts";
 import { Features } from "../console/pairs/features.fixture.ts";
 import { sales, Shop } from "./shop.fixture.ts";
@@ -77,4 +77,30 @@ test("a program that has failed shows its error and its topology until it runs a
   );
   await (await start(() => 1)).close();
   assert.equal((await kafka.admin.describeStreamProgram("shop")).failure, undefined);
+});
+
+test("the status names the quiet partition that keeps the windows of a later stage open", async () => {
+  await using features = await Features.start();
+  const { kafka, cluster } = features;
+  await kafka.admin.ensure(sales);
+  await kafka.producer().sendAll(sales, [
+    { key: "tea", value: 1, partition: 0, timestamp: 1_000 },
+    { key: "jam", value: 1, partition: 1, timestamp: 1_000 },
+    { key: "tea", value: 1, partition: 0, timestamp: 6_000_000 },
+  ]);
+  const app = streams("shop");
+  const minutes = tumbling({ sizeMs: 60_000, graceMs: 0 });
+  app
+    .stream(sales)
+    .window(minutes)
+    .count("first")
+    .final()
+    .keyBy("all", () => "all")
+    .window(minutes)
+    .count("second");
+  await using _running = await app.start(kafka);
+  await cluster.broker.clock.advance(5_000);
+  const text = await commandsOf(features).ok("streams describe shop -o table");
+  assert.match(text, /^sales +1 +1970-01-01T00:00:01.000Z/m);
+  assert.match(text, /^shop-all-repartition .* sales-1$/m);
 });

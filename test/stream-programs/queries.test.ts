@@ -268,6 +268,14 @@ for (const [why, endpoint, code] of [
     );
     await assert.rejects(allOf(a.all(shop.tables.counts, { timeoutMs: 1000 })), { code });
     await assert.rejects(allOf(a.watch(shop.tables.counts, { timeoutMs: 1000 })), { code });
+    await b.close();
+    await assert.rejects(b.get(shop.tables.counts, "tea"), { code: "NOT_RUNNING" });
+    await shop.shared(a, await shop.start("b"));
+    await shop.sell(keysUpTo(6));
+    await shop.until(
+      "the remedy gives all rows",
+      async () => (await allOf(a.all(shop.tables.counts))).length === 6,
+    );
   });
 }
 
@@ -288,4 +296,8 @@ test("a watch that is behind for so long that deletions may be gone fails", asyn
   await shop.sell(["tea"]);
   await assert.rejects(slow.next(), { code: "WATCH_TOO_SLOW" });
   assert.deepEqual((await waiting).value, { key: "tea", value: 2 });
+  assert.deepEqual((await running.watch(shop.tables.counts).next()).value, {
+    key: "tea",
+    value: 2,
+  });
 });

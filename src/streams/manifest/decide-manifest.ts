@@ -12,6 +12,7 @@ import { partitionCounts, tasksOfStage } from "./partition-counts.ts";
 import { refusal, resetRemedy, startOverRemedy } from "./refusal.ts";
 import { refuseChangedViews, refuseDetachedTables } from "./derived-tables.ts";
 import { withLineage } from "./lineage.ts";
+import { keepsKeyBytes } from "./moved-state.ts";
 
 const FORMER_LAYOUTS_MAX = 20;
 
@@ -272,10 +273,14 @@ function decideInput(
   if (found.partitions <= old.partitions) return old;
   const store = kept.find(({ stage }) => stage?.inputs.some((input) => input.topic === topic));
   if (store === undefined) return found;
+  const keeping =
+    keepsKeyBytes(store) && store.step !== topic
+      ? `To keep the state, pass the stream through \`repartition\`, or \`keyBy\` with its own key, and set \`partitions: ${old.partitions}\`. `
+      : "";
   throw refusal(
     "PARTITIONS_CHANGED",
     `the topic "${topic}" has grown from ${old.partitions} to ${found.partitions} partitions, so its keys no longer reach their state in "${store.step}"`,
-    `To keep the state, pass the stream through \`keyBy\` with its own key and \`partitions: ${old.partitions}\`. ${resetRemedy(plan.name)}`,
+    `${keeping}The old and new records of a key lie in different partitions, so the source needs a repartition after a reset too. ${resetRemedy(plan.name)}`,
   );
 }
 

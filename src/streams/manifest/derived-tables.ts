@@ -76,7 +76,7 @@ function findViews({ sides, inputs }: Step): TableView[] {
   return (sides === undefined ? inputs : [sides.left, sides.right]).map((last) => {
     const kinds: string[] = [];
     let table = last;
-    for (; table.stores === undefined || table.kind === "hold"; table = allInputsOf(table)[0]!)
+    for (; table.stores === undefined; table = allInputsOf(table)[0]!)
       if (table.kind === "filter" || table.kind === "map") kinds.unshift(table.kind);
     return { table, kinds };
   });

@@ -7,11 +7,14 @@ import { refunds, start } from "./manifests.fixture.ts";
 import { findMovedStores } from "./moved-state.ts";
 import { counting, orders, plan, rekeyed } from "./plans.fixture.ts";
 import type { ProgramOffset } from "./program-group.ts";
+import { json } from "../../client/topics/codec.ts";
+import { topic } from "../../client/topics/topic.ts";
 
 const sales = counting(["sales"]);
 const dropped = { dropped: ["by-region"] };
 const unkeyed = counting(["sales"], dropped);
 const merged = plan((app) => app.stream(orders).merge(app.stream(refunds)).count("sales"));
+const jsonOrders = topic("orders", { key: json(), value: json() });
 const own = { ends: { [shortKey("shop-sales-changelog")]: 9 }, sent: {} };
 const at = (metadata: ProgramOffset["metadata"], topic = "orders"): ProgramOffset => ({
   topic,
@@ -50,6 +53,13 @@ const cases: [string, Plan, Plan, ProgramOffset[], RegExp][] = [
     rekeyed(),
     [at(own), at(undefined)],
     /no longer say/,
+  ],
+  [
+    "a new repartition of JSON keys",
+    plan((app) => app.stream(jsonOrders).count("sales")),
+    plan((app) => app.stream(jsonOrders).repartition("by-id").count("sales")),
+    [at(own)],
+    /may encode/,
   ],
   ["a removed keyBy", rekeyed(), unkeyed, repartitioned, /placed by "shop-by-region/],
   ["a replaced keyBy", rekeyed(), rekeyed("new", dropped), repartitioned, /safe/],

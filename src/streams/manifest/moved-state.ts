@@ -10,6 +10,11 @@ export interface MovedStore {
   readonly danger: string | undefined;
 }
 
+/** A repartition encodes other keys again, such as JSON, and other bytes go to another partition. */
+export function keepsKeyBytes({ format }: Pick<InternalTopic, "format">): boolean {
+  return ["string", "bytes", "int32", "int64", "float64"].includes(String(format["key"]));
+}
+
 export function findMovedStores(
   change: ManifestChange,
   offsets: readonly ProgramOffset[],
@@ -25,7 +30,9 @@ export function findMovedStores(
     const added = inputs.filter((topic) => !oldInputs.includes(topic));
     if (removed.length === 0 || added.length === 0) return [];
     const danger =
-      changelog.partitions === 1 ? undefined : findDanger({ removed, added }, change, offsets);
+      changelog.partitions === 1
+        ? undefined
+        : findDanger(changelog, { removed, added }, change, offsets);
     return { changelog, danger };
   });
 }
@@ -43,6 +50,7 @@ function possibleInputs(
 }
 
 function findDanger(
+  changelog: InternalTopic,
   { removed, added }: Record<"removed" | "added", readonly string[]>,
   { previous, next }: ManifestChange,
   offsets: readonly ProgramOffset[],
@@ -54,6 +62,8 @@ function findDanger(
       if (addedSources.length > 0 && !next.suspended.some(({ topic }) => topic === name))
         return `its rows were placed by "${name}", and "${addedSources[0]}" may have other keys or another partitioner`;
     } else if (addedSources.length < added.length) {
+      if (!keepsKeyBytes(changelog))
+        return `a repartition may encode the keys of "${name}" differently than their producers`;
       const reports = offsets.filter(({ topic }) => topic === name).map(({ metadata }) => metadata);
       if (reports.some((metadata) => metadata?.misplaced === true))
         return `its rows were placed by the producers of "${name}", which use another partitioner than a repartition`;

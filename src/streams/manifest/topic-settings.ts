@@ -44,6 +44,8 @@ export interface TopicLimits {
   readonly recordBytesMax: number;
   readonly deleteRetentionMs: number;
   readonly isCompacted: boolean;
+  /** Whether the cleanup policy deletes old records. */
+  readonly hasRetention: boolean;
   /** How far a timestamp may be before and after the clock of the broker. */
   readonly timestampMsMax: { readonly before: number; readonly after: number };
 }
@@ -86,6 +88,7 @@ export async function checkSettings(
         {
           recordBytesMax,
           deleteRetentionMs: Number(values.get("delete.retention.ms") ?? DAY_MS),
+          hasRetention: values.get("cleanup.policy")?.includes("delete") !== false,
           isCompacted: values.get("cleanup.policy")?.includes("compact") === true,
           timestampMsMax: { before: timestampLimit("before"), after: timestampLimit("after") },
         },

@@ -4,7 +4,8 @@ const remedies = {
   STATE_UNAVAILABLE: "Ask again, or give the query a longer timeoutMs.",
   NO_ENDPOINT: "Start every instance with the option endpoint.",
   ENDPOINT_REFUSED: "Give every instance of the program the same endpoint.secret.",
-  KEYS_MISPLACED: "Put keyBy before the table, or use all or watch.",
+  KEYS_MISPLACED:
+    "Use all or watch. Or put repartition or keyBy before the table, and reset the program so that its rows move.",
   WATCH_TOO_SLOW: "Forget the rows that this watch has given, and watch again.",
   NOT_RUNNING: "Ask an instance that runs.",
 } as const;

@@ -83,6 +83,7 @@ export class TaskManager {
       repartitions: layout.repartitions,
       inputReader: new Reader(context, layout.partitions),
       changelogReader: new Reader(context, changelogs),
+      limitsOf: (topic) => program.limitsOf(topic),
       copies: new OffsetCopies(context),
       whenStartable: () => Promise.all([this.#checked, this.#committer.whenDecided()]),
       restart: (task) => this.tasks.restart([task]),

@@ -533,7 +533,7 @@ function rowTooLarge({ name, changelog }: StoreSpec, bytes: number): MoldauError
     `a row of the store "${name}" has ${bytes} bytes, but its changelog takes at most ${changelog?.rowBytesMax}`,
     {
       code: "ROW_TOO_LARGE",
-      remedy: `Keep less in one row, for example with the maps and lists of process, or raise max.message.bytes of the topic "${changelog?.topic}" and start the program again.`,
+      remedy: `Keep less in one row, for example with the maps and lists of process, or raise max.message.bytes of the topic "${changelog?.topic}" and start the program again. The option maxMessageBytes of start raises it.`,
     },
   );
 }

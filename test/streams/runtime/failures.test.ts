@@ -44,6 +44,9 @@ test("a file that turns out to be damaged is restored, and a full disk stops the
   disk.isFull = true;
   await scene.feed();
   await assert.rejects(running.ended, { code: "STATE_DISK_FULL" });
+  disk.isFull = false;
+  await scene.start("a", counting(), { folder: disk.open() });
+  await scene.untilCounted();
 });
 
 test("a task does not run on a changelog that ends before its last commit", async () => {
@@ -60,7 +63,13 @@ test("a task does not run on a changelog that ends before its last commit", asyn
   await admin.alterGroupOffsets("app", [
     { topic: "in", partition: 0, offset: 0, metadata: encodeMetadata({ ...metadata, ends }) },
   ]);
-  await assert.rejects(scene.start("a", counting()), { code: "STATE_LOST" });
+  await assert.rejects(scene.start("a", counting()), {
+    code: "STATE_LOST",
+    remedy: /acceptOffsets/,
+  });
+  await scene.start("a", counting(), { acceptOffsets: true });
+  await scene.feed();
+  await scene.untilCounted();
 });
 
 test("a key in the wrong partition of a table that a repartition meets stops the instance", async () => {

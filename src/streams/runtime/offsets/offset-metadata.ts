@@ -18,7 +18,7 @@ export type TimeMetadata = Pick<OffsetMetadata, "time" | "idle" | "sent" | "awai
 export interface OffsetMetadata {
   /** Counts the commits of the task, since timers change state without moving an offset. */
   readonly commit: number;
-  /** Of the input's topic id. */
+  /** The short key of the input's topic id. */
   readonly topic: string;
   /** The largest trusted time of a record of this input, or -1. */
   readonly time: number;
@@ -27,6 +27,8 @@ export interface OffsetMetadata {
   readonly awaited?: AwaitedTime | undefined;
   /** Whether this input has had a key that murmur2 puts into another partition. */
   readonly misplaced?: true | undefined;
+  /** For a compacted source, the wall-clock time up to which all tombstones were read, or 0. */
+  readonly complete?: number | undefined;
   /** By the name of each repartition topic that records of this input reach. */
   readonly sent: Readonly<Record<string, SentTime>>;
   /** By the id of each changelog: an offset that a restore must reach. */

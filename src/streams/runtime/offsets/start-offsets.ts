@@ -22,6 +22,7 @@ export interface InputStart extends InputSpec, InputOffset, StartDecision {
   readonly metadata: OffsetMetadata | undefined;
   /** Whether the program has never committed an offset of this partition. */
   readonly isNew: boolean;
+  readonly hasLag: boolean;
 }
 
 /**
@@ -114,6 +115,7 @@ async function lookUp(
       leaderEpoch,
       committed,
       metadata,
+      hasLag: decision.offset < endOf(input),
       isNew: metadata === undefined && copy === undefined,
     };
   });

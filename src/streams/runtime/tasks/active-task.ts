@@ -241,6 +241,7 @@ export class ActiveTask {
         topic: shortKey(input.start.topicId),
         ...timeMetadataOf(times, (topic) => leaderEpochSum(this.#context.cluster, topic)),
         misplaced: input.hasMisplacedKeys || undefined,
+        complete: input.tombstones?.completeMs,
         ends,
       });
       return { topic: input.topic, partition, offset, leaderEpoch, metadata };

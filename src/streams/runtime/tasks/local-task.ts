@@ -15,10 +15,12 @@ import { ChangelogFollower } from "./changelog-follower.ts";
 import type { Processors } from "./processors.ts";
 import { TaskInput } from "./task-input.ts";
 import { CAUGHT_UP_EVERY_MS, TombstoneWatch } from "./tombstone-watch.ts";
+import type { TopicLimits } from "../../manifest/topic-settings.ts";
+import { SourceTombstones, tombstoneUseOf } from "../offsets/source-tombstones.ts";
 
 /** A standby that lags by at most this many offsets may take its task over (KIP-441). */
 const WARM_LAG_MAX = 10_000;
-/** A changelog that is too short at so many looks in a row is not just that of a former leader. */
+/** A former leader may list a short changelog once. After this many rounds, records are lost. */
 const SHORT_ROUNDS_MAX = 2;
 const OUT_OF_RANGE_PAUSE_MS = 500;
 
@@ -32,6 +34,7 @@ export interface TaskServices {
   readonly changelogReader: Reader;
   readonly copies: OffsetCopies;
   readonly processors: Processors;
+  limitsOf(topic: string): TopicLimits | undefined;
   /** Resolves when the manifest has been checked, and the earlier transactions of this instance have ended. */
   whenStartable(): Promise<unknown>;
   /** Stops a task, which begins its duty again in the next step. */
@@ -181,7 +184,7 @@ export class LocalTask {
         : largest(starts.map(({ metadata }) => metadata?.ends[shortKey(changelog.topicId)] ?? 0)),
     );
     signal.throwIfAborted();
-    this.#onRestored = () => this.#activate(starts, signal);
+    this.#onRestored = () => this.#checkSources(starts, signal);
     context.wake();
     return this.#watch(follower, signal);
   }
@@ -190,7 +193,7 @@ export class LocalTask {
     const { cluster, plan } = this.#services.context;
     for (let shortRounds = 0; shortRounds < SHORT_ROUNDS_MAX;) {
       await pause(cluster, CAUGHT_UP_EVERY_MS, signal);
-      if (this.active !== undefined) {
+      if (this.#follower === undefined) {
         this.#confirmCaughtUp();
         continue;
       }
@@ -204,13 +207,42 @@ export class LocalTask {
     throw changelogLoss(plan.name, this.spec);
   }
 
-  #activate(starts: readonly InputStart[], closed: AbortSignal): void {
-    const { context, processors, inputReader, repartitions } = this.#services;
-    const { spec, state } = this;
+  /** Activates the task once its tables are known to have missed no tombstone of their sources. */
+  #checkSources(starts: readonly InputStart[], signal: AbortSignal): void {
+    const { context } = this.#services;
+    const watches = starts.map((start) => {
+      const limits = this.#services.limitsOf(start.topic);
+      const use = tombstoneUseOf(this.spec.stage, start.topic);
+      if (use === undefined || limits?.isCompacted !== true) return undefined;
+      return new SourceTombstones(context, use, { start, limits, state: this.state, signal });
+    });
+    const checks = watches.flatMap((watch) =>
+      watch?.needsCheck === true ? watch.checkAtStart() : [],
+    );
+    // The state must stay at these offsets, even if another instance takes the task meanwhile.
     this.#follower?.close();
     this.#follower = undefined;
+    const activate = (): void => {
+      if (!signal.aborted) this.#activate(starts, watches, signal);
+    };
+    if (checks.length === 0) activate();
+    else inBackground(context, signal, Promise.all(checks).then(activate));
+  }
+
+  #activate(
+    starts: readonly InputStart[],
+    watches: readonly (SourceTombstones | undefined)[],
+    closed: AbortSignal,
+  ): void {
+    const { context, processors, inputReader, repartitions } = this.#services;
+    const { spec, state } = this;
     const processor = processors.open(spec, state, () => this.active?.wake());
     const inputs = starts.map((start) => new TaskInput(inputReader, start));
+    for (const [index, input] of inputs.entries()) {
+      input.tombstones = watches[index];
+      if (input.tombstones !== undefined)
+        inBackground(context, closed, input.tombstones.follow(input));
+    }
     const written = repartitions.filter(({ from }) => from === spec.stage.name);
     this.active = new ActiveTask(context, { spec, state, processor, inputs, written, closed });
     context.cluster.logger.debug("a task is active", { program: context.plan.name, task: spec.id });

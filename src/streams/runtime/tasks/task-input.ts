@@ -3,6 +3,7 @@ import { partitionOfKey } from "../../../client/producer/batches/partitioner.ts"
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
 import type { InputStart } from "../offsets/start-offsets.ts";
 import type { Reader } from "../reading/reader.ts";
+import type { SourceTombstones } from "../offsets/source-tombstones.ts";
 import { InputTime } from "../time/input-time.ts";
 
 /** One partition that an active task reads. */
@@ -21,6 +22,8 @@ export class TaskInput {
   /** The end from that list. */
   listedEnd = 0;
   committedOffset: number;
+  /** Present for a compacted source whose tombstones the task uses. */
+  tombstones: SourceTombstones | undefined;
   readonly #reader: Reader;
   #epochBeforeHead = -1;
 

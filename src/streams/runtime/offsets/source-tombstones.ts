@@ -1,0 +1,185 @@
+import { Consumer } from "../../../client/consumer/consumer.ts";
+import { READ_LARGE_BATCHES } from "../../../client/options/topic-limits.ts";
+import { MoldauError } from "../../../core/errors.ts";
+import { resetRemedy } from "../../manifest/refusal.ts";
+import type { TopicLimits } from "../../manifest/topic-settings.ts";
+import type { TaskState } from "../../state/state.ts";
+import type { StagePlan } from "../../topology/plan.ts";
+import type { RuntimeContext } from "../context.ts";
+import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
+import { nameOf } from "../reading/partition-map.ts";
+import { pause, persist } from "../retries.ts";
+import { CAUGHT_UP_EVERY_MS } from "../tasks/tombstone-watch.ts";
+import type { InputStart } from "./start-offsets.ts";
+import { UnseenKeys } from "./unseen-keys.ts";
+
+/** The value of `complete` while the table has yet to be compared with its source. */
+const UNVERIFIED = 0;
+/** A running task learns only once a minute that it has caught up. */
+const RUNNING_BEHIND_MS_MIN = 5 * CAUGHT_UP_EVERY_MS;
+/** During a scan, compaction may replace a record by one after the end. The next scan finds that one. */
+const SCANS_MAX = 3;
+
+interface Parts {
+  readonly start: InputStart;
+  readonly limits: TopicLimits;
+  readonly state: TaskState;
+  readonly signal: AbortSignal;
+}
+
+interface TombstoneUse {
+  /** The stores that have the keys of the source. */
+  readonly tables: readonly string[];
+  /** Whether tombstones also reach other steps, whose state cannot be compared with the source. */
+  readonly hasOtherUses: boolean;
+}
+
+/** How a stage uses the tombstones of a source; `undefined` if it ignores them. */
+export function tombstoneUseOf({ steps }: StagePlan, topic: string): TombstoneUse | undefined {
+  const readers = steps.filter(({ inputs }) =>
+    inputs.some((input) => input.kind === "source" && input.topic === topic),
+  );
+  const tables = readers.filter(({ kind }) => kind === "table").map(({ id }) => id);
+  const hasOtherUses = readers.some(({ kind }) => kind === "updates");
+  return tables.length > 0 || hasOtherUses ? { tables, hasOtherUses } : undefined;
+}
+
+/** The wall-clock time up to which a starting task is known to have read all tombstones. */
+export function completeAtStart(
+  {
+    isNew,
+    hasLag,
+    complete,
+  }: { readonly isNew: boolean; readonly hasLag: boolean; readonly complete: number | undefined },
+  { nowMs, deleteRetentionMs }: Record<"nowMs" | "deleteRetentionMs", number>,
+): number {
+  if (isNew || (!hasLag && complete !== UNVERIFIED)) return nowMs;
+  // Half of the retention leaves room for clocks that differ.
+  return complete === undefined || Math.abs(nowMs - complete) > deleteRetentionMs / 2
+    ? UNVERIFIED
+    : complete;
+}
+
+/**
+ * Notices that compaction has removed tombstones from a source before the task has read them. If
+ * the task was behind for long enough, it looks for rows whose keys the source no longer has.
+ */
+export class SourceTombstones {
+  readonly #context: RuntimeContext;
+  readonly #use: TombstoneUse;
+  readonly #parts: Parts;
+  #completeMs: number;
+  #hasWarned = false;
+
+  constructor(context: RuntimeContext, use: TombstoneUse, parts: Parts) {
+    const { start, limits } = parts;
+    this.#context = context;
+    this.#use = use;
+    this.#parts = parts;
+    this.#completeMs = completeAtStart(
+      { ...start, complete: start.metadata?.complete },
+      { nowMs: this.#nowMs(), deleteRetentionMs: limits.deleteRetentionMs },
+    );
+  }
+
+  /** It is committed with the offset, so that the next owner repeats a check that has not passed. */
+  get completeMs(): number {
+    const behindMsMax = Math.max(this.#parts.limits.deleteRetentionMs / 2, RUNNING_BEHIND_MS_MIN);
+    return this.#nowMs() - this.#completeMs > behindMsMax ? UNVERIFIED : this.#completeMs;
+  }
+
+  get needsCheck(): boolean {
+    return this.completeMs === UNVERIFIED;
+  }
+
+  /** Runs before the first record. Tombstones in the backlog can still expire, so `follow` checks again. */
+  async checkAtStart(): Promise<void> {
+    await this.#check();
+    if (this.#hasWarned || !this.#parts.start.hasLag) this.#completeMs = this.#nowMs();
+  }
+
+  /** Runs while the task is active. */
+  async follow(input: { readonly committedOffset: number }): Promise<never> {
+    const { cluster } = this.#context;
+    const { start, signal } = this.#parts;
+    for (;;) {
+      const listedMs = this.#nowMs();
+      const endOf = await persist(this.#context, "listing offsets", signal, () =>
+        highWatermarks(cluster, [start], signal),
+      );
+      do await pause(cluster, CAUGHT_UP_EVERY_MS, signal);
+      while (input.committedOffset < endOf(start));
+      if (this.needsCheck) await this.#check();
+      this.#completeMs = listedMs;
+    }
+  }
+
+  async #check(): Promise<void> {
+    const { cluster, plan, settings } = this.#context;
+    const { start, limits, signal } = this.#parts;
+    const where = `program ${plan.name}, partition ${nameOf(start)}`;
+    const reset = resetRemedy(plan.name);
+    if (this.#use.hasOtherUses)
+      this.#warn(
+        `${where}: the program may have been behind for longer than delete.retention.ms, so it may have missed tombstones. ${reset}`,
+      );
+    const count = await persist(this.#context, "comparing a table with its source", signal, () =>
+      this.#countDeletedRows(),
+    );
+    if (count === 0) return;
+    const startOf = await persist(this.#context, "listing offsets", signal, () =>
+      logStarts(cluster, [start], signal),
+    );
+    const message = `${where}: the topic no longer has the keys of ${count} of the table's rows`;
+    if (limits.hasRetention && startOf(start) > 0)
+      return this.#warn(
+        `${message}; they have expired, or the program has missed their tombstones. ${reset}`,
+      );
+    const reason = `${message}, because compaction has removed their tombstones before they were read`;
+    if (settings.acceptOffsets) return this.#warn(reason);
+    const remedy = `${reset} To keep these rows, start once with acceptOffsets: true.`;
+    throw new MoldauError(reason, { code: "INPUT_LOST", remedy });
+  }
+
+  /** The rows are listed first, so that each of them has come from a record that the scan covers. */
+  async #countDeletedRows(): Promise<number> {
+    const { cluster } = this.#context;
+    const {
+      start: { topic, partition },
+      state,
+      signal,
+    } = this.#parts;
+    const stores = this.#use.tables.map((store) => state.committed(store));
+    const unseen = await UnseenKeys.read(stores, () => pause(cluster, 1, signal));
+    let offset: number | undefined;
+    for (let scans = 0; scans < SCANS_MAX && unseen.count > 0; scans++) {
+      const from = offset === undefined ? "earliest" : { offsets: [{ topic, partition, offset }] };
+      const consumer = new Consumer(cluster, topic, {
+        ...READ_LARGE_BATCHES,
+        partitions: [partition],
+        from,
+        until: "end",
+        signal,
+      });
+      try {
+        for await (const record of consumer) {
+          if (record.keyBytes !== null) unseen.see(record.keyBytes);
+          if (unseen.count === 0) break;
+          offset = record.offset + 1;
+        }
+      } finally {
+        await consumer.close();
+      }
+    }
+    return unseen.count;
+  }
+
+  #warn(message: string): void {
+    this.#hasWarned = true;
+    this.#context.cluster.logger.warn(message);
+  }
+
+  #nowMs(): number {
+    return Math.floor(this.#context.cluster.platform.clock.nowMs());
+  }
+}

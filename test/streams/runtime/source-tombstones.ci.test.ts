@@ -1,0 +1,104 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
+import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
+import { json, topic } from "../../../src/client/index.ts";
+import { streams, type StartOptions } from "../../../src/streams/index.ts";
+import { CLEANING, Scene } from "./scene.fixture.ts";
+
+const rows = topic("in", { key: json<string>(), value: json<number>(), tombstones: true });
+const LOST = { code: "INPUT_LOST", message: /keys of 1 of/, remedy: /reset app.*acceptOffsets/ };
+
+/** A running program whose table has the rows `gone` and `kept`. */
+async function loaded(scene: Scene, repartition = false) {
+  const app = streams("app");
+  const table = app.table(rows, { repartition });
+  const send = (key: string, value: number | null) =>
+    scene.kafka.producer().send(rows, { key, value });
+  const machine = scene.kit.broker.platform("a");
+  let aheadMs = 0;
+  const clock: typeof machine.clock = {
+    nowMs: () => machine.clock.nowMs() + aheadMs,
+    monotonicMs: () => machine.clock.monotonicMs(),
+    setTimer: (...args) => machine.clock.setTimer(...args),
+    defer: (work) => machine.clock.defer(work),
+  };
+  const start = (options?: StartOptions) =>
+    scene.start("a", app, options, { platform: { ...machine, clock } });
+  await scene.compact("in");
+  for (const key of ["gone", "kept"]) await send(key, 1);
+  const running = await start();
+  await scene.untilRead();
+  return {
+    running,
+    start,
+    /** Changes the row `gone`, and lets compaction remove all that it may. */
+    async change(value: number | null): Promise<void> {
+      await send("gone", value);
+      await scene.until("the topic is compacted", async () => {
+        await send("kept", 2);
+        const records = await scene.kit.broker.topic("in").records();
+        return (
+          records.filter(({ key }) => String(key).includes("gone")).length ===
+          Number(value !== null)
+        );
+      });
+      aheadMs += 600_000;
+    },
+    async valuesAfterStart(options?: StartOptions): Promise<unknown[]> {
+      await using again = await start(options);
+      await scene.untilRead();
+      return [await again.get(table, "gone"), await again.get(table, "kept")];
+    },
+  };
+}
+
+test("a table continues after a long stop, unless a tombstone of one of its rows was removed", async () => {
+  await using scene = await Scene.open(1, { settings: CLEANING });
+  const program = await loaded(scene);
+  await program.running.close();
+  await program.change(5);
+  assert.deepEqual(await program.valuesAfterStart(), [5, 2]);
+  assert.deepEqual(scene.warnings, []);
+  await program.change(null);
+  await assert.rejects(program.start(), LOST);
+  const { cluster } = scene.kafka;
+  await resetProgram(cluster, (await findProgram(cluster, "app"))!, [
+    { topic: "in", partition: 0, offset: 0 },
+  ]);
+  assert.deepEqual(await program.valuesAfterStart(), [undefined, 2]);
+});
+
+test("a running table that has missed a tombstone stops, and stays stopped until that is accepted", async () => {
+  await using scene = await Scene.open(1, { settings: CLEANING });
+  const program = await loaded(scene);
+  scene.faults.answer("Fetch", "KAFKA_STORAGE_ERROR", { client: "a", times: Infinity });
+  await scene.kit.pause(500);
+  await program.change(null);
+  scene.faults.heal();
+  await assert.rejects(program.running.ended, LOST);
+  await assert.rejects(program.start(), LOST);
+  assert.deepEqual(await program.valuesAfterStart({ acceptOffsets: true }), [1, 2]);
+  assert.deepEqual(await program.valuesAfterStart(), [1, 2]);
+});
+
+test("a table that cannot be compared with its source gives a warning", async () => {
+  await using scene = await Scene.open(1, { settings: CLEANING });
+  const program = await loaded(scene, true);
+  await program.running.close();
+  await program.change(null);
+  await program.start();
+  assert.match(scene.warnings.join(), /may have missed tombstones/);
+});
+
+test("rows whose records have expired give a warning, and do not stop the program", async () => {
+  await using scene = await Scene.open(1);
+  const { admin } = scene.kafka;
+  const program = await loaded(scene);
+  await program.running.close();
+  await admin.alterConfigs({ type: "topic", name: "in" }, { "cleanup.policy": "compact,delete" });
+  await admin.deleteRecords([{ topic: "in", partition: 0, before: 2 }]);
+  await scene.kafka.producer().send(rows, { key: "kept", value: 2 });
+  assert.deepEqual(await program.valuesAfterStart(), [1, 2]);
+  assert.match(scene.warnings.join(), /they have expired/);
+});
