@@ -81,6 +81,10 @@ const parts: ReadonlyMap<string, Part> = new Map(
         [...simulation(seed, 1, 40), "--tiering"],
       ],
     },
+    sql: {
+      about: "new generated stream programs must give the results of SQL",
+      commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "500"]],
+    },
     interop: {
       about:
         "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",

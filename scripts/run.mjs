@@ -31,6 +31,8 @@ const commands = {
   soak: { file: "test/real-time/client/soak.ts" },
   chaos: { file: "test/chaos/run.ts", startsBundle: true },
   "stream-store": { file: "examples/stream-store/run.ts", fromSource: true, withPage: true },
+  nexmark: { file: "examples/nexmark/run.ts", fromSource: true },
+  "streams-sql": { file: "test/streams/sql/run.ts" },
   scenarios: { file: "test/scenarios/run.ts" },
   screenshots: { file: "scripts/screenshots.ts" },
   format: { file: "scripts/format.ts" },

@@ -1,0 +1,82 @@
+/** Declares the program of a scenario with the public API. */
+import { json, topic } from "../../../src/client/index.ts";
+import { pause } from "../../../src/simulator/eventually.fixture.ts";
+import { streams, type App, type GlobalTable } from "../../../src/streams/index.ts";
+import type { BlockingClock } from "./blocking-clock.ts";
+import { keyCodec } from "./keys.ts";
+import {
+  DISORDER_MS,
+  stepParameters,
+  type BuildContext,
+  type InputTopic,
+  type Numbers,
+  type Rows,
+  type Scenario,
+} from "./scenario.ts";
+
+export const PROGRAM = "generated";
+/** All outputs share this topic. The header `step` tells them apart. */
+export const resultTopic = topic("results", {
+  key: json(),
+  value: json<number>(),
+  tombstones: true,
+  partitions: 1,
+});
+
+/** Longer than any delay of a live event, so that `idleMs` makes no event late. */
+const IDLE_MS = 1_000;
+const HISTORY_MS = 3 * DISORDER_MS;
+
+type Handle = Numbers | Rows | GlobalTable<unknown, number>;
+
+/** @param repartitioned The topics for which an error has asked for a repartition. */
+export function declareProgram(
+  { topics, steps, outputs, deployment }: Scenario,
+  repartitioned: ReadonlySet<string>,
+  clock: BlockingClock,
+): App {
+  const waitsForTime = steps.some(({ operation }) => operation?.waitsForTime);
+  const app = streams(PROGRAM, waitsForTime ? { idleMs: IDLE_MS } : {});
+  const handles = new Map(
+    topics.map((input) => [input.name, declareSource(app, input, repartitioned.has(input.name))]),
+  );
+  const slowly: BuildContext["slowly"] = (value) => {
+    clock.block(deployment.callbackMs);
+    return value;
+  };
+  for (const step of steps) {
+    if (step.operation === undefined) continue;
+    const inputs = step.inputs.map(({ name }) => handles.get(name));
+    const handle = step.operation.build({
+      ...stepParameters(step),
+      step,
+      stream: (index) => inputs[index] as Numbers,
+      table: (index) => inputs[index] as Rows,
+      globalTable: (index) => inputs[index] as GlobalTable<unknown, number>,
+      slowly,
+      pause: (durationMs) => pause(clock, durationMs).then(() => clock.block(0)),
+    });
+    handles.set(step.name, handle);
+    if (outputs.includes(step))
+      (handle as Numbers).to(resultTopic, { headers: () => ({ step: step.name }) });
+  }
+  return app;
+}
+
+function declareSource(app: App, input: InputTopic, repartition: boolean): Handle {
+  const { name, role } = input;
+  const key = keyCodec(input.keyFormat);
+  const source = topic(name, { key, value: json<number>(), tombstones: true });
+  if (role === "global table") return app.globalTable(source);
+  if (role !== "stream") {
+    return app.table(source, {
+      ...(role === "versioned table" && { historyMs: HISTORY_MS }),
+      ...(repartition && { repartition }),
+    }) as Rows;
+  }
+  const timed = topic(name, { key, value: json<{ time: number; value: number }>() });
+  const stream = input.hasTimeInValue
+    ? app.stream(timed, { time: ({ time }) => time }).map(({ value }) => value)
+    : app.stream(source);
+  return repartition ? stream.repartition(`${name}-by-key`) : stream;
+}

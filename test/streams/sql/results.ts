@@ -1,0 +1,63 @@
+import type { Kafka } from "../../../src/client/index.ts";
+import { keyId } from "./keys.ts";
+import type { Results } from "./oracle.ts";
+import { resultTopic } from "./program.ts";
+import { START_MS, type Step } from "./scenario.ts";
+
+const SHOWN_ROWS_MAX = 8;
+
+/** The results of a program as a `read_committed` consumer sees them. */
+export class CommittedResults {
+  readonly #kafka: Kafka;
+  /** The rows of a table are stored by their key, and those of a stream by their offset. */
+  readonly #outputs: ReadonlyMap<string, { isStream: boolean; rows: Map<number, string> }>;
+  #nextOffset = 0;
+
+  constructor(kafka: Kafka, outputs: readonly Step[]) {
+    this.#kafka = kafka;
+    this.#outputs = new Map(
+      outputs.map(({ name, shape }) => [name, { isStream: shape === "stream", rows: new Map() }]),
+    );
+  }
+
+  /** Reads to the end of the topic. Returns whether it had new records. */
+  async read(): Promise<boolean> {
+    const first = this.#nextOffset;
+    await using consumer = this.#kafka.consume(resultTopic, {
+      from: { offset: first },
+      until: "end",
+    });
+    for await (const { key, value, timestamp, offset, headers } of consumer) {
+      const { isStream, rows } = this.#outputs.get(headers.text("step")!)!;
+      const id = keyId(key);
+      if (isStream) rows.set(offset, `${id}=${value}@${timestamp - START_MS}`);
+      else if (value === null) rows.delete(id);
+      else rows.set(id, `${id}=${value}`);
+      this.#nextOffset = offset + 1;
+    }
+    return this.#nextOffset > first;
+  }
+
+  forget(): void {
+    for (const { rows } of this.#outputs.values()) rows.clear();
+  }
+
+  /** One line for each output that differs from SQL. */
+  differences(expected: Results): string[] {
+    return [...this.#outputs].flatMap(([name, { rows }]) => {
+      const missing = [...expected.get(name)!];
+      const surplus: string[] = [];
+      for (const row of rows.values()) {
+        const index = missing.indexOf(row);
+        if (index < 0) surplus.push(row);
+        else missing.splice(index, 1);
+      }
+      if (missing.length + surplus.length === 0) return [];
+      return `${name}: missing ${formatRows(missing)}, surplus ${formatRows(surplus.sort())}`;
+    });
+  }
+}
+
+function formatRows(rows: readonly string[]): string {
+  return `${rows.length} [${rows.slice(0, SHOWN_ROWS_MAX).join(" ")}]`;
+}

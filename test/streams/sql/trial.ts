@@ -1,0 +1,154 @@
+/** Runs a scenario on a broker with virtual time, and compares the committed results with SQL. */
+import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
+import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
+import type { Kafka } from "../../../src/client/index.ts";
+import { MoldauError } from "../../../src/core/errors.ts";
+import type { Running } from "../../../src/streams/index.ts";
+import { KitScene, numbers } from "../../client/kit-scene.ts";
+import { BlockingClock } from "./blocking-clock.ts";
+import { startTime, writeBacklog } from "./input.ts";
+import { expectedResults, type Results } from "./oracle.ts";
+import { declareProgram, PROGRAM, resultTopic } from "./program.ts";
+import { CommittedResults } from "./results.ts";
+import type { Scenario } from "./scenario.ts";
+
+export interface Verdict {
+  /** Empty if the results equal those of SQL. */
+  readonly problems: readonly string[];
+  /** The errors and warnings whose remedies were followed. */
+  readonly remedies: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** An error or a warning. */
+interface Advice {
+  readonly code: string;
+  readonly message: string;
+  readonly remedy?: string | undefined;
+}
+
+const POLL_MS = 1_000;
+/** A program that has neither called a callback nor committed a result for so long has finished. */
+const QUIET_MS = 15_000;
+const RUN_MS_MAX = 900_000;
+
+export async function runScenario(scenario: Scenario): Promise<Verdict> {
+  const expected = expectedResults(scenario);
+  if (expected === undefined) return { problems: [], remedies: [], warnings: [] };
+  await using kit = await KitScene.open({
+    seed: scenario.seed,
+    startMs: startTime(scenario),
+    schemaRegistry: scenario.topics.some(({ keyFormat }) => keyFormat === "avro"),
+    settings: { "log.initial.task.delay.ms": 2 ** 31, "transaction.state.log.num.partitions": 1 },
+  });
+  const kafka = await kit.connect();
+  await kafka.admin.ensure(resultTopic);
+  const writeLiveEvents = await writeBacklog(kit, kafka, scenario);
+  return await new Trial(kit, kafka, scenario).run(expected, writeLiveEvents());
+}
+
+class Trial {
+  readonly #kit: KitScene;
+  readonly #kafka: Kafka;
+  readonly #scenario: Scenario;
+  readonly #results: CommittedResults;
+  readonly #repartitioned = new Set<string>();
+  readonly #warnings: Advice[] = [];
+  readonly #clocks: BlockingClock[] = [];
+
+  constructor(kit: KitScene, kafka: Kafka, scenario: Scenario) {
+    this.#kit = kit;
+    this.#kafka = kafka;
+    this.#scenario = scenario;
+    this.#results = new CommittedResults(kafka, scenario.outputs);
+  }
+
+  async run(expected: Results, written: Promise<void>): Promise<Verdict> {
+    const remedies: string[] = [];
+    for (;;) {
+      const [error] = await this.#deploy(expected, written);
+      await this.#results.read();
+      const problems =
+        error === undefined
+          ? this.#results.differences(expected)
+          : [`the program stopped: ${String(error)}`];
+      const warning = this.#warnings.find(({ remedy }) => remedy !== undefined);
+      const advice = error instanceof MoldauError ? error : error === undefined && warning;
+      if (problems.length === 0 || !advice || !(await this.#followRemedy(advice))) {
+        const warnings = [...new Set(this.#warnings.map(({ message }) => message))];
+        return { problems, remedies, warnings };
+      }
+      remedies.push(advice.code);
+      this.#warnings.length = 0;
+    }
+  }
+
+  /** Runs the instances until they have finished or one has failed. Returns their errors. */
+  async #deploy(expected: Results, written: Promise<void>): Promise<unknown[]> {
+    const errors: unknown[] = [];
+    const noteError = (error: unknown): undefined => void errors.push(error);
+    const instances = await Promise.all(
+      numbers(this.#scenario.deployment.instances).map(async (index) => {
+        const running = await this.#startInstance(index).catch(noteError);
+        running?.ended.catch(noteError);
+        return running;
+      }),
+    );
+    await written;
+    const { clock } = this.#kit;
+    const endMs = clock.monotonicMs() + RUN_MS_MAX;
+    let activeMs = clock.monotonicMs();
+    while (errors.length === 0 && clock.monotonicMs() < Math.min(activeMs + QUIET_MS, endMs)) {
+      await this.#kit.pause(POLL_MS);
+      const hasNewResults = await this.#results.read();
+      const isBusy = this.#clocks.some((own) => own.wasBlockedWithin(POLL_MS));
+      if (hasNewResults || isBusy) activeMs = clock.monotonicMs();
+      else if (this.#results.differences(expected).length === 0) break;
+    }
+    await Promise.all(instances.map(async (running) => running?.close().catch(noteError)));
+    return errors;
+  }
+
+  async #startInstance(index: number): Promise<Running> {
+    const { instances, latencyMs, commitMs } = this.#scenario.deployment;
+    const clientId = `instance-${index}`;
+    const platform = this.#kit.broker.platform(clientId);
+    const clock = new BlockingClock(platform.clock);
+    this.#clocks.push(clock);
+    if (index === instances - 1) this.#kit.broker.faults.delay({ client: clientId, ms: latencyMs });
+    const ignore = (): void => undefined;
+    const warn = (message: string, fields?: object): void =>
+      void this.#warnings.push({ ...fields, code: "a warning", message });
+    const logger = { debug: ignore, info: ignore, warn, error: ignore };
+    const kafka = await this.#kit.connect({ clientId, logger, platform: { ...platform, clock } });
+    return declareProgram(this.#scenario, this.#repartitioned, clock).start(kafka, { commitMs });
+  }
+
+  /** Does what the advice says, and nothing more. Returns false if it says nothing new. */
+  async #followRemedy({ message, remedy = "" }: Advice): Promise<boolean> {
+    if (!/repartition/i.test(remedy)) return false;
+    const topicsIn = (text: string): string[] =>
+      this.#scenario.topics
+        .map(({ name }) => name)
+        .filter((name) => text.includes(name) && !this.#repartitioned.has(name));
+    const named = topicsIn(remedy).length > 0 ? topicsIn(remedy) : topicsIn(message);
+    if (named.length === 0) return false;
+    for (const name of named) this.#repartitioned.add(name);
+    if (/reset/i.test(remedy)) await this.#reset();
+    return true;
+  }
+
+  /** As `moldau streams reset --to earliest`. The program then writes all of its results again. */
+  async #reset(): Promise<void> {
+    const { cluster } = this.#kafka;
+    const program = await findProgram(cluster, PROGRAM);
+    if (program === undefined) return;
+    const offsets = this.#scenario.topics
+      .filter(({ name }) => program.sources.includes(name))
+      .flatMap(({ name, partitions }) =>
+        numbers(partitions).map((partition) => ({ topic: name, partition, offset: 0 })),
+      );
+    await resetProgram(cluster, program, offsets);
+    this.#results.forget();
+  }
+}
