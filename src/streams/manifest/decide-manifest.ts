@@ -10,6 +10,7 @@ import {
 } from "./manifest.ts";
 import { partitionCounts, tasksOfStage } from "./partition-counts.ts";
 import { refusal, resetRemedy, startOverRemedy } from "./refusal.ts";
+import { isSorterStore } from "./sorter-stores.ts";
 import { refuseChangedViews, refuseDetachedTables } from "./derived-tables.ts";
 import { withLineage } from "./lineage.ts";
 import { keepsKeyBytes } from "./moved-state.ts";
@@ -157,12 +158,13 @@ function decideUnused(
   { used, added }: { readonly used: readonly InternalTopic[]; readonly added: readonly Wanted[] },
 ): Pick<Manifest, "retired" | "suspended"> {
   if (previous === undefined) return { retired: [], suspended: [] };
-  const isDropped = ({ step }: InternalTopic): boolean =>
-    plan.options.dropped?.includes(step) === true;
+  const isDropped = (old: InternalTopic): boolean =>
+    plan.options.dropped?.includes(old.step) === true ||
+    (isSorterStore(old) && used.some(({ step }) => step === old.step));
   const orphans = previous.topics.filter((old) => !used.includes(old));
   const stillSuspended = previous.suspended.filter((old) => !used.includes(old));
   const undeclared = orphans.filter((old) => !isDropped(old));
-  const isRollback = added.length === 0 && previous.formerLayouts.includes(layoutOf(plan));
+  const isRollback = added.every(isSorterStore) && previous.formerLayouts.includes(layoutOf(plan));
   if (!isRollback) refuseOrphans(plan, undeclared, added);
   return {
     retired: [

@@ -9,7 +9,7 @@ import type { Preparation } from "./preparation.ts";
 export interface ProgramOffset extends TopicPartition {
   readonly offset: number;
   /** It is missing if a consumer or an operator has committed the offset. */
-  readonly metadata: Pick<OffsetMetadata, "misplaced" | "ends" | "sent"> | undefined;
+  readonly metadata: Pick<OffsetMetadata, "misplaced" | "ends" | "sent" | "awaited"> | undefined;
 }
 
 export interface GroupState {

@@ -10,6 +10,7 @@ import { refusal, resetRemedy, startOverRemedy } from "./refusal.ts";
 import { findMovedStores } from "./moved-state.ts";
 import { hasMembers, readGroup, type GroupState, type ProgramOffset } from "./program-group.ts";
 import { findOutdatedStores, repartitionsToDrain } from "./rollback.ts";
+import { verifyRemovedSorters } from "./sorter-stores.ts";
 
 /** By then each instance that used a dropped topic has joined the group again, and has stopped. */
 const RETIRED_MS_MIN = 3_600_000;
@@ -71,6 +72,7 @@ export async function verifyUpgrade(
   );
   return [
     ...(await verifyPlacement(preparation, change, group)),
+    ...verifyRemovedSorters(change, group, preparation.acceptOffsets === true),
     ...verifyResumed(preparation, change, group),
     ...suspended.map(
       ({ step }) =>

@@ -12,6 +12,9 @@ export interface Origin {
   readonly partition: number;
   readonly offset: number;
   readonly headers: Headers;
+  /** A stored item has these two only if they were kept for its dead letter. */
+  readonly timestamp?: number;
+  readonly valueBytes?: Buffer | null;
 }
 
 /** A record on its way through the steps of a task. Callbacks get it as their `Meta`. */
@@ -107,17 +110,31 @@ export function isMissing(value: unknown): value is null | undefined {
 }
 
 type StoredHeader = [name: string, value: ByteString | null];
-type StoredOrigin = [topic: string, partition: number, offset: number, headers: StoredHeader[]];
+type StoredContent = [timestamp: number, valueBase64: string | null];
+type StoredOrigin = [
+  topic: string,
+  partition: number,
+  offset: number,
+  headers: StoredHeader[],
+  content?: StoredContent,
+];
 
 /** An item that waits in a store: a line of JSON with its path and origin, and then its value. */
-export function encodeItem({ origin, path, value }: Item, codec: RowCodec): ByteString {
+export function encodeItem(
+  { origin, path, value }: Item,
+  codec: RowCodec,
+  keepsBytes = false,
+): ByteString {
   const head: unknown[] = [path];
   if (origin !== undefined) {
     const headers = Array.from(origin.headers, (header) => [
       header.key,
       header.value && byteString(header.value),
     ]);
-    head.push([origin.topic, origin.partition, origin.offset, headers]);
+    const stored: unknown[] = [origin.topic, origin.partition, origin.offset, headers];
+    const bytes = keepsBytes ? origin.valueBytes : undefined;
+    if (bytes !== undefined) stored.push([origin.timestamp, bytes && bytes.toString("base64")]);
+    head.push(stored);
   }
   return `${encodePlainData(head)}\n${encodeOptional(codec, value)}`;
 }
@@ -142,10 +159,17 @@ export function decodeId(line: ByteString): string {
   return formatId(origin && originOf(origin), path);
 }
 
-function originOf([topic, partition, offset, stored]: StoredOrigin): Origin {
+function originOf([topic, partition, offset, stored, content]: StoredOrigin): Origin {
   const headers = stored.map(([key, value]) => ({
     key,
     value: value === null ? null : bytesOf(value),
   }));
-  return { topic, partition, offset, headers: new Headers(headers) };
+  const origin = { topic, partition, offset, headers: new Headers(headers) };
+  if (content === undefined) return origin;
+  const [timestamp, base64] = content;
+  return {
+    ...origin,
+    timestamp,
+    valueBytes: base64 === null ? null : Buffer.from(base64, "base64"),
+  };
 }

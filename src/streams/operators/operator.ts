@@ -15,6 +15,8 @@ export interface TaskContext {
   readonly clock: Clock;
   readonly platform: ClientPlatform | undefined;
   readonly futureMsMax: number;
+  /** Whether a failed step writes a dead letter, which has the bytes of the input record. */
+  readonly writesDeadLetters: boolean;
   /** The number of the input record that the current work stems from. */
   readonly sequence: number;
   /** The size of the outputs since the last commit. */

@@ -69,10 +69,16 @@ export class Process extends TimedOperator {
       return this.#call(item, key, undefined);
     }
     const slot = this.nextSlot(key, WAITING + int64(time));
+    const waitsOnlyForTimers = time <= this.time.closedUpTo;
     try {
-      this.store.put(key, slot, encodeItem(item, this.#shared.input), time, recordDue(time));
+      const stored = encodeItem(
+        item,
+        this.#shared.input,
+        waitsOnlyForTimers && this.task.writesDeadLetters,
+      );
+      this.store.put(key, slot, stored, time, recordDue(time));
     } catch (thrown) {
-      if (time > this.time.closedUpTo || !isUnstorable(thrown)) throw thrown;
+      if (!waitsOnlyForTimers || !isUnstorable(thrown)) throw thrown;
       this.#fireUpTo(time);
       this.#call(item, key, undefined);
     }

@@ -223,3 +223,32 @@ test("a lookup waits for a table that follows mapAsync", async () => {
   await task.turn();
   assert.deepEqual(task.values(), ['["x","row"]']);
 });
+
+test("the dead letter of a record that has waited has the bytes of its source", async () => {
+  const app = streams("app", { onError: { deadLetter: out.name } });
+  const sorted = app
+    .stream(c)
+    .map((value) => value.length)
+    .lookup(rekeyed(app).toTable("t"));
+  sorted.distinct("seen", { withinMs: 5 }).map(([length]) => assert.equal(length, 1));
+  const run = testStreams(app);
+  await run.send(c, ...records("x@1 bäd@10"));
+  assert.deepEqual(await written(run), ["bäd"]);
+});
+
+test("a lookup sees each change of a row that more than a page of rows refer to", async () => {
+  const app = streams("app");
+  app
+    .stream(c)
+    .lookup(joined(app))
+    .map(([, row]) => row?.[1] ?? null)
+    .to(out);
+  const run = testStreams(app);
+  const keys = [...Array.from({ length: 130 }, (_, index) => `${index}`), "k"];
+  await run.backlog(async () => {
+    await run.send(a, ...keys.map((key) => ({ key, value: ">k", timestamp: 1 })));
+    await run.send(b, ...records("p@10 q@20"));
+    await run.send(c, ...records("x@9 y@10 z@20"));
+  });
+  assert.deepEqual(await written(run), [null, "p", "q"]);
+});

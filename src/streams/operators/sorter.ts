@@ -138,7 +138,7 @@ export class Sorter extends TimedOperator {
       this.store.put(rawKey!, `${side}${sequence}`, former, item.time, changeDue(time));
     } else {
       const slot = rawKey === null ? `${side}` : `${side}k${rawKey}`;
-      const value = encodeItem(item, codec);
+      const value = encodeItem(item, codec, this.task.writesDeadLetters);
       this.store.put(RECORD_PREFIX + sequence, slot, value, item.time, recordDue(time));
     }
     this.#newest[side] = Math.max(this.#newest[side]!, time);

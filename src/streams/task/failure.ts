@@ -1,5 +1,4 @@
 import { inspect } from "node:util";
-import { ConsumerRecord } from "../../client/reading/consumer-record.ts";
 import { DEAD_LETTER_PREFIX } from "../../client/reading/dead-letters.ts";
 import { RecordDecodeError } from "../../client/reading/topic-decoder.ts";
 import { AssertionError } from "../../core/assert.ts";
@@ -77,7 +76,7 @@ export function deadLetterOf(
   { step, item, cause }: Failure,
   timestamp: number,
 ): Output {
-  const record = item.origin instanceof ConsumerRecord ? item.origin : undefined;
+  const record = item.origin?.valueBytes === undefined ? undefined : item.origin;
   const decoding = cause instanceof RecordDecodeError ? cause : undefined;
   const facts = {
     topic: item.topic,
@@ -93,7 +92,7 @@ export function deadLetterOf(
     fact === undefined ? [] : [factHeader(name, `${fact}`)],
   );
   const key = item.rawKey === null ? null : bytesOf(item.rawKey);
-  const value = record === undefined ? readableBytes(item.value) : record.valueBytes;
+  const value = record === undefined ? readableBytes(item.value) : (record.valueBytes ?? null);
   return { topic, key, value, timestamp, headers: [...item.headers, ...added] };
 }
 

@@ -109,6 +109,10 @@ export class JobRunner implements TaskContext {
     this.#tableSteps = new Set(Array.from(stepsThatDeriveTables(steps), ({ id }) => id));
   }
 
+  get writesDeadLetters(): boolean {
+    return typeof this.#options.plan.options.onError === "object";
+  }
+
   get outputBytes(): number {
     return this.outputs.bytes;
   }

@@ -171,7 +171,11 @@ export interface Stream<K, V> {
     windows: W,
     options?: { late?: SinkTopic<K, NonNullable<V>>; keepMs?: number },
   ): WindowedStream<NonNullable<K>, NonNullable<V>, W>;
-  /** Pairs each record with the row of its key. A record can wait `graceMs` for the rows of a versioned table. */
+  /**
+   * Pairs each record with the row of its key. A record can wait `graceMs` for the rows of a
+   * versioned table. With `keepRows`, it finds its row even if the table runs more than its history
+   * ahead meanwhile.
+   */
   lookup<R>(
     table: Table<NonNullable<K>, R>,
     options?: { name: string; graceMs: number; keepRows?: boolean },

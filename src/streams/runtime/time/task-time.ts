@@ -78,7 +78,7 @@ export class TaskTime {
   report(wallMs: number): TimeReport[] {
     const processor = this.#processor;
     const lagging = this.inputs.filter(({ isBehind }) => isBehind).map(({ topic }) => topic);
-    return this.inputs.map(({ topic: input, time, isBehind }) => {
+    return this.inputs.map(({ topic: input, time, position, isBehind }) => {
       if (!isBehind) time.records.confirmAt(wallMs);
       const sent = this.#written
         .filter(({ upstream }) => upstream.includes(input))
@@ -86,7 +86,12 @@ export class TaskTime {
           const hasLag = upstream.some((name) => lagging.includes(name));
           return { topic, ...processor.sentTime(topic, hasLag) };
         });
-      return { time: time.records.time, idle: time.isIdle, awaited: processor.awaitedTime, sent };
+      // In a repartition topic, the results of one record would confirm each other's time.
+      const trusted = Math.min(
+        time.records.time,
+        time.isSource ? Infinity : time.boundsAt(position).reached,
+      );
+      return { time: trusted, idle: time.isIdle, awaited: processor.awaitedTime, sent };
     });
   }
 

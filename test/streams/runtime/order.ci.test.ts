@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { partitionOfKey } from "../../../src/client/producer/batches/partitioner.ts";
+import { streams, tumbling, type App } from "../../../src/streams/index.ts";
+import { numbers } from "../../client/kit-scene.ts";
+import { input, numbersIn, output, Scene } from "./scene.fixture.ts";
+
+const prices = numbersIn("prices");
+
+/** Gives each record the last price before it. The prices come through two repartitions. */
+function pricing(hasLookup: boolean): App {
+  const app = streams("app");
+  const table = app
+    .stream(prices)
+    .keyBy("spread", String)
+    .keyBy("all", () => "k")
+    .toTable("last");
+  const stream = app.stream(input);
+  (hasLookup ? stream.lookup(table).map(([, price]) => price ?? -1) : stream).to(output);
+  return app;
+}
+
+test("a lookup names the partition that it waits for, and cannot be removed until its records have left", async () => {
+  await using scene = await Scene.open(3);
+  await scene.kafka.admin.createTopic({ name: prices.name, partitions: 3 });
+  const open = await scene.kafka.transactionalProducer("open").begin();
+  await open.send(prices, { key: "x", value: -2, timestamp: 0, partition: 1 });
+  const series = numbers(30).map((value) => ({ key: "k", value, timestamp: value * 10 }));
+  await scene.kafka.producer().sendAll(
+    prices,
+    series.map((price) => ({ ...price, partition: price.value % 3 })),
+  );
+  await scene.kafka.producer().sendAll(input, series);
+  const first = await scene.start("a", pricing(true));
+  await scene.until("the status names the partition", () =>
+    first
+      .status()
+      .tasks.some(({ heldBackBy }) => heldBackBy?.topic === "prices" && heldBackBy.partition === 1),
+  );
+  await first.close();
+  assert.deepEqual(await scene.results(), []);
+  await assert.rejects(scene.start("b", pricing(false)), /may still wait/);
+
+  await open.abort();
+  const both = await Promise.all(["c", "d"].map((name) => scene.start(name, pricing(true))));
+  await scene.until("all records have a price", async () => (await scene.results()).length === 30);
+  await Promise.all(both.map((running) => running.close()));
+  await scene.start("e", pricing(false));
+  await scene.kafka.producer().send(input, { key: "k", value: 30 });
+  await scene.untilRead();
+  assert.deepEqual(
+    (await scene.results()).map(({ value }) => value),
+    numbers(31),
+  );
+});
+
+test("a record with a wrong clock moves the stream time of one partition after a repartition", async () => {
+  await using scene = await Scene.open(6);
+  const app = streams("app");
+  app
+    .stream(input)
+    .keyBy("by", (value) => `${value % 60}`)
+    .window(tumbling({ sizeMs: 10, graceMs: 0 }))
+    .count("counts");
+  const running = await scene.start("a", app);
+  const nowMs = Math.floor(scene.kit.clock.nowMs());
+  const times = () =>
+    running
+      .status()
+      .tasks.flatMap(({ streamTime }) => (streamTime === undefined ? [] : [streamTime - nowMs]));
+  await scene.kafka.producer().send(input, { key: "k", value: 0, timestamp: nowMs + 3_000_000 });
+  await scene.until("the record has moved time", () => times().includes(3_000_000));
+  const later = numbers(300).map((value) => ({
+    key: `k${value}`,
+    value,
+    timestamp: nowMs + value,
+  }));
+  await scene.kafka.transaction("writer", (transaction) => transaction.sendAll(input, later));
+  await scene.until(
+    "the other partitions follow the later records",
+    () => times().filter((time) => time === 299).length === 5,
+  );
+  const partitionOf = (value: number): number => partitionOfKey(Buffer.from(`${value % 60}`), 6);
+  const neighbours = later.filter(({ value }) => partitionOf(value) === partitionOf(0));
+  assert.equal(running.status().figures.late, neighbours.length);
+});
