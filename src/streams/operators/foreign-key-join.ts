@@ -1,8 +1,9 @@
 /**
- * A join by foreign key (KIP-213). The task of a left row subscribes to the right row, whose task responds at once and
- * after each change.
+ * A join by foreign key (KIP-213). The task of a left row subscribes to the right row, whose task
+ * responds at once and after each change.
  */
 import type { KeyRoute } from "../keys/key-context.ts";
+import { assert } from "../../core/assert.ts";
 import type { ByteString } from "../state/byte-string.ts";
 import type { Row } from "../state/state.ts";
 import type { RowCallback } from "./callback.ts";
@@ -65,9 +66,11 @@ export class Subscriptions extends Sender implements DueWork {
     if (!this.requireKey(item)) return;
     const key = item.rawKey;
     if (side === 0) return this.#sendPage(item, key, "");
+    // A cancellation could delete the row at which the next page begins.
+    assert(this.firstDue() === undefined, "all pages must be sent before the next request");
     const request = String(item.value);
     const leftKey = request.slice(1);
-    if (request.startsWith(CANCEL)) return this.#cancel(key, leftKey);
+    if (request.startsWith(CANCEL)) return this.#store.delete(key, leftKey);
     if (this.#store.get(key, leftKey) === undefined) this.#store.put(key, leftKey, "", item.time);
     const right = this.#right.read(key);
     this.send(item, leftKey, [key, right?.value], Math.max(item.time, right?.time ?? 0));
@@ -103,15 +106,6 @@ export class Subscriptions extends Sender implements DueWork {
       this.send(change, slot, response);
     }
   }
-
-  #cancel(key: ByteString, leftKey: ByteString): void {
-    const row = this.#store.get(key, leftKey);
-    this.#store.delete(key, leftKey);
-    if (row === undefined || row.value === "") return;
-    // The next page would have begun at this subscription.
-    const [next] = this.#store.scan(key, { from: leftKey, limit: 1 });
-    if (next !== undefined) this.#store.put(key, next.slot, row.value, row.time, row.due);
-  }
 }
 
 /** Its inputs are the left table and the responses. */
@@ -129,7 +123,8 @@ export class ForeignKeyJoin extends JoinedTable {
     // A left row without a foreign key gets no response, so its own change stands for one.
     const [rightKey, right] = side === 0 ? [null, undefined] : (item.value as Pair);
     const current = foreignKeyOf(this.task, this.#foreignKey, item, left);
-    // The response for a former foreign key may arrive last, and would then replace the right result for good.
+    // The response for a former foreign key may arrive last, and would then overwrite the current
+    // result.
     if (
       !this.task.keys.areEqual(
         this.#foreignKey.requests.key,

@@ -28,9 +28,9 @@ interface StreamJoinSettings extends JoinWindow {
 }
 
 /**
- * Keeps the records of both sides while partners can come. A record that would leave without a partner is stored with
- * its origin in the first line. Other rows have their id there, or nothing if an earlier version of
- * Moldau wrote them.
+ * Keeps the records of both sides while partners can come. A record that would leave without a
+ * partner is stored with its origin in the first line. Other rows have their id there, or nothing
+ * if an earlier version of Moldau wrote them.
  */
 export class StreamJoin extends TimedOperator {
   readonly #left: Side;

@@ -26,7 +26,7 @@ const BATCH_BYTES = 256 * KIB;
 const SLICE_RECORDS = 4_096;
 
 export interface CommitterOwner {
-  /** The member in the last generation whose assignment it has applied, unless it has lost its place. */
+  /** The group member as of its last applied assignment, or `undefined` if it was fenced. */
   member(): Promise<GroupMetadata | undefined>;
   onCommitted(commits: readonly TaskCommit[]): void;
   /** The transaction was aborted, or its outcome is unknown. */
@@ -41,7 +41,10 @@ export class Committer {
   readonly #transactionalId: string;
   readonly #owner: CommitterOwner;
   #producer: TransactionalProducer | undefined;
-  /** The next transaction, unless one is under way. The coordinator learns of it with its first record. */
+  /**
+   * The next transaction, unless one is under way. The coordinator learns of it with its first
+   * record.
+   */
   #next: Transaction | undefined;
   #working: Promise<void>;
   #failures = 0;
@@ -190,7 +193,8 @@ export class Committer {
 
   async #commitOffsets(transaction: Transaction, commits: readonly TaskCommit[]): Promise<void> {
     const metadata = await this.#owner.member();
-    // The coordinator checks the generation, but not whether the member has had the task all the time.
+    // The coordinator checks the generation, but not whether the member has had the task all the
+    // time.
     if (metadata === undefined || commits.some(({ task }) => task.closed.aborted)) {
       throw kafkaError("the instance has lost a task of the transaction", {
         code: "ILLEGAL_GENERATION",
@@ -201,8 +205,9 @@ export class Committer {
   }
 
   /**
-   * A former coordinator may have given a task old offsets, so that it has processed records again. The coordinator
-   * that has just stored offsets is the present one, and it is asked before the task's first commit.
+   * A former coordinator may have given a task old offsets, so that it has processed records again.
+   * The coordinator that has just stored offsets is the present one, and it is asked before the
+   * task's first commit.
    */
   async #checkStarts(commits: readonly TaskCommit[]): Promise<void> {
     const { cluster, plan, stopped: signal } = this.#context;
@@ -220,7 +225,7 @@ export class Committer {
     }
   }
 
-  /** A new producer of the transactional id ends the open transaction of the one before, in this process or the last. */
+  /** A new producer ends the open transaction of its predecessor, also after a restart. */
   async #replaceProducer(): Promise<Transaction> {
     const { cluster, settings, stopped: signal } = this.#context;
     const { transactionTimeoutMs } = settings;
@@ -238,7 +243,7 @@ export class Committer {
     });
   }
 
-  /** Tries for this long to abort an open transaction. After that the next producer or the timeout aborts it. */
+  /** Aborts an open transaction. After `timeoutMs` it leaves that to the coordinator. */
   async close(timeoutMs: number): Promise<void> {
     const producer = this.#producer;
     this.#producer = undefined;

@@ -27,7 +27,10 @@ import type { WriteGate } from "./write-gate.ts";
 
 /** With this many bytes of outputs, a commit does not wait for its time. */
 const OUTPUT_BYTES_MAX = 4 * MIB;
-/** How long revoked tasks may take for their last commit. After that their next owner repeats their work. */
+/**
+ * How long revoked tasks may take for their last commit. After that their next owner repeats their
+ * work.
+ */
 const FINISH_MS = 5_000;
 /** The timeout of each later step of closing. Docker kills a container after 10 seconds. */
 const CLOSE_STEP_MS = 2_000;
@@ -225,7 +228,8 @@ export class TaskManager {
       if (commit !== undefined) commits.push(commit);
     }
     if (commits.length === 0) return;
-    // The first commit of a task mostly has no records, and its first results should not wait for the interval.
+    // The first commit of a task mostly has no records, and its first results should not wait for
+    // the interval.
     if (isDue && commits.some(({ task }) => task.hasCommitted))
       this.#commitAtMs = nowMs + settings.commitMs;
     this.tasks.preferNext();

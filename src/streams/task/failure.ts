@@ -70,7 +70,9 @@ export function concernsAllRecords(thrown: unknown): boolean {
   return cause instanceof UsageError || cause instanceof UnusableSchema;
 }
 
-/** The bytes of the record as it was read. For a result that waited in a store, its value as JSON. */
+/**
+ * The bytes of the record as it was read. For a result that waited in a store, its value as JSON.
+ */
 export function deadLetterOf(
   topic: string,
   { step, item, cause }: Failure,

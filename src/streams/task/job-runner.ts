@@ -44,7 +44,9 @@ export interface ProcessorOptions {
   /** The state of a stage in `plan.globals`. */
   readonly globalState: (stage: string) => Pick<WorkingState, "store">;
   readonly host: ProcessorHost;
-  /** The name in the cluster of a repartition topic, which differs from the plan's after `renamed`. */
+  /**
+   * The name in the cluster of a repartition topic, which differs from the plan's after `renamed`.
+   */
   readonly topicOf?: ((planned: string) => string) | undefined;
 }
 
@@ -152,7 +154,10 @@ export class JobRunner implements TaskContext {
     else this.#awaitOutputs(job);
   }
 
-  /** Stops all work until the promise, which never rejects, has resolved and `resume` has called `goOn`. */
+  /**
+   * Stops all work until the promise, which never rejects, has resolved and `resume` has called
+   * `goOn`.
+   */
   wait<T>(promise: Promise<T>, goOn?: (value: T) => void): void {
     this.isWaiting = true;
     void promise.then((value) => {

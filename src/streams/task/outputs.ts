@@ -24,7 +24,10 @@ export class Outputs {
     return sizeOf(bytesIn(key), bytesIn(value), headers) <= this.#limitOf(output);
   }
 
-  /** Refuses an output that the broker would refuse, because that would fail each attempt at the transaction. */
+  /**
+   * Refuses an output that the broker would refuse, because that would fail each attempt at the
+   * transaction.
+   */
   add(output: Output, row?: UpdatedRow): void {
     this.#host.checkOutput?.(output);
     const list = this.#list;
@@ -82,7 +85,10 @@ export class Outputs {
   }
 }
 
-/** A set of rows. It joins no strings, because a joined one would be copied and hashed for each record. */
+/**
+ * A set of rows. It joins no strings, because a joined one would be copied and hashed for each
+ * record.
+ */
 class SeenRows {
   readonly #sinks = new Map<string, Map<string | null, string | Set<string>>>();
 

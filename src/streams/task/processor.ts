@@ -45,6 +45,9 @@ export class TaskProcessor implements Processor {
   readonly #deferred = new Queue<RecordJob>();
   readonly #laterBounds = new Map<string, TimeBounds>();
   #next: RecordJob | undefined;
+  /** Most records come from the same topic as the one before. */
+  #lastTopic = "";
+  #lastReader: InputReader | undefined;
   #sequence = 0;
   /** No job runs until this has ended. */
   #keyReview: Iterator<void> | undefined;
@@ -66,8 +69,8 @@ export class TaskProcessor implements Processor {
     this.#timePath = created.flatMap(([step, { sorting, operator }]) =>
       needsTime(step) ? [...sorting, operator] : sorting,
     );
-    this.#asyncSteps = all.filter((one) => one instanceof MapAsync);
-    this.#processSteps = all.filter((one) => one instanceof Process);
+    this.#asyncSteps = all.filter((operator) => operator instanceof MapAsync);
+    this.#processSteps = all.filter((operator) => operator instanceof Process);
   }
 
   get isReady(): boolean {
@@ -118,7 +121,7 @@ export class TaskProcessor implements Processor {
   }
 
   process(record: ConsumerRecord): void {
-    if (this.#isBusy) assert(false, "a processor gets a record only when it is ready");
+    if (this.#isBusy) assert(false, "a processor must be ready when it gets a record");
     this.#accept(record);
     // A record that has no job yet has still taken time, and it may have a dead letter.
     if (this.#next === undefined) this.#spend();
@@ -128,7 +131,7 @@ export class TaskProcessor implements Processor {
   setTime(topic: string, bounds: TimeBounds): void {
     const { input } = this.#readerOf(topic);
     this.#isStale = true;
-    // These bounds speak of the records after the one that is still waiting, and could make that one late.
+    // The bounds apply to later records, and could make the waiting record late.
     if (this.#hasUnappliedRecords) return void this.#laterBounds.set(topic, bounds);
     this.#laterBounds.delete(topic);
     input.bounds.limit = Math.floor(bounds.limit);
@@ -156,7 +159,7 @@ export class TaskProcessor implements Processor {
   }
 
   flush(): OutputList {
-    assert(this.isSettled, "a processor is flushed only when it is settled");
+    assert(this.isSettled, "a processor must be settled when it is flushed");
     this.#firstWithDueRow(this.#timePath);
     for (const operator of this.#timePath)
       if (operator instanceof TimedOperator) operator.saveTime();
@@ -185,8 +188,11 @@ export class TaskProcessor implements Processor {
   }
 
   #readerOf(topic: string): InputReader {
+    if (topic === this.#lastTopic && this.#lastReader !== undefined) return this.#lastReader;
     const reader = this.#readers.get(topic);
-    if (reader === undefined) assert(false, "the task reads this topic", { topic });
+    if (reader === undefined) assert(false, "the task must read this topic", { topic });
+    this.#lastTopic = topic;
+    this.#lastReader = reader;
     return reader;
   }
 

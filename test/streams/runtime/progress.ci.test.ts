@@ -171,6 +171,23 @@ test("a fan-out spans commits, and updates each row once through crashes", async
   );
 });
 
+test("the limit of a commit does not keep mapAsync below its concurrency", async () => {
+  await using scene = await Scene.open(1);
+  await feed(scene, 2_600);
+  let pending = 0;
+  let mostPending = 0;
+  const call = async (): Promise<void> => {
+    mostPending = Math.max(mostPending, ++pending);
+    await scene.kit.pause(1_000);
+    pending--;
+  };
+  const app = streams("app");
+  app.stream(input).mapAsync(call, { concurrency: 1_500 });
+  await scene.start("a", app);
+  await scene.untilRead();
+  assert.equal(mostPending, 1_500);
+});
+
 for (const callMs of [250, 20_000]) {
   test(`close commits the calls of a hot key, or warns: calls of ${callMs} ms`, async () => {
     await using scene = await Scene.open(1);

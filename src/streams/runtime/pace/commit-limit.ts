@@ -36,14 +36,21 @@ export function wasTooLarge(report: CommitReport, timeoutMs: number): boolean {
   return hasTimedOut(report, timeoutMs) && (report.isThrottled || report.hasLateAcks);
 }
 
+interface Circumstances {
+  readonly timeoutMs: number;
+  readonly nowMs: number;
+  /** Whether tasks have waited because of the limit before this commit. Pending calls count too. */
+  readonly wasReached: boolean;
+}
+
 /** Adapts the limit, so that a commit takes well below the transaction timeout. */
 export function nextCommitLimit(
   limit: CommitLimit,
   report: CommitReport,
-  { timeoutMs, nowMs }: { readonly timeoutMs: number; readonly nowMs: number },
+  { timeoutMs, nowMs, wasReached }: Circumstances,
 ): CommitLimit {
   const growsFromMs = report.isThrottled ? nowMs + QUOTA_MEMORY_MS : limit.growsFromMs;
-  const bytes = nextBytes(limit.bytes, report, timeoutMs, nowMs >= growsFromMs);
+  const bytes = nextBytes(limit.bytes, report, timeoutMs, wasReached && nowMs >= growsFromMs);
   return { bytes: Math.min(BYTES_MAX, Math.max(CALL_BYTES_MIN, bytes)), growsFromMs };
 }
 
@@ -58,5 +65,5 @@ function nextBytes(
   if (hasTimedOut(report, timeoutMs)) return Math.min(limit, Math.max(bytes, BYTES_FIRST)) / 4;
   if (writeMs >= timeoutMs / 2) return Math.min(limit, Math.max(bytes, BYTES_FIRST) / 2);
   const wasEasy = !hasFailed && writeMs < timeoutMs / 4;
-  return mayGrow && wasEasy && bytes >= limit / 2 ? 2 * limit : limit;
+  return mayGrow && wasEasy ? 2 * limit : limit;
 }

@@ -18,9 +18,8 @@ const timedOut = { ...fast, hasFailed: true, writeMs: 4_000 };
 
 test("the commit limit follows the time that the records took", () => {
   const rows: [what: string, fromKiB: number, Partial<CommitReport>, toKiB: number][] = [
-    ["fast and half full", 2048, {}, 4096],
-    ["fast but small", 2049, {}, 2049],
-    ["at the maximum", 262_144, { bytes: 2 ** 30 }, 262_144],
+    ["fast", 2048, {}, 4096],
+    ["at the maximum", 262_144, {}, 262_144],
     ["throttled", 1024, { isThrottled: true }, 1024],
     ["neither fast nor slow", 1024, { writeMs: 2_000 }, 1024],
     ["slow", 4096, { writeMs: 4_000 }, 512],
@@ -34,7 +33,11 @@ test("the commit limit follows the time that the records took", () => {
   ];
   for (const [what, from, report, to] of rows) {
     const limit = { bytes: from * KIB, growsFromMs: 0 };
-    const next = nextCommitLimit(limit, { ...fast, ...report }, { timeoutMs, nowMs: 0 });
+    const next = nextCommitLimit(
+      limit,
+      { ...fast, ...report },
+      { timeoutMs, nowMs: 0, wasReached: true },
+    );
     assert.equal(next.bytes / KIB, to, what);
   }
 });
@@ -45,6 +48,8 @@ test("the limit grows again 30 seconds after the last throttling", () => {
   pace.endCommit({ ...fast, isThrottled: true });
   const areFull = [30_004, 30_005].map((nowMs) => {
     clock.moveTo(nowMs);
+    pace.spend(256 * KIB);
+    pace.beginCommit();
     pace.endCommit(fast);
     pace.beginSlice(255 * KIB);
     assert.equal(pace.isFull, false);
@@ -52,6 +57,19 @@ test("the limit grows again 30 seconds after the last throttling", () => {
     return pace.isFull;
   });
   assert.deepEqual(areFull, [true, false]);
+});
+
+test("the limit grows only if it was reached, even by calls whose results were smaller", () => {
+  const pace = new Pace(new ManualClock(0), timeoutMs);
+  const areFull = [255, 256, 0, 512].map((expectedKiB) => {
+    pace.beginSlice(expectedKiB * KIB);
+    pace.beginSlice(1);
+    pace.beginCommit();
+    pace.endCommit({ ...fast, bytes: 1 });
+    pace.spend(512 * KIB);
+    return pace.isFull;
+  });
+  assert.deepEqual(areFull, [true, true, true, false]);
 });
 
 test("a slice ends with the job that uses up its time", () => {

@@ -24,6 +24,9 @@ export class Pace implements WorkBudget {
   #slowestJobMs = 0;
   #commitStartMs = Infinity;
   #waitsForCommit = false;
+  /** Whether the limit was reached for the next commit, and for the running one. */
+  #hasBeenFull = false;
+  #wasReached = false;
 
   constructor(clock: Clock, transactionTimeoutMs: number) {
     this.#clock = clock;
@@ -41,6 +44,7 @@ export class Pace implements WorkBudget {
   beginSlice(uncommittedBytes: number): void {
     const nowMs = this.#clock.monotonicMs();
     this.#bytes = uncommittedBytes;
+    this.#hasBeenFull ||= this.isFull;
     this.#jobStartMs = nowMs;
     this.#sliceEndMs = nowMs + SLICE_MS;
     this.isTimeUp = false;
@@ -61,13 +65,19 @@ export class Pace implements WorkBudget {
   }
 
   beginCommit(): void {
+    this.#wasReached = this.#hasBeenFull || this.isFull;
+    this.#hasBeenFull = false;
     this.#commitStartMs = this.#clock.monotonicMs();
   }
 
   endCommit(report: CommitReport): void {
     const nowMs = this.#clock.monotonicMs();
     this.#commitStartMs = Infinity;
-    this.#limit = nextCommitLimit(this.#limit, report, { timeoutMs: this.#timeoutMs, nowMs });
+    this.#limit = nextCommitLimit(this.#limit, report, {
+      timeoutMs: this.#timeoutMs,
+      nowMs,
+      wasReached: this.#wasReached,
+    });
     if (!report.hasFailed) this.#slowestJobMs *= SLOW_JOB_DECAY;
   }
 }

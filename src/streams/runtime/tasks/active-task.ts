@@ -49,23 +49,32 @@ interface InputPosition {
   readonly times: TimeReport;
 }
 
-/** A task from the end of its restore until it is revoked or a commit fails. It feeds records and time to its processor. */
+/**
+ * A task from the end of its restore until it is revoked or a commit fails. It feeds records and
+ * time to its processor.
+ */
 export class ActiveTask {
   readonly spec: TaskSpec;
   readonly processor: Processor;
   readonly inputs: readonly TaskInput[];
   readonly time: TaskTime;
   readonly closed: AbortSignal;
-  /** Whether it may have something to commit. The first commit tells receivers its time, even without a record. */
+  /**
+   * Whether the task may have something to commit. The first commit tells receivers its time, even
+   * without a record.
+   */
   isTouched = true;
-  /** Whether it takes no records until its next commit begins, so that its running calls come to an end. */
+  /** Whether the task takes no records until its next commit, so that its calls can finish. */
   isSettling = false;
-  /** Whether it takes no records any more. */
+  /** Whether the task is being revoked or closed, and takes no more records. */
   isFinishing = false;
-  /** Whether a transaction with a part of it is under way. */
+  /** Whether a transaction with work of this task is under way. */
   isCommitting = false;
   hasCommitted = false;
-  /** A new input is read only once its offset is committed and copied. Otherwise the loss of the offset would not show. */
+  /**
+   * A new input is read only once its offset is committed and copied. Otherwise the loss of the
+   * offset would not show.
+   */
   lacksCopies: boolean;
   readonly #context: RuntimeContext;
   readonly #state: TaskState;
@@ -111,7 +120,10 @@ export class ActiveTask {
     this.#context.wake();
   }
 
-  /** Does a slice of work, and returns whether there is more. Without room it only finishes what it has begun. */
+  /**
+   * Does a slice of work, and returns whether there is more. Without room it only finishes what it
+   * has begun.
+   */
   step(hasRoom: boolean): boolean {
     const { pace, stuckTasks } = this.#context;
     if (pace.mustYield) return false;
@@ -175,13 +187,16 @@ export class ActiveTask {
     return count > 0 || hasWork;
   }
 
-  /** Its sources, if no stream among them has had a record for `idleMs`. */
+  /** The sources of the task, if no stream among them has had a record for `idleMs`. */
   quietSources(idleMs: number): TaskInput[] {
     const isQuiet = this.#context.cluster.platform.clock.monotonicMs() - this.#busyAtMs >= idleMs;
     return isQuiet ? this.inputs.filter(({ start }) => start.kind === "source") : [];
   }
 
-  /** Lets time follow the wall clock if no stream has unread records. The ends were listed after `wallMs`. */
+  /**
+   * Lets time follow the wall clock if no stream has unread records. The ends were listed after
+   * `wallMs`.
+   */
   idle(idleMs: number, wallMs: number, endOf: OffsetOf): void {
     const sources = this.quietSources(idleMs);
     if (sources.some((input) => !input.start.isTable && input.position < endOf(input))) return;
@@ -191,7 +206,10 @@ export class ActiveTask {
     }
   }
 
-  /** Hands over all that has happened since the last call, if anything has. The processor must be settled. */
+  /**
+   * Hands over all that has happened since the last call, if anything has. The processor must be
+   * settled.
+   */
   takeCommit(): TaskCommit | undefined {
     this.isTouched = false;
     this.isSettling = false;
@@ -218,8 +236,9 @@ export class ActiveTask {
   }
 
   /**
-   * Throws if records were appended below the end of earlier commits, as after an unclean election. A commit would replace
-   * that end with the new one, and a later restore would lack rows without noticing.
+   * Throws if records were appended below the end of earlier commits, as after an unclean election.
+   * A commit would replace that end with the new one, and a later restore would lack rows without
+   * noticing.
    */
   checkAppended(store: string, firstOffset: number): void {
     if (this.closed.aborted) return;
@@ -227,7 +246,7 @@ export class ActiveTask {
       throw changelogLoss(this.#context.plan.name, this.spec);
   }
 
-  /** The offsets of all inputs, moved or not: they are what makes the group fence a former owner (KIP-447). */
+  /** Includes unchanged offsets, because the group fences a former owner by them (KIP-447). */
   offsetsOf(commit: TaskCommit): OffsetToCommit[] {
     const { partition, stores } = this.spec;
     const ends: Record<string, number> = {};
@@ -248,7 +267,9 @@ export class ActiveTask {
     });
   }
 
-  /** The transaction has committed. If the task was closed meanwhile, a restore reads the changes. */
+  /**
+   * The transaction has committed. If the task was closed meanwhile, a restore reads the changes.
+   */
   committed({ positions, ends }: TaskCommit): void {
     if (this.closed.aborted) return;
     this.#state.commit(ends);
