@@ -85,5 +85,7 @@ test("a query within one key visits no unwritten row outside of its range", () =
     rows.map(({ key, slot }) => key + slot),
     slots.slice(20, 22).map((slot) => `k${slot}`),
   );
+  const toEnd = { from, before: { key: "k\0", slot: "" }, limit: 2 };
+  assert.deepEqual(store.committed.range(toEnd), rows);
   assert.equal(visited.size, 2);
 });

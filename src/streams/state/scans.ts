@@ -58,8 +58,11 @@ function scanUncached(cached: CachedKey, stored: StoredRows, range: SlotRange): 
  */
 export function withinOneKey(range: RowRange): (SlotRange & { key: ByteString }) | undefined {
   const { from, before, limit } = range;
-  if (from === undefined || from.key !== before?.key) return undefined;
-  return { key: from.key, from: from.slot, to: before.slot, limit };
+  if (from === undefined || before === undefined) return undefined;
+  const slots = { key: from.key, from: from.slot, limit };
+  if (before.key === from.key) return { ...slots, to: before.slot };
+  const endsAtNextKey = before.key === `${from.key}\0` && before.slot === "";
+  return endsAtNextKey ? slots : undefined;
 }
 
 export interface CommittedRows {
