@@ -27,6 +27,9 @@ if (process.argv[2] === "client") {
   buildMoldau();
   const { measureSizing } = await import("./sizing/run.ts");
   await measureSizing(process.argv.slice(3));
+} else if (process.argv[2] === "streams" && process.argv[3] === "growth") {
+  const { measureGrowth } = await import("./streams/growth.ts");
+  await measureGrowth(process.argv.slice(4));
 } else if (process.argv[2] === "streams") {
   buildMoldau();
   const { compareStreams } = await import("./streams/compare.ts");
