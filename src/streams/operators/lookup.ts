@@ -3,6 +3,7 @@ import { sync } from "./callback.ts";
 import { Delay } from "./hold.ts";
 import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
+import { OrderWatch } from "./order-watch.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { SortedStream, type Sorter } from "./sorter.ts";
 import type { Callback } from "./stateless.ts";
@@ -17,6 +18,7 @@ export class Lookup extends Operator implements HistoryReader {
   limit = -1;
   readonly keepsRows: boolean;
   readonly #table: TableReader;
+  readonly #order = new OrderWatch(this.place, "lookup");
   readonly #sorter: Sorter | undefined;
   readonly #delay: Delay | undefined;
 
@@ -46,9 +48,10 @@ export class Lookup extends Operator implements HistoryReader {
 
   override receive(item: Item): void {
     if (!this.requireValue(item)) return;
-    if (item.rawKey !== null && this.#table.lookUp !== undefined)
+    if (item.rawKey !== null && this.#table.lookUp !== undefined && !this.#order.isActive)
       return this.forward(item.with([item.value, this.#table.lookUp(item.rawKey)]));
     const row = item.rawKey === null ? undefined : this.#table.read(item.rawKey, item.time);
+    this.#order.check(item, row?.time ?? 0);
     if (row === undefined && !this.keepsRows && this.#table.hasForgotten?.(item.time) === true) {
       const remedy = this.#delay === undefined ? "" : WAITING_REMEDY;
       this.task.drop("late", this, item, TOO_OLD + remedy);

@@ -4,6 +4,7 @@ import type { Row, Store } from "../state/state.ts";
 import { folded, sync, type RowCallback } from "./callback.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
+import { OrderWatch } from "./order-watch.ts";
 import { decodePlainData } from "./plain-data.ts";
 import { plainCodec, type Pair, type RowCodec } from "./row-codec.ts";
 
@@ -112,6 +113,7 @@ export class StoredTable extends Operator implements TableReader {
 
 export class Aggregate extends StoredTable {
   protected readonly fold: Folding;
+  readonly #order = new OrderWatch(this.place, "fold");
 
   constructor(place: Place, fold: Folding) {
     super(place, fold.codec);
@@ -121,6 +123,7 @@ export class Aggregate extends StoredTable {
   override receive(item: Item): void {
     if (!this.requireKey(item) || !this.requireValue(item)) return;
     const row = this.store.get(item.rawKey, "");
+    this.#order.check(item, row?.time ?? 0);
     this.write(item, this.next(row, item), Math.max(item.time, row?.time ?? 0));
   }
 

@@ -3,6 +3,7 @@ import type { Row } from "../state/state.ts";
 import type { Windows } from "../topology/windows.ts";
 import type { Item, KeyedItem } from "./item.ts";
 import { Operator, type Edge, type Place } from "./operator.ts";
+import { OrderWatch } from "./order-watch.ts";
 import { Sink } from "./sink.ts";
 import type { Folding } from "./table.ts";
 import { TIMED_SLOT_BYTES, TimedOperator } from "./timed-operator.ts";
@@ -48,6 +49,7 @@ export class FinalResults extends Operator {
 export abstract class WindowOperator<W extends Windows> extends TimedOperator {
   protected readonly windows: W;
   protected readonly fold: Folding;
+  readonly #order = new OrderWatch(this.place, "fold");
   readonly #keepMs: number;
   readonly #finalEdges: Edge[] = [];
   readonly #lateEdges: Edge[] = [];
@@ -90,6 +92,7 @@ export abstract class WindowOperator<W extends Windows> extends TimedOperator {
     value: unknown,
     time: number,
   ): void {
+    this.#order.check(item, time);
     this.store.put(item.rawKey, slot, this.fold.codec.encode(value), time, this.closingTime(end));
     this.emitUpdate(item, slot, value, time);
   }

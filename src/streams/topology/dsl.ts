@@ -190,10 +190,8 @@ export class StreamHandle extends Handle {
       name,
       ...tableStore(codec),
       needsOrder: { affects: "results", codecs: [codec] },
-      create(place) {
-        const goesByTime = place.order.sorter !== undefined && !place.order.getsChanges;
-        return goesByTime ? new NewestTable(place, codec) : new StoredTable(place, codec);
-      },
+      create: (place) =>
+        place.order.goesByTime ? new NewestTable(place, codec) : new StoredTable(place, codec),
     });
     return new TableHandle(graph, step, codec);
   }

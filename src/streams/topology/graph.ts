@@ -13,6 +13,7 @@ const UNPLANNED: StepOrder = {
   feedsSorter: false,
   isUnordered: false,
   getsChanges: false,
+  goesByTime: false,
 };
 
 export interface StepStore {

@@ -42,7 +42,10 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
           : undefined,
         feedsSorter: feeding.has(step),
         isUnordered: unordered.has(step),
-        getsChanges: step.inputs.slice(0, 1).some(emitsChanges),
+        getsChanges: stepsBefore(step).some(
+          (earlier) => isTableChange(earlier) || earlier.kind === "process",
+        ),
+        goesByTime: goesByTime(step, sorted.includes(step)),
       },
     ]),
   );
@@ -79,12 +82,26 @@ function recordInputsOf(step: Step): readonly Step[] {
   return step.kind === "lookup" ? step.inputs.slice(0, 1) : allInputsOf(step);
 }
 
+/** The steps that the records of the first input have passed, since time last released them. */
+function stepsBefore({ inputs }: Step): Step[] {
+  const earlier = (step: Step) => (SELF_SORTING.includes(step.kind) ? [] : recordInputsOf(step));
+  return [...reachable(inputs.slice(0, 1), earlier)];
+}
+
 /** A stream with tombstones also starts with a step of the kind `updates`. */
-function emitsChanges(last: Step): boolean {
-  const steps = reachable([last], (step) =>
-    SELF_SORTING.includes(step.kind) ? [] : recordInputsOf(step),
-  );
-  return [...steps].some(({ kind }) => kind === "updates" || TABLES.includes(kind));
+function isTableChange({ kind }: Step): boolean {
+  return kind === "updates" || TABLES.includes(kind);
+}
+
+function goesByTime(step: Step, hasSorter: boolean): boolean {
+  if (step.needsOrder?.affects !== "results") return false;
+  const before = stepsBefore(step);
+  const mayBeOvertaken =
+    hasSorter ||
+    before.some(({ kind, format }) => kind === "streamJoin" && format?.["type"] !== "inner");
+  if (step.kind !== "lookup") return mayBeOvertaken && !before.some(isTableChange);
+  // These steps keep the order of their own results, but the table moves on meanwhile.
+  return mayBeOvertaken || before.some(({ kind }) => ["final", "process", "hold"].includes(kind));
 }
 
 /** The step that stores the rows if `step` is a table, or a view of one. */

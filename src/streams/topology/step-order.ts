@@ -36,6 +36,8 @@ export interface StepOrder {
   readonly feedsSorter: boolean;
   /** Whether it gets the records of several tasks in no particular order. */
   readonly isUnordered: boolean;
-  /** Whether its first input is the changes of a table, whose order counts more than their times. */
+  /** Whether it gets changes of state, whose order counts more than their times. */
   readonly getsChanges: boolean;
+  /** Whether it expects the order of time, although an earlier step or task may delay a record. */
+  readonly goesByTime: boolean;
 }

@@ -63,7 +63,7 @@ test("a record with a wrong clock moves the stream time of one partition after a
     .window(tumbling({ sizeMs: 10, graceMs: 0 }))
     .count("counts");
   const running = await scene.start("a", app);
-  const nowMs = Math.floor(scene.kit.clock.nowMs());
+  const nowMs = Math.floor(scene.kafka.cluster.platform.clock.nowMs());
   const times = () =>
     running
       .status()

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { streams, testStreams, tumbling, type App } from "../index.ts";
+import { a, append, b, out, records, show, Task } from "../task/task.fixture.ts";
+
+const windows = tumbling({ sizeMs: 10, graceMs: 0 });
+const closed = (app: App) => app.stream(a).window(windows).count("w").final();
+/** Emits `y` at once, and the earlier `x` only when its window has closed. */
+const joined = (app: App) =>
+  app
+    .stream(a)
+    .leftJoin("j", app.stream(b), { beforeMs: 0, afterMs: 1, graceMs: 20 })
+    .map(([value]) => value);
+
+const rows: [name: string, build: (app: App) => void, values: string[], warnings: number][] = [
+  [
+    "a closed window finds a newer row",
+    (app) =>
+      closed(app)
+        .lookup(app.table(b))
+        .map(([, row]) => show(row))
+        .to(out),
+    ['"q"'],
+    1,
+  ],
+  [
+    "a closed window finds its row in a versioned table",
+    (app) =>
+      closed(app)
+        .lookup(app.table(b, { historyMs: 1 }))
+        .map(([, row]) => show(row))
+        .to(out),
+    ['"p"'],
+    0,
+  ],
+  [
+    "a fold gets unmatched records last",
+    (app) => joined(app).aggregate("s", append).to(out),
+    ["ywx"],
+    1,
+  ],
+  [
+    "a window fold gets unmatched records last",
+    (app) =>
+      joined(app)
+        .window(windows)
+        .aggregate("s", append)
+        .final()
+        .map(({ value }) => value)
+        .to(out),
+    ["ywx"],
+    1,
+  ],
+  [
+    "process sorts unmatched records for a fold",
+    (app) =>
+      joined(app)
+        .process<never, string>("p", { onRecord: (value, cell) => cell.emit(value) })
+        .aggregate("s", append)
+        .to(out),
+    ["wxy"],
+    0,
+  ],
+  ["a count needs no order", (app) => joined(app).count("s").map(String).to(out), ["3"], 0],
+  [
+    "a table keeps the newest result of a join",
+    (app) => joined(app).toTable("s").to(out),
+    ["y"],
+    0,
+  ],
+];
+
+for (const [name, build, values, warnings] of rows) {
+  test(`${name}, with ${warnings} warnings`, () => {
+    const app = streams("app");
+    build(app);
+    let count = 0;
+    const task = new Task(app, { warn: () => void count++ });
+    for (const { value, timestamp } of records("w@0 x@1 p@5 y@5 q@8"))
+      task.send("pq".includes(value) ? "b" : "a", "k", value, timestamp);
+    task.reach(100);
+    assert.deepEqual([task.values(), count], [values, warnings]);
+  });
+}
+
+test("a table keeps the last result of process, also if an older record has caused it", async () => {
+  const app = streams("app");
+  const results = app
+    .stream(a)
+    .process<never, string>("p", { onRecord: (value, cell) => cell.emit(value) });
+  const tables = [results.toTable("near"), results.repartition("by").toTable("far")];
+  const run = testStreams(app, { partitions: 2 });
+  await run.backlog(() => run.send(a, ...records("x@10 y@5")));
+  for (const table of tables) assert.equal(await run.get(table, "k"), "y");
+});

@@ -1,0 +1,30 @@
+import type { Item } from "./item.ts";
+import type { Place } from "./operator.ts";
+
+const REMEDIES = {
+  fold: "This is harmless if the fold does not depend on order, as a sum. Otherwise let `add` compare the `time` in its third argument.",
+  lookup: "If the record needs the row of its own time, look it up in a table with historyMs.",
+};
+
+/** Warns once if a step gets a record that no sorter could put in order. */
+export class OrderWatch {
+  isActive: boolean;
+  readonly #place: Place;
+  readonly #remedy: string;
+
+  constructor(place: Place, kind: keyof typeof REMEDIES) {
+    this.isActive = place.order.goesByTime;
+    this.#place = place;
+    this.#remedy = REMEDIES[kind];
+  }
+
+  check(item: Item, rowTime: number): void {
+    if (!this.isActive || rowTime <= item.time) return;
+    this.isActive = false;
+    this.#place.task.warn?.("a step got a record out of order", {
+      step: this.#place.id,
+      reason: `the record ${item.id} is ${rowTime - item.time} ms older than the row of its key`,
+      remedy: this.#remedy,
+    });
+  }
+}
