@@ -78,6 +78,7 @@ test("a canonical key of a schema codec keeps its values, and needs no registry"
   const equal = {
     ...key,
     id: 1n,
+    big: JSON.rawJSON(`${key.big}`),
     bytes: Uint8Array.of(1),
     list: [{ b: 2, a: 1 }],
     none: undefined,

@@ -1,4 +1,5 @@
 import type { RegistryCodec } from "../../client/topics/registry-codec.ts";
+import { isRawNumber } from "../../core/exact-json.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { schemaNameOf } from "../../schemas/wire-format.ts";
 import { isMissing } from "../operators/item.ts";
@@ -123,6 +124,10 @@ function encodeFields(fields: unknown): ByteString {
 }
 
 function sortFields(value: unknown): unknown {
+  if (isRawNumber(value)) {
+    const digits = JSON.stringify(value);
+    return /^-?\d+$/.test(digits) ? sortFields(BigInt(digits)) : value;
+  }
   if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : value;
   if (typeof value !== "object" || value === null || value instanceof Date) return value;
   if (value instanceof Uint8Array) return Buffer.from(value);

@@ -1,4 +1,5 @@
 import { shareDigits } from "../../client/topics/json-numbers.ts";
+import { isRawNumber } from "../../core/exact-json.ts";
 
 /**
  * Makes a deep copy of plain data. Instances of classes are shared, because their private fields
@@ -29,7 +30,9 @@ function copyObject(value: object, copies: Map<object, object>): object {
 /** The copy of a `Map` or `Set` is still empty. */
 function shallowCopy(value: object): object {
   const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype === null) return Object.assign(Object.create(null), value);
+  // jsonSchema() reads a large number as a frozen object without a prototype.
+  if (prototype === null)
+    return isRawNumber(value) ? value : Object.assign(Object.create(null), value);
   // This also holds for the plain objects of another realm, such as a test runner's sandbox.
   if (Object.getPrototypeOf(prototype) === null) return { ...value };
   if (Array.isArray(value)) return value.slice();

@@ -4,6 +4,7 @@ import {
   originalDigits,
 } from "../../client/topics/json-numbers.ts";
 import { MoldauError } from "../../core/errors.ts";
+import { isRawNumber } from "../../core/exact-json.ts";
 import { bytesOf, type ByteString } from "../state/byte-string.ts";
 
 /** No JSON text starts with this. After it, each array starts with the name of its type. */
@@ -80,6 +81,7 @@ function tagged(value: unknown, depth: number): unknown {
   }
   if (isPlainObject(value))
     return ["object", Object.entries(value).map(([name, item]) => [name, field(name, item)])];
+  if (isRawNumber(value)) return ["raw", JSON.stringify(value)];
   if (hasPrototype(value, null)) return ["dictionary", pairs(Object.entries(value))];
   throw notPlain(`an instance of ${value?.constructor.name}`);
 }
@@ -90,6 +92,7 @@ const entries = (body: unknown) => (body as unknown[]).map(list) as [string, unk
 const readers = {
   undefined: () => undefined,
   number: Number,
+  raw: (body) => JSON.rawJSON(String(body)),
   bigint: (body) => BigInt(String(body)),
   array: (body) => withDigits(list(body), (body as unknown[]).entries()),
   date: (body) => new Date(Number(body)),

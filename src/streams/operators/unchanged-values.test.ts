@@ -84,6 +84,15 @@ test("a spread keeps the digits of its fields, and no other field gets them", as
   );
 });
 
+test("a raw JSON number, as jsonSchema() reads it, survives branches and stores", async () => {
+  const app = streams("app");
+  const stream = app.stream(input).map(() => [JSON.rawJSON(IDS[0]!)]);
+  stream.to(output);
+  stream.repartition("moved").to(output);
+  const result = { key: "1", value: `[${IDS[0]}]` };
+  assert.deepEqual(await run(app, [{ key: "1", value: "1" }]), [result, result]);
+});
+
 test("a source warns of the first record in which it rounds an integer", () => {
   const app = streams("app");
   app.stream(input).to(output);
