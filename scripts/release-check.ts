@@ -32,6 +32,7 @@ const CLIENT_PROGRAMS: Packages = {
   kcat: "kcat",
   zsh: "zsh",
   fish: "fish",
+  pg_ctlcluster: "postgresql",
   ...(!hasBrowser() && {
     "chromium-headless-shell": "chromium-headless-shell",
   }),

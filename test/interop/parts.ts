@@ -13,6 +13,7 @@ import { clientSecurityPart } from "./parts/client-security.ts";
 import { clientSharePart } from "./parts/client-share.ts";
 import { clientTelemetryPart } from "./parts/client-telemetry.ts";
 import { ownClientPart } from "./parts/client.ts";
+import { debeziumPart } from "./parts/debezium.ts";
 import { loginsPart } from "./parts/logins.ts";
 import { compactionPart } from "./parts/compaction.ts";
 import { connectPart } from "./parts/connect.ts";
@@ -108,6 +109,7 @@ export const restParts: readonly (Part | PartWithOwnBrokers)[] = [
   springPart,
   flinkPart,
   connectPart,
+  debeziumPart,
   cliPart,
   ownClientPart,
   clientSecurityPart,
