@@ -51,7 +51,9 @@ export class Lookup extends Operator implements HistoryReader {
     if (item.rawKey !== null && this.#table.lookUp !== undefined && !this.#order.isActive)
       return this.forward(item.with([item.value, this.#table.lookUp(item.rawKey)]));
     const row = item.rawKey === null ? undefined : this.#table.read(item.rawKey, item.time);
-    this.#order.check(item, row?.time ?? 0);
+    // Without the time of a row, any later change may have deleted or replaced it.
+    const hasTime = row !== undefined && row.time > 0;
+    this.#order.check(item, hasTime ? row.time : (this.#table.newestChange ?? 0));
     if (row === undefined && !this.keepsRows && this.#table.hasForgotten?.(item.time) === true) {
       const remedy = this.#delay === undefined ? "" : WAITING_REMEDY;
       this.task.drop("late", this, item, TOO_OLD + remedy);

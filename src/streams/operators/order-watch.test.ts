@@ -14,6 +14,51 @@ const joined = (app: App) =>
 
 const rows: [name: string, build: (app: App) => void, values: string[], warnings: number][] = [
   [
+    "a closed window misses a row that is gone",
+    (app) =>
+      closed(app)
+        .lookup(app.table(b).filter((row) => row === "p"))
+        .map(([, row]) => row ?? "none")
+        .to(out),
+    ["none"],
+    1,
+  ],
+  [
+    "with inOrder, a closed window finds its row",
+    (app) =>
+      closed(app)
+        .lookup(app.table(b), { inOrder: true })
+        .map(([, row]) => row ?? "none")
+        .to(out),
+    ["p"],
+    0,
+  ],
+  [
+    "with inOrder, unmatched records find their counts",
+    (app) =>
+      joined(app)
+        .lookup(app.stream(a).count("c"), { inOrder: true })
+        .map((pair) => pair.join(""))
+        .to(out),
+    ["w1", "x2", "y3"],
+    0,
+  ],
+  [
+    "with inOrder, a timer finds its row",
+    (app) =>
+      app
+        .stream(a)
+        .process<never, string>("p", {
+          onRecord: (_value, cell) => cell.wakeAt(7),
+          onTimer: (cell) => cell.emit("t"),
+        })
+        .lookup(app.table(b), { inOrder: true })
+        .map(([, row]) => row ?? "none")
+        .to(out),
+    ["p"],
+    0,
+  ],
+  [
     "a closed window finds a newer row",
     (app) =>
       closed(app)

@@ -2,8 +2,9 @@ import type { Item } from "./item.ts";
 import type { Place } from "./operator.ts";
 
 const REMEDIES = {
-  fold: "This is harmless if the fold does not depend on order, as a sum. Otherwise let `add` compare the `time` in its third argument.",
-  lookup: "If the record needs the row of its own time, look it up in a table with historyMs.",
+  fold: "This is harmless if the fold does not depend on order, as a sum. Otherwise put a `process` that emits its input before the fold. If producers delay records, let `add` compare the `time` in its third argument.",
+  lookup:
+    "If the record needs the row of its own time, give the lookup inOrder: true. If producers delay records, use a table with historyMs.",
 };
 
 /** Warns once if a step gets a record that no sorter could put in order. */
@@ -23,7 +24,7 @@ export class OrderWatch {
     this.isActive = false;
     this.#place.task.warn?.("a step got a record out of order", {
       step: this.#place.id,
-      reason: `the record ${item.id} is ${rowTime - item.time} ms older than the row of its key`,
+      reason: `the record ${item.id} is ${rowTime - item.time} ms older than a record that the step has already seen`,
       remedy: this.#remedy,
     });
   }

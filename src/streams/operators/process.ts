@@ -92,6 +92,14 @@ export class Process extends TimedOperator {
     }
   }
 
+  /** Other steps do not wait for timers, because one quiet partition would then stop them. */
+  override updateTime(): void {
+    super.updateTime();
+    if (!this.place.order.feedsStrictSorter) return;
+    const due = this.store.firstDue(Number.MAX_SAFE_INTEGER)?.due ?? Number.MAX_SAFE_INTEGER;
+    this.bounds.limit = Math.min(this.bounds.limit, Math.floor(due / 2));
+  }
+
   override firstDue(): Row | undefined {
     return (
       this.store.firstDue(recordDue(this.time.closedUpTo)) ??

@@ -31,14 +31,16 @@ export class Sorter extends TimedOperator {
   /** The step reads these in the place of its inputs. */
   readonly outputs: readonly SortedStream[];
   readonly #sides: readonly SortedSide[];
+  readonly #isStrict: boolean;
   /** For each side, the largest time that has waited since the store was last empty. */
   readonly #newest: number[];
   #sequence: number;
   #savedSequence: number;
 
-  constructor(place: Place, { store, sides }: SorterPlan) {
+  constructor(place: Place, { store, sides, isStrict }: SorterPlan) {
     super(place, { graceMs: 0, slotBytes: 1, store });
     this.#sides = sides;
+    this.#isStrict = isStrict;
     const saved = this.store.get("", PROGRESS_SLOT)?.value.split(",").map(Number) ?? [];
     this.#sequence = this.#savedSequence = saved[0] ?? 0;
     this.#newest = sides.map((_, side) => saved[side + 1] ?? -1);
@@ -61,7 +63,8 @@ export class Sorter extends TimedOperator {
 
   /** A record with the time of the limit may still come, and could be the change of a table. */
   get #completeUpTo(): number {
-    return Math.max(this.bounds.limit - 1, this.bounds.drained);
+    const complete = Math.max(this.bounds.limit - 1, this.bounds.drained);
+    return this.#isStrict ? Math.min(complete, this.place.inputs[0]!.bounds.limit) : complete;
   }
 
   override receive(item: Item, side: number): void {
@@ -112,6 +115,11 @@ export class Sorter extends TimedOperator {
     return Object.assign(new Item(null, null, value, time, origin), { path });
   }
 
+  protected override retire(row: Row): void {
+    super.retire(row);
+    this.outputs[Number(row.slot[0])]!.noteRelease(row.time);
+  }
+
   protected override fire(item: Item, row: Row): void {
     this.outputs[Number(row.slot[0])]!.release(item);
   }
@@ -148,6 +156,8 @@ export class Sorter extends TimedOperator {
 /** One input of a step, after the sorter. */
 export class SortedStream extends Operator {
   readonly sorter: Sorter;
+  /** The largest time that has passed the sorter. */
+  newestChange = -1;
 
   constructor(place: Place, sorter: Sorter) {
     super(place);
@@ -162,6 +172,10 @@ export class SortedStream extends Operator {
   override updateTime(): void {
     super.updateTime();
     holdBefore(this.bounds, this.sorter.oldestWaiting);
+  }
+
+  noteRelease(time: number): void {
+    this.newestChange = Math.max(this.newestChange, time);
   }
 
   release(item: Item): void {
@@ -180,13 +194,14 @@ class SortedTable extends SortedStream implements TableReader {
   }
 
   override release(item: Item): void {
+    this.noteRelease(item.time);
     if (this.step !== undefined) this.forward(item.with(this.read(item.rawKey!)?.value ?? null));
   }
 
   read(key: ByteString, time?: number): TableRow | undefined {
     const change = this.sorter.firstChange(key, this.#side);
     if (change === undefined) return this.#table.read(key, time);
-    // The former row is older than the record that reads it, so its time does not matter.
+    // The time of the former row is not stored. A record that is in order has a later one.
     return change.value === null ? undefined : { value: change.value, time: 0 };
   }
 

@@ -25,6 +25,8 @@ export interface HistoryReader {
 
 /** An operator whose output is the changes of a table. */
 export interface TableReader {
+  /** The largest time of a change since the task started. A versioned table has no need of it. */
+  readonly newestChange?: number;
   /** The current row, or in a versioned table the row that was valid at `time`. */
   read(key: ByteString, time?: number): TableRow | undefined;
   /** The value that `read` gives, for a table that has a faster way to it. */
@@ -79,6 +81,7 @@ export function changeOf(item: Item, next: TableRow, old: Row | undefined, codec
 
 /** A table in a store. The base class keeps the last value of each key. */
 export class StoredTable extends Operator implements TableReader {
+  newestChange = -1;
   protected readonly store: Store;
   readonly #codec: RowCodec;
 
@@ -102,6 +105,7 @@ export class StoredTable extends Operator implements TableReader {
   }
 
   protected write(item: KeyedItem, value: unknown, time: number): void {
+    if (time > this.newestChange) this.newestChange = time;
     const isFollowed = this.edges.length > 0;
     const old = isFollowed ? this.store.get(item.rawKey, "") : undefined;
     if (isMissing(value)) this.store.delete(item.rawKey, "");
@@ -152,6 +156,10 @@ export class TableView extends Operator implements TableReader {
     super(place);
     this.#table = tableAt(place, 0);
     this.#view = view;
+  }
+
+  get newestChange(): number {
+    return this.#table.newestChange ?? -1;
   }
 
   override receive(item: Item): void {

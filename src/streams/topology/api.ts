@@ -174,11 +174,12 @@ export interface Stream<K, V> {
   /**
    * Pairs each record with the row of its key. A record can wait `graceMs` for the rows of a
    * versioned table. With `keepRows`, it finds its row even if the table runs more than its history
-   * ahead meanwhile.
+   * ahead meanwhile. With `inOrder`, results that come later, such as closed windows, find the row
+   * of their own time in any table.
    */
   lookup<R>(
     table: Table<NonNullable<K>, R>,
-    options?: { name: string; graceMs: number; keepRows?: boolean },
+    options?: { name: string; graceMs: number; keepRows?: boolean } | { inOrder: boolean },
   ): Stream<K, [NonNullable<V>, R | undefined]>;
   /** Pairs each record with the row of any key, without a repartition. */
   lookup<G, R>(

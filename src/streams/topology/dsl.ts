@@ -78,6 +78,7 @@ const graceOptions = declareOptions({
   graceMs: requiredMs,
   keepRows: flag().or(false),
 });
+const lookupOptions = declareOptions({ inOrder: flag().or(false) });
 const holdOptions = declareOptions({ name: text().required(), holdMs: requiredMs });
 const byOptions = declareOptions({ by: callback<GivenRowCallback>().required() });
 const joinOptions = declareOptions({
@@ -244,14 +245,16 @@ export class StreamHandle extends Handle {
       return this.#stream(step, pairCodec(this.codec, table.codec));
     }
     checkTable(table);
-    const grace = options === undefined ? undefined : graceOptions.read(options);
+    const hasGrace = options !== undefined && !("inOrder" in Object(options));
+    const grace = hasGrace ? graceOptions.read(options) : undefined;
+    const isStrict = !hasGrace && lookupOptions.read(options).inOrder;
     const stream = grace === undefined ? this : this.#delayed(table, grace);
     const usesTime = table.rows.historyMs !== undefined;
     const step = stream.add(
       {
         kind: "lookup",
         usesTime,
-        needsOrder: { affects: "results", codecs: [this.codec, table.codec] },
+        needsOrder: { affects: "results", codecs: [this.codec, table.codec], isStrict },
         create: (place) => new Lookup(place, grace?.keepRows === true),
       },
       table.step,

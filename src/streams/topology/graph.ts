@@ -11,6 +11,7 @@ import { invalidTopology } from "./topology-error.ts";
 const UNPLANNED: StepOrder = {
   sorter: undefined,
   feedsSorter: false,
+  feedsStrictSorter: false,
   isUnordered: false,
   getsChanges: false,
   goesByTime: false,

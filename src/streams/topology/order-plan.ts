@@ -26,21 +26,28 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
   const unordered = new Set<Step>();
   const sorted: Step[] = [];
   for (const step of steps) {
-    if (step.needsOrder && needsOrder.has(step) && lacksOrder(step, unordered)) sorted.push(step);
+    if (step.needsOrder && needsOrder.has(step) && (isStrict(step) || lacksOrder(step, unordered)))
+      sorted.push(step);
     else if (emitsUnordered(step, unordered)) unordered.add(step);
   }
   const feeding = reachable(
     sorted.flatMap(({ inputs }) => inputs),
     allInputsOf,
   );
+  const feedingStrict = reachable(sorted.filter(isStrict), recordInputsOf);
   return new Map(
     steps.map((step) => [
       step,
       {
         sorter: sorted.includes(step)
-          ? { ...sorterName(step, sorted), sides: sidesOf(step, unordered) }
+          ? {
+              ...sorterName(step, sorted),
+              sides: sidesOf(step, unordered),
+              isStrict: isStrict(step),
+            }
           : undefined,
         feedsSorter: feeding.has(step),
+        feedsStrictSorter: feedingStrict.has(step),
         isUnordered: unordered.has(step),
         getsChanges: stepsBefore(step).some(
           (earlier) => isTableChange(earlier) || earlier.kind === "process",
@@ -49,6 +56,10 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
       },
     ]),
   );
+}
+
+function isStrict({ needsOrder }: Step): boolean {
+  return needsOrder?.isStrict === true;
 }
 
 function reachable(first: readonly Step[], next: (step: Step) => readonly Step[]): Set<Step> {
@@ -115,7 +126,7 @@ function sidesOf(step: Step, unordered: ReadonlySet<Step>): SortedSide[] {
     const codec = step.needsOrder!.codecs[side]!;
     if (tableOf(input) !== undefined)
       return { kind: step.usesTime === true ? "versioned" : "table", codec };
-    return { kind: unordered.has(input) ? "unordered" : "ordered", codec };
+    return { kind: unordered.has(input) || isStrict(step) ? "unordered" : "ordered", codec };
   });
 }
 

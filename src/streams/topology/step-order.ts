@@ -7,6 +7,8 @@ export interface OrderNeed {
    * needs order only if a later step depends on its intermediate rows.
    */
   readonly affects: "results" | "updates";
+  /** Whether a lookup also waits for the open windows and timers before it. */
+  readonly isStrict?: boolean;
   /** How the values of each input are stored while they wait. */
   readonly codecs: readonly RowCodec[];
 }
@@ -24,6 +26,7 @@ export interface SortedSide {
 
 export interface SorterPlan {
   readonly store: string;
+  readonly isStrict: boolean;
   readonly sides: readonly SortedSide[];
   /** The name under which `renamed` and `dropped` find the store. */
   readonly owner: string;
@@ -34,6 +37,7 @@ export interface StepOrder {
   readonly sorter: SorterPlan | undefined;
   /** Whether its records reach a sorter, in this stage or another. */
   readonly feedsSorter: boolean;
+  readonly feedsStrictSorter: boolean;
   /** Whether it gets the records of several tasks in no particular order. */
   readonly isUnordered: boolean;
   /** Whether it gets changes of state, whose order counts more than their times. */
