@@ -21,6 +21,12 @@ const programs: readonly Program[] = [
   { name: "node", file: "hello.mjs", command: ["node"], expected: /^written at 0@0\nada hello\n$/ },
   { name: "client", file: "shop.mjs", command: ["node"], expected: /^billed 500511\.5$/m },
   {
+    name: "streams-fraud",
+    file: "fraud.mjs",
+    command: ["node"],
+    expected: /^order b is unusually large$/m,
+  },
+  {
     name: "testing",
     file: "orders.test.mjs",
     command: ["node", "--test"],

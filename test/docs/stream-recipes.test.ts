@@ -23,7 +23,6 @@ const names = {
   orders,
   payments,
   cardPayments: payments,
-  fraudAlerts: results,
   revenuePerMinute: results,
   unpaidOrders: results,
   scoredPayments: results,
@@ -45,25 +44,26 @@ function order(id: string, placedMs: number, amount = 100) {
   return { key: id, timestamp: placedMs, value: { id, region: "EU", amount, placedMs } };
 }
 
+/** The first program, with its imports taken from the object `modules`. */
+const firstProgram = markedBlock("streams-fraud").replaceAll(
+  /^import (.*) from (.*);$/gm,
+  "const $1 = modules[$2];",
+);
+
 test("the documented test passes for the first program", async () => {
-  const code = `${markedBlock("streams-fraud")}\n${markedBlock("streams-test")}\nreturn alert.value.amount;`;
-  assert.equal(await runWith({ ...names, order: order("a", 0).value }, code), 50_000);
+  const [declarations] = firstProgram.split("const kafka");
+  const modules = { moldau: { json, topic }, "moldau/streams": { streams } };
+  const code = `${declarations}\n${markedBlock("streams-test")}\nreturn alert.value.reason;`;
+  assert.equal(await runWith({ modules, assert, testStreams }, code), "unusually large");
 });
 
-test("the first program starts, and writes alerts for large orders only", async () => {
+test("the first program needs only its imports and an empty broker", async () => {
   await using target = await startTarget();
-  await using kafka = await target.connect();
-  for (const one of [orders, results]) await kafka.admin.ensure(one);
-  await kafka.producer().sendAll(
-    orders,
-    [order("small", 0), order("large", 1, 40_000)].map(({ key, value }) => ({ key, value })),
-  );
-  const code = `${markedBlock("streams-fraud")}\n${markedBlock("streams-start")}
-for await (const { key } of kafka.consume(fraudAlerts, { from: "earliest" })) {
-  await running.close();
-  return key;
-}`;
-  assert.equal(await runWith({ ...names, kafka, folder: undefined }, code), "large");
+  const connect = () => target.connect();
+  const modules = { moldau: { connect, json, topic }, "moldau/streams": { streams } };
+  const lines: string[] = [];
+  await runWith({ modules, console: { log: (line: string) => lines.push(line) } }, firstProgram);
+  assert.deepEqual(lines, ["order b is unusually large"]);
 });
 
 test("the revenue counts a repeated order once, and its window closes on a quiet topic", async () => {
