@@ -3,17 +3,22 @@ const MULTIPLIER = 0x5bd1e995;
 
 /** The hash of keys in Kafka's producer (MurmurHash2, 32 bits), signed. */
 export function murmur2(bytes: Uint8Array): number {
-  const length = bytes.length;
+  return murmur2At(bytes, 0, bytes.length);
+}
+
+/** {@link murmur2} of `bytes[start, end)`. A view of a short key costs more than its hash. */
+export function murmur2At(bytes: Uint8Array, start: number, end: number): number {
+  const length = end - start;
   let h = SEED ^ length;
-  const whole = length & ~3;
-  for (let i = 0; i < whole; i += 4) {
+  const whole = start + (length & ~3);
+  for (let i = start; i < whole; i += 4) {
     let k = bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
     k = Math.imul(k, MULTIPLIER);
     k ^= k >>> 24;
     k = Math.imul(k, MULTIPLIER);
     h = Math.imul(h, MULTIPLIER) ^ k;
   }
-  const rest = length - whole;
+  const rest = end - whole;
   if (rest > 2) h ^= bytes[whole + 2]! << 16;
   if (rest > 1) h ^= bytes[whole + 1]! << 8;
   if (rest > 0) h = Math.imul(h ^ bytes[whole]!, MULTIPLIER);

@@ -132,13 +132,13 @@ export class Graph {
   #claim({ name, suffix = "", stores = [] }: NewStep): string {
     checkName(name, "step");
     const id = name + suffix;
-    for (const one of new Set([id, ...stores.map((store) => id + (store.suffix ?? ""))])) {
-      checkTopicName(this.changelogOf(one));
+    for (const needed of new Set([id, ...stores.map((store) => id + (store.suffix ?? ""))])) {
+      checkTopicName(this.changelogOf(needed));
       // Brokers refuse topics that differ only in "." and "_", and some file systems ignore case.
-      const folded = one.toLowerCase().replaceAll(".", "_");
+      const folded = needed.toLowerCase().replaceAll(".", "_");
       if (this.#names.has(folded)) {
         throw invalidTopology(
-          `two steps need the name "${one}"`,
+          `two steps need the name "${needed}"`,
           'Give each step its own name, which differs in more than case, "." and "_". A table has the name of its topic, so declare it once.',
         );
       }

@@ -1,6 +1,7 @@
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
-import { partitionOfKey } from "../../../client/producer/batches/partitioner.ts";
+import { partitionOfHash } from "../../../client/producer/batches/partitioner.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";
+import { murmur2At } from "../../../core/murmur2.ts";
 import type { InputStart } from "../offsets/start-offsets.ts";
 import type { Reader } from "../reading/reader.ts";
 import type { SourceTombstones } from "../offsets/source-tombstones.ts";
@@ -64,9 +65,9 @@ export class TaskInput {
     this.time.records.observe(time);
     const { checkedPartitions = 1 } = this.start;
     if (checkedPartitions > 1 && !this.hasMisplacedKeys) {
-      const key = this.head?.keyBytes ?? null;
+      const hash = this.head?.keyThrough(murmur2At);
       this.hasMisplacedKeys =
-        key !== null && partitionOfKey(key, checkedPartitions) !== this.partition;
+        typeof hash === "number" && partitionOfHash(hash, checkedPartitions) !== this.partition;
     }
     this.head = undefined;
     this.headTime = undefined;
