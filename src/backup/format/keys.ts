@@ -16,7 +16,7 @@ export const FIRST_GENERATION = 1;
 
 const CLAIM_KEY = /^moldau\/claims\/(\d{6})-([\w-]{22})$/;
 const NUMBERED_KEY =
-  /^moldau\/(?:points|drafts|data)\/(\d{6})-(\d{12})-([\w-]{22})\.(?:point|draft|metadata|contents|part|pack)$/;
+  /^moldau\/(?:points|drafts|data)\/(\d{6})-(\d{12})-([\w-]{22})\.(?:point|ballot|draft|metadata|contents|part|pack)$/;
 
 /** Orders recovery points without a clock. */
 export interface PointNumber {
@@ -50,8 +50,8 @@ export function pointKey(number: PointNumber, id: string): string {
   return `${POINTS_PREFIX}${numberText(number)}-${id}.point`;
 }
 
-export function draftKey(number: PointNumber, id: string): string {
-  return `${DRAFTS_PREFIX}${numberText(number)}-${id}.draft`;
+export function draftKey(number: PointNumber, id: string, kind: "ballot" | "draft"): string {
+  return `${DRAFTS_PREFIX}${numberText(number)}-${id}.${kind}`;
 }
 
 /** `number` is that of the point for which the object is written. Later points may use it too. */

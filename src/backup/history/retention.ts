@@ -1,5 +1,6 @@
 /** Decides which recovery points stay in the bucket. */
 import type { HistoryEvent } from "../../protocol/backup-request.ts";
+import { parseNumberedKey, pointName } from "../format/keys.ts";
 import { isComplete, type EarlierPoint, type RecoveryPoint } from "../format/schemas.ts";
 import { mergeEvents, newEvent, Reason } from "./events.ts";
 import { DAY_MS, thinOut } from "./thinning.ts";
@@ -52,7 +53,7 @@ export function remainingMs(
  * more and is marked as expiring, so that a hold which is being written is not missed.
  */
 export function earlierPoints(previous: PreviousPoint, next: NextPointFacts): EarlierPoint[] {
-  const entries = withEvents(previous, next).filter(
+  const entries = withHeldDuplicates(withEvents(previous, next), next.heldKeys).filter(
     ({ key }) => !next.forgottenKeys.has(key) || next.heldKeys.has(key),
   );
   const wanted = thinOut(
@@ -64,6 +65,24 @@ export function earlierPoints(previous: PreviousPoint, next: NextPointFacts): Ea
     const stays =
       index === 0 || entry === lastComplete || wanted.has(entry) || next.heldKeys.has(entry.key);
     return stays || !entry.isExpiring ? { ...entry, isExpiring: !stays } : [];
+  });
+}
+
+/** A repeated upload can store one point under two keys, and a hold may name either of them. */
+function withHeldDuplicates(
+  entries: readonly EarlierPoint[],
+  heldKeys: ReadonlySet<string>,
+): EarlierPoint[] {
+  const name = (key: string): string => {
+    const number = parseNumberedKey(key);
+    return number === undefined ? key : pointName(number);
+  };
+  const known = new Set(entries.map(({ key }) => key));
+  const unknown = new Set([...heldKeys].filter((key) => !known.has(key)));
+  return entries.flatMap((entry) => {
+    const duplicates = [...unknown].filter((key) => name(key) === name(entry.key));
+    for (const key of duplicates) unknown.delete(key);
+    return [entry, ...duplicates.map((key) => ({ ...entry, key }))];
   });
 }
 

@@ -1,72 +1,89 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import fc from "fast-check";
+import { ObjectStoreError, type ObjectStore } from "../../platform/object-store.ts";
+import { sleep } from "../../tiering/tasks/sleep.ts";
 import { encodeObject } from "../format/framing.ts";
-import { draftKey, pointKey } from "../format/keys.ts";
+import { draftKey } from "../format/keys.ts";
 import { readPoint } from "../format/points.ts";
 import { pointSchema } from "../format/schemas.ts";
 import { BucketScene } from "./bucket-scene.fixture.ts";
 import { publishPoint } from "./point-publication.ts";
 
-/** The point of one attempt. Its `clusterId` shows which attempt has made it. */
-function attempt(name: string, generation = 2, sequence = 5) {
-  const [number, id] = [{ generation, sequence }, name.repeat(22)];
-  const bytes = encodeObject(pointSchema, { ...number, clusterId: name });
-  const keys = { key: pointKey(number, id), draft: draftKey(number, id) };
-  return { ...number, ...keys, id, bytes, lastKey: undefined };
+/** The `clusterId` of the point shows which attempt has made it. */
+function attempt(clusterId: string, generation = 2, sequence = 5) {
+  const bytes = encodeObject(pointSchema, { clusterId });
+  return { generation, sequence, bytes, lastKey: undefined };
 }
 
-const [first, second, third] = [attempt("A"), attempt("B"), attempt("C")];
+async function publishedAttempts(scene: BucketScene): Promise<string[]> {
+  const reads = scene.keys(".point").map((key) => readPoint(scene.context.store, key));
+  return [...new Set((await Promise.all(reads)).map(({ clusterId }) => clusterId))];
+}
 
-test("a point whose upload has failed keeps its number, so that its late arrival displaces nothing", () =>
+test("attempts that overlap, or whose uploads fail and arrive late, agree on one point", () => {
+  const upload = fc.record({ delayMs: fc.nat(300), isLate: fc.nat(5).map((draw) => draw === 0) });
+  const property = fc.asyncProperty(fc.array(upload, { minLength: 12, maxLength: 12 }), (uploads) =>
+    BucketScene.run(async (scene, context) => {
+      const arrivals = new Map<string, Promise<unknown>>();
+      const put: ObjectStore["put"] = async (key, bytes) => {
+        assert.ok(!arrivals.has(key), "no key may be uploaded twice");
+        const { delayMs, isLate } = uploads[arrivals.size]!;
+        const arrival = sleep(context.clock, delayMs, scene.signal).then(() =>
+          context.store.put(key, bytes),
+        );
+        arrivals.set(key, arrival);
+        if (isLate) throw new ObjectStoreError("unavailable", "the upload is late");
+        return arrival;
+      };
+      const store = Object.create(context.store, { put: { value: put } }) as ObjectStore;
+      const winners: string[] = [];
+      const publish = (name: string, through = store) =>
+        publishPoint({ ...context, store: through }, attempt(name), scene.signal).then(
+          () => winners.push(name),
+          (error: Error) => assert.match(error.message, /is late|meanwhile|completed first/),
+        );
+      await Promise.all([publish("A"), publish("B").then(() => publish("C"))]);
+      await Promise.all(arrivals.values());
+      await publish("D", context.store);
+      const published = await publishedAttempts(scene);
+      assert.equal(published.length, 1);
+      if (winners.length > 0) assert.deepEqual(winners, published);
+    }),
+  );
+  return fc.assert(property, { seed: 1, numRuns: 150 });
+});
+
+test("the next attempts complete a point whose upload has failed", () =>
   BucketScene.run(async (scene, context) => {
-    for (const point of [first, second]) {
-      scene.calls.hold("put", { name: first.key }).fail();
-      await assert.rejects(publishPoint(context, point, scene.signal), /failed the call/);
+    for (const name of ["A", "B"]) {
+      scene.calls.hold("put", { name: ".point" }).fail();
+      await assert.rejects(publishPoint(context, attempt(name), scene.signal), /failed the call/);
     }
-    await assert.rejects(publishPoint(context, third, scene.signal), /completed first/);
-    assert.equal((await readPoint(context.store, first.key)).clusterId, "A");
-    const next = { ...attempt("D", 2, 6), lastKey: first.key };
-    await publishPoint(context, next, scene.signal);
-    assert.deepEqual(scene.keys(), [first.key, next.key]);
-  }));
-
-test("a draft that arrives late does not displace the draft whose point may be on its way", () =>
-  BucketScene.run(async (scene, context) => {
-    scene.calls.hold("put", { name: first.draft }).fail();
-    scene.calls.hold("put", { name: second.key }).fail();
-    for (const point of [first, second])
-      await assert.rejects(publishPoint(context, point, scene.signal), /failed the call/);
-    scene.set(first.draft, first.bytes);
-    await assert.rejects(publishPoint(context, third, scene.signal), /completed first/);
-    assert.deepEqual(scene.keys(".point"), [second.key]);
+    await assert.rejects(publishPoint(context, attempt("C"), scene.signal), /completed first/);
+    assert.deepEqual([await publishedAttempts(scene), scene.keys().length], [["A"], 1]);
   }));
 
 for (const [name, other, stays] of [
   ["an earlier point", attempt("A", 2, 4), false],
   ["an earlier generation", attempt("A", 1, 9), false],
-  ["the same point that is damaged", { ...first, bytes: Buffer.from("damaged") }, false],
+  ["the same point that is damaged", { ...attempt("A"), bytes: Buffer.from("damaged") }, false],
   ["a later point", attempt("A", 2, 6), true],
   ["a later generation", attempt("A", 3, 1), true],
 ] as const) {
   test(`a draft of ${name} is not published, and ${stays ? "stays" : "is deleted"}`, () =>
     BucketScene.run(async (scene, context) => {
-      scene.set(other.draft, other.bytes);
-      await publishPoint(context, second, scene.signal);
-      assert.deepEqual(scene.keys(), stays ? [other.draft, second.key] : [second.key]);
+      const { generation, sequence } = other;
+      const draft = draftKey({ generation, sequence }, "00000007".padEnd(22, "z"), "draft");
+      scene.set(draft, other.bytes);
+      const key = await publishPoint(context, attempt("B"), scene.signal);
+      assert.deepEqual(scene.keys(), stays ? [draft, key] : [key]);
     }));
 }
 
 test("a point counts although its draft cannot be deleted", () =>
   BucketScene.run(async (scene, context) => {
     scene.calls.hold("delete").fail();
-    await publishPoint(context, first, scene.signal);
-    assert.deepEqual(scene.keys(), [first.draft, first.key]);
-  }));
-
-test("a cluster that has lost its claim publishes no draft", () =>
-  BucketScene.run(async (scene, context) => {
-    scene.set(first.draft, first.bytes);
-    scene.isWritable = false;
-    await assert.rejects(publishPoint(context, second, scene.signal), /claimed/);
-    assert.deepEqual(scene.keys(), [first.draft]);
+    const key = await publishPoint(context, attempt("A"), scene.signal);
+    assert.deepEqual([scene.keys(".point"), scene.keys(".draft").length], [[key], 1]);
   }));

@@ -1,10 +1,14 @@
 /**
- * An upload that has failed may still arrive, even after its broker has stopped. If a later attempt
- * used the same number for another point, one of the two would drop out of the history with its
- * records. So each point is first stored as a draft, which no restore reads, and a later attempt
- * that finds a draft with its number publishes that draft instead of its own point.
+ * Makes sure that all points with one number have the same content. Otherwise one of them would drop
+ * out of the history with its records: a failed upload may still arrive, and brokers that cannot
+ * reach each other may make a point at the same time.
+ *
+ * This is Disk Paxos with the bucket as the disk, because not all stores have conditional writes. An
+ * attempt stores an empty ballot, takes over the draft with the highest id if there is one, stores
+ * its own draft, and uploads the point only if no higher ballot has appeared by then.
  */
 import { listObjects, ObjectStoreError } from "../../platform/object-store.ts";
+import { randomUuid } from "../../platform/random.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { checkFrame, unlessLost } from "../format/framing.ts";
 import {
@@ -17,79 +21,101 @@ import {
 import { listPointKeys } from "../format/points.ts";
 import { BackupInterruptedError } from "../interruption.ts";
 
-type Context = Pick<TaskContext, "store" | "policy">;
+/** An id begins with the round of its ballot, and the rest is random. */
+const ROUND_DIGITS = 8;
 
-interface Draft extends PointNumber {
-  readonly id: string;
-}
+type Context = Pick<TaskContext, "store" | "policy" | "random">;
 
-interface NewPoint extends Draft {
+interface NewPoint extends PointNumber {
   readonly bytes: Buffer;
   /** The highest key of a point when the attempt began. */
   readonly lastKey: string | undefined;
 }
 
-/** @throws BackupInterruptedError if another attempt has taken the number of the point */
+/** A ballot or a draft. */
+interface Entry {
+  readonly key: string;
+  readonly id: string;
+}
+
+/**
+ * Resolves with the key of the point. Each upload has a new key, so that a late one cannot overwrite
+ * a point that an erasure has changed.
+ * @throws BackupInterruptedError if another attempt has taken the number of the point
+ */
 export async function publishPoint(
   context: Context,
   point: NewPoint,
   signal: AbortSignal,
-): Promise<void> {
-  const { store, policy } = context;
-  // Drafts are listed first, because a draft is deleted as soon as its point exists.
-  const drafts = await listDrafts(context, point, signal);
+): Promise<string> {
+  const { store, policy, random } = context;
+  const put = async (key: string, bytes: Buffer): Promise<void> => {
+    await policy.checkWritable();
+    await store.put(key, bytes, { signal });
+  };
+  const beginRound = async (round: number): Promise<{ id: string; current: Entry[] }> => {
+    const id = String(round).padStart(ROUND_DIGITS, "0") + randomUuid(random).slice(ROUND_DIGITS);
+    await put(draftKey(point, id, "ballot"), Buffer.alloc(0));
+    return { id, ...(await listEntries(context, point, signal)) };
+  };
+  const first = await beginRound(1);
+  const highestId = first.current[0]?.id ?? first.id;
+  const { id, current } =
+    highestId === first.id ? first : await beginRound(Number(highestId.slice(0, ROUND_DIGITS)) + 1);
+  const earlierBytes = await readHighestDraft(context, current, signal);
+  const bytes = earlierBytes ?? point.bytes;
+  await put(draftKey(point, id, "draft"), bytes);
+  // Ballots are listed before points, because they are deleted as soon as their point exists.
+  const listed = await listEntries(context, point, signal);
   const [lastKey] = await listPointKeys(store, { signal });
-  if (lastKey !== point.lastKey)
-    throw new BackupInterruptedError("another broker has made a recovery point meanwhile");
-  for (const draft of drafts.filter((listed) => compareNumbers(listed, point) === 0)) {
-    const bytes = await unlessLost(readDraft(context, draft, signal));
-    if (bytes === undefined) continue;
-    await policy.checkWritable();
-    await store.put(pointKey(draft, draft.id), bytes, { signal });
-    throw new BackupInterruptedError("an earlier recovery point had to be completed first");
-  }
-  for (const key of [draftKey(point, point.id), pointKey(point, point.id)]) {
-    await policy.checkWritable();
-    await store.put(key, point.bytes, { signal });
-  }
-  await deleteDrafts(context, [point, ...drafts], signal);
+  if (lastKey !== point.lastKey || listed.current.some((entry) => entry.id > id))
+    throw new BackupInterruptedError("another broker has made or begun a recovery point meanwhile");
+  await put(pointKey(point, id), bytes);
+  await deleteEntries(context, [...listed.current, ...listed.outdated], signal);
+  if (earlierBytes === undefined) return pointKey(point, id);
+  throw new BackupInterruptedError("an earlier recovery point had to be completed first");
 }
 
-function compareNumbers(a: PointNumber, b: PointNumber): number {
-  return a.generation - b.generation || a.sequence - b.sequence;
-}
-
-/** Lists the drafts up to a number, newest first. */
-async function listDrafts(
+/** Lists the entries with a number, highest id first, and the entries with lower numbers. */
+async function listEntries(
   { store }: Context,
-  last: PointNumber,
+  { generation, sequence }: PointNumber,
   signal: AbortSignal,
-): Promise<Draft[]> {
-  const keys: string[] = [];
-  for await (const { key } of listObjects(store, DRAFTS_PREFIX, { signal })) keys.push(key);
-  return keys
-    .sort()
-    .reverse()
-    .flatMap((key) => parseNumberedKey(key) ?? [])
-    .filter((draft) => compareNumbers(draft, last) <= 0);
+): Promise<Record<"current" | "outdated", Entry[]>> {
+  const current: Entry[] = [];
+  const outdated: Entry[] = [];
+  for await (const { key } of listObjects(store, DRAFTS_PREFIX, { signal })) {
+    const name = parseNumberedKey(key);
+    if (name === undefined) continue;
+    const order = name.generation - generation || name.sequence - sequence;
+    if (order <= 0) (order === 0 ? current : outdated).push({ key, id: name.id });
+  }
+  return { current: current.sort((a, b) => (a.key < b.key ? 1 : -1)), outdated };
 }
 
-async function readDraft({ store }: Context, draft: Draft, signal: AbortSignal): Promise<Buffer> {
-  const key = draftKey(draft, draft.id);
-  const bytes = await store.get(key, { signal });
-  checkFrame(store, key, bytes);
-  return bytes;
-}
-
-async function deleteDrafts(
+async function readHighestDraft(
   { store }: Context,
-  drafts: readonly Draft[],
+  entries: readonly Entry[],
+  signal: AbortSignal,
+): Promise<Buffer | undefined> {
+  const read = async (key: string): Promise<Buffer> => {
+    const bytes = await store.get(key, { signal });
+    checkFrame(store, key, bytes);
+    return bytes;
+  };
+  const draft = entries.find(({ key }) => key.endsWith(".draft"));
+  return draft && unlessLost(read(draft.key));
+}
+
+async function deleteEntries(
+  { store }: Context,
+  entries: readonly Entry[],
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    for (const draft of drafts) await store.delete(draftKey(draft, draft.id), { signal });
+    for (const { key } of entries) await store.delete(key, { signal });
   } catch (error) {
-    // The point exists, and the next point deletes the remaining drafts.
+    // The point exists, and the next point deletes the remaining entries.
     if (!(error instanceof ObjectStoreError)) throw error;
   }
 }

@@ -3,8 +3,7 @@ import { test } from "node:test";
 import { Machine } from "../../controller/machine.fixture.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { encodeObject } from "../format/framing.ts";
-import { claimKey } from "../format/keys.ts";
-import { listPointKeys } from "../format/points.ts";
+import { claimKey, pointKey } from "../format/keys.ts";
 import { claimSchema } from "../format/schemas.ts";
 import { formatEvent } from "../history/events.ts";
 import { BucketScene, ID, keyOf } from "./bucket-scene.fixture.ts";
@@ -49,21 +48,12 @@ test("no point is written after that of another broker, and nothing without the 
   BucketScene.run(async (scene) => {
     const first = await write(scene, undefined);
     await assert.rejects(write(scene, undefined), /another broker/);
+    assert.deepEqual(scene.keys(".point"), [first.key]);
+    const keys = scene.keys();
     scene.isWritable = false;
     for (const sequence of [2, 99])
       await assert.rejects(write(scene, first, { sequence }), /claimed/);
-    assert.equal(scene.keys().length, 3);
-  }));
-
-test("the ids of the attempts with one number sort by time", () =>
-  BucketScene.run(async (scene) => {
-    const attempts: string[] = [];
-    while (attempts.length < 10) {
-      attempts.push((await write(scene, undefined)).key);
-      scene.bucket.objects.clear();
-    }
-    for (const key of attempts) scene.set(key);
-    assert.deepEqual(await listPointKeys(scene.context.store), attempts.toReversed());
+    assert.deepEqual(scene.keys(), keys);
   }));
 
 for (const [sequence, isMissing, objects] of [
@@ -111,5 +101,16 @@ for (const generation of [1, 2]) {
         [[`topic-deleted: ${ORDERS.topicId}`, ...restore], restore],
       );
       assert.equal(point.erasures, 0);
+    }));
+}
+
+for (const sequence of [1, 2, 3]) {
+  test(`a held duplicate of point ${sequence} is ${sequence === 1 ? "not kept without" : "kept beside"} that point`, () =>
+    BucketScene.run(async (scene) => {
+      const held = pointKey({ generation: 1, sequence }, "B".repeat(22));
+      const holds = [{ pointKey: held, name: "audit", untilMs: -1 }];
+      const { point } = await write(scene, scene.addPoint(3, { keeps: [2] }), { holds });
+      const kept = point.earlier.filter(({ key, isExpiring }) => key === held && !isExpiring);
+      assert.equal(kept.length, sequence === 1 ? 0 : 1);
     }));
 }

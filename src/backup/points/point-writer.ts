@@ -2,11 +2,10 @@ import { recordsOfImage } from "../../metadata/image-writer.ts";
 import type { Protection } from "../../metadata/protection.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { encodeClusterRecord } from "../../metadata/record-codec.ts";
-import { randomUuid } from "../../platform/random.ts";
 import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { encodeObject } from "../format/framing.ts";
-import { pointKey, type PointNumber } from "../format/keys.ts";
+import type { PointNumber } from "../format/keys.ts";
 import type { LogDefaults } from "../format/log-defaults.ts";
 import {
   contentsSchema,
@@ -22,8 +21,6 @@ import { DataWriter } from "./data-writer.ts";
 import type { PointListing, StoredPoint } from "./kept-points.ts";
 import { nextHistory, type HistoryPlan } from "./next-history.ts";
 import { publishPoint } from "./point-publication.ts";
-
-const ID_TIME_DIGITS = 9;
 
 /** The state of a cluster, whose parts the leaders have brought into the bucket. */
 export interface ClusterCut {
@@ -85,20 +82,9 @@ export async function writePoint(
     contentsKey: await writer.write("contents", contentsSchema, { parts }, signal),
     ...(await nextHistory(store, listing.newest, next, { signal })),
   };
-  const id = newPointId(context);
   const bytes = encodeObject(pointSchema, point);
-  await publishPoint(
-    context,
-    { generation, sequence, id, bytes, lastKey: listing.lastKey },
-    signal,
-  );
-  return { key: pointKey(plan, id), point, parts };
-}
-
-/** The id begins with the time, so that the latest of the attempts with one number sorts last. */
-function newPointId({ clock, random }: TaskContext): string {
-  const time = Math.floor(clock.nowMs()).toString(36).padStart(ID_TIME_DIGITS, "0");
-  return time + randomUuid(random).slice(time.length);
+  const key = await publishPoint(context, { ...plan, bytes, lastKey: listing.lastKey }, signal);
+  return { key, point, parts };
 }
 
 /** The entries, with only the partitions of these keys. */
