@@ -75,7 +75,15 @@ export function generateScenario(seed: number): Scenario {
     callbackMs: random.pick([0, 0, 0, 5, 100]),
     latencyMs: random.pick([0, 2, 20]),
     commitMs: random.pick([100, 500]),
+    waitsFromStart: random.chance(0.5),
   };
+  // An output shows only the final rows of a table. A lookup also shows its history.
+  const table = steps.findLast(({ shape, operation }) => shape === "table" && operation);
+  const probe = table && connect(random, steps, lookup, [steps[random.below(2)]!, table]);
+  if (probe !== undefined && random.chance(0.6) && oracle.add(probe)) {
+    steps.push(probe);
+    outputs.push(probe);
+  }
   return withOutputs({ seed, topics, events, steps, outputs, deployment }, outputs);
 }
 
@@ -112,10 +120,19 @@ function drawEvents(random: SimRandom, topics: readonly InputTopic[]): InputEven
   return [...events.values()];
 }
 
-/** Returns `undefined` if the operation does not accept the inputs that were drawn for it. */
 function drawStep(random: SimRandom, steps: readonly Step[]): Step | undefined {
   const operation = random.pick(random.pick(FAMILIES));
   const inputs = operation.inputs.map((shape) => drawInput(random, steps, shape));
+  return connect(random, steps, operation, inputs);
+}
+
+/** Makes the next step. Returns `undefined` if the operation does not accept these inputs. */
+function connect(
+  random: SimRandom,
+  steps: readonly Step[],
+  operation: Operation,
+  inputs: readonly Step[],
+): Step | undefined {
   const { keyFormat } = inputs[0]!;
   if (inputs[0] === inputs[1] && random.chance(0.8)) return undefined;
   if (operation.keys !== "foreign" && inputs.some((input) => input.keyFormat !== keyFormat))

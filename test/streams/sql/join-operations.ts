@@ -70,7 +70,10 @@ export const lookup: Operation = {
   accepts: areOrdered,
   ties: ({ left, right }) => `SELECT k FROM ${left} JOIN ${right} USING (k, t)`,
   sql: ({ left, right }) => `SELECT k, t, ${mixSql("v", valueAt(right, "a.k"))} FROM ${left} a`,
-  build: ({ stream, table }) => stream(0).lookup(table(1)).map(mixPair),
+  build: ({ stream, table, mustWait }) =>
+    stream(0)
+      .lookup(table(1), mustWait ? { inOrder: true } : undefined)
+      .map(mixPair),
 };
 
 export const otherLookups: readonly Operation[] = [
@@ -79,6 +82,7 @@ export const otherLookups: readonly Operation[] = [
     label: "versioned lookup",
     inputs: ["stream", "versioned table"],
     accepts: (inputs) => areOrdered(inputs.slice(1)),
+    build: ({ stream, table }) => stream(0).lookup(table(1)).map(mixPair),
   },
   {
     ...lookup,

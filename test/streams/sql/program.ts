@@ -2,8 +2,10 @@
 import { json, topic } from "../../../src/client/index.ts";
 import { pause } from "../../../src/simulator/eventually.fixture.ts";
 import { streams, type App, type GlobalTable } from "../../../src/streams/index.ts";
+import { StreamHandle } from "../../../src/streams/topology/dsl.ts";
 import type { BlockingClock } from "./blocking-clock.ts";
 import { keyCodec } from "./keys.ts";
+import type { Remedies } from "./remedies.ts";
 import {
   DISORDER_MS,
   stepParameters,
@@ -29,16 +31,18 @@ const HISTORY_MS = 3 * DISORDER_MS;
 
 type Handle = Numbers | Rows | GlobalTable<unknown, number>;
 
-/** @param repartitioned The topics for which an error has asked for a repartition. */
 export function declareProgram(
   { topics, steps, outputs, deployment }: Scenario,
-  repartitioned: ReadonlySet<string>,
+  remedies: Remedies,
   clock: BlockingClock,
 ): App {
   const waitsForTime = steps.some(({ operation }) => operation?.waitsForTime);
   const app = streams(PROGRAM, waitsForTime ? { idleMs: IDLE_MS } : {});
   const handles = new Map(
-    topics.map((input) => [input.name, declareSource(app, input, repartitioned.has(input.name))]),
+    topics.map((input) => [
+      input.name,
+      declareSource(app, input, remedies.repartitionedTopics.has(input.name)),
+    ]),
   );
   const slowly: BuildContext["slowly"] = (value) => {
     clock.block(deployment.callbackMs);
@@ -47,20 +51,34 @@ export function declareProgram(
   for (const step of steps) {
     if (step.operation === undefined) continue;
     const inputs = step.inputs.map(({ name }) => handles.get(name));
+    const mustWait = remedies.waitingSteps.has(step);
+    if (mustWait && step.operation.waitsInProcess) {
+      inputs[0] = (inputs[0] as Numbers).process<never, number>(`${step.name}-sorted`, {
+        onRecord: (value, cell) => cell.emit(value),
+      });
+    }
     const handle = step.operation.build({
       ...stepParameters(step),
       step,
       stream: (index) => inputs[index] as Numbers,
       table: (index) => inputs[index] as Rows,
       globalTable: (index) => inputs[index] as GlobalTable<unknown, number>,
+      mustWait,
       slowly,
       pause: (durationMs) => pause(clock, durationMs).then(() => clock.block(0)),
     });
     handles.set(step.name, handle);
+    remedies.stepsById.set(lookupId(handle) ?? step.name, step);
     if (outputs.includes(step))
       (handle as Numbers).to(resultTopic, { headers: () => ({ step: step.name }) });
   }
   return app;
+}
+
+/** A lookup has no name, and its operation ends with a `map`. */
+function lookupId(handle: unknown): string | undefined {
+  const before = handle instanceof StreamHandle ? handle.step.inputs[0] : undefined;
+  return before?.kind === "lookup" ? before.id : undefined;
 }
 
 function declareSource(app: App, input: InputTopic, repartition: boolean): Handle {

@@ -68,6 +68,8 @@ export interface BuildContext extends Parameters {
   readonly stream: (input: number) => Numbers;
   readonly table: (input: number) => Rows;
   readonly globalTable: (input: number) => GlobalTable<unknown, number>;
+  /** Whether the step must wait for the windows and timers upstream. */
+  readonly mustWait: boolean;
   /** Blocks the instance if its callbacks are slow, and returns the value. */
   readonly slowly: <T>(value: T) => T;
   readonly pause: (durationMs: number) => Promise<void>;
@@ -89,6 +91,8 @@ export interface Operation {
   readonly waitsForTime?: boolean;
   /** It leaves out some changes of a table, so SQL defines only the final rows. */
   readonly skipsChanges?: boolean;
+  /** It needs a `process` before it to wait for the windows and timers upstream. */
+  readonly waitsInProcess?: boolean;
   /** A further condition for its inputs. */
   readonly accepts?: (inputs: readonly Step[]) => boolean;
   /** Selects the records whose order would change the result although their times are equal. */
@@ -105,6 +109,8 @@ export interface Deployment {
   /** The network latency of the last instance. */
   readonly latencyMs: number;
   readonly commitMs: number;
+  /** Whether steps wait for windows and timers upstream before a warning has asked for it. */
+  readonly waitsFromStart: boolean;
 }
 
 export interface Scenario {

@@ -10,6 +10,7 @@ export const aggregations: readonly Operation[] = [
     ...fromStream,
     ...dependsOnOrder,
     label: "toTable",
+    waitsInProcess: true,
     sql: ({ left }) => `SELECT k, t, iif(v % 7 = 0, NULL, v) FROM ${left}`,
     build: ({ stream, name }) =>
       stream(0)
@@ -26,6 +27,7 @@ export const aggregations: readonly Operation[] = [
     ...fromStream,
     ...dependsOnOrder,
     label: "aggregate",
+    waitsInProcess: true,
     sql: ({ left }) => `
       WITH RECURSIVE
         numbered AS (SELECT *, row_number() OVER (PARTITION BY k ORDER BY t) n FROM ${left}),

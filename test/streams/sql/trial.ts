@@ -9,6 +9,7 @@ import { BlockingClock } from "./blocking-clock.ts";
 import { startTime, writeBacklog } from "./input.ts";
 import { expectedResults, type Results } from "./oracle.ts";
 import { declareProgram, PROGRAM, resultTopic } from "./program.ts";
+import { Remedies, type Advice } from "./remedies.ts";
 import { CommittedResults } from "./results.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -18,13 +19,6 @@ export interface Verdict {
   /** The errors and warnings whose remedies were followed. */
   readonly remedies: readonly string[];
   readonly warnings: readonly string[];
-}
-
-/** An error or a warning. */
-interface Advice {
-  readonly code: string;
-  readonly message: string;
-  readonly remedy?: string | undefined;
 }
 
 const POLL_MS = 1_000;
@@ -52,7 +46,7 @@ class Trial {
   readonly #kafka: Kafka;
   readonly #scenario: Scenario;
   readonly #results: CommittedResults;
-  readonly #repartitioned = new Set<string>();
+  readonly #remedies: Remedies;
   readonly #warnings: Advice[] = [];
   readonly #clocks: BlockingClock[] = [];
 
@@ -60,6 +54,7 @@ class Trial {
     this.#kit = kit;
     this.#kafka = kafka;
     this.#scenario = scenario;
+    this.#remedies = new Remedies(scenario);
     this.#results = new CommittedResults(kafka, scenario.outputs);
   }
 
@@ -72,13 +67,16 @@ class Trial {
         error === undefined
           ? this.#results.differences(expected)
           : [`the program stopped: ${String(error)}`];
-      const warning = this.#warnings.find(({ remedy }) => remedy !== undefined);
-      const advice = error instanceof MoldauError ? error : error === undefined && warning;
-      if (problems.length === 0 || !advice || !(await this.#followRemedy(advice))) {
+      const stops = error instanceof MoldauError ? [error] : [];
+      const advice: readonly Advice[] = error === undefined ? this.#warnings : stops;
+      const followed = advice.filter((item) => problems.length > 0 && this.#remedies.follow(item));
+      if (followed.length === 0) {
         const warnings = [...new Set(this.#warnings.map(({ message }) => message))];
         return { problems, remedies, warnings };
       }
-      remedies.push(advice.code);
+      // After a mere warning, only a reset replaces the results that were committed.
+      if (error === undefined || /reset/i.test(followed[0]!.remedy!)) await this.#reset();
+      for (const { code } of followed) remedies.push(code);
       this.#warnings.length = 0;
     }
   }
@@ -118,24 +116,10 @@ class Trial {
     if (index === instances - 1) this.#kit.broker.faults.delay({ client: clientId, ms: latencyMs });
     const ignore = (): void => undefined;
     const warn = (message: string, fields?: object): void =>
-      void this.#warnings.push({ ...fields, code: "a warning", message });
+      void this.#warnings.push({ ...fields, code: `"${message}"`, message });
     const logger = { debug: ignore, info: ignore, warn, error: ignore };
     const kafka = await this.#kit.connect({ clientId, logger, platform: { ...platform, clock } });
-    return declareProgram(this.#scenario, this.#repartitioned, clock).start(kafka, { commitMs });
-  }
-
-  /** Does what the advice says, and nothing more. Returns false if it says nothing new. */
-  async #followRemedy({ message, remedy = "" }: Advice): Promise<boolean> {
-    if (!/repartition/i.test(remedy)) return false;
-    const topicsIn = (text: string): string[] =>
-      this.#scenario.topics
-        .map(({ name }) => name)
-        .filter((name) => text.includes(name) && !this.#repartitioned.has(name));
-    const named = topicsIn(remedy).length > 0 ? topicsIn(remedy) : topicsIn(message);
-    if (named.length === 0) return false;
-    for (const name of named) this.#repartitioned.add(name);
-    if (/reset/i.test(remedy)) await this.#reset();
-    return true;
+    return declareProgram(this.#scenario, this.#remedies, clock).start(kafka, { commitMs });
   }
 
   /** As `moldau streams reset --to earliest`. The program then writes all of its results again. */
