@@ -71,13 +71,16 @@ export abstract class Sender extends Operator {
     });
   }
 
-  #observe({ origin }: Item, time: number): void {
+  #observe(item: Item, time: number): void {
+    const { origin } = item;
     if (origin === undefined || origin !== this.#lastOrigin) this.#trusted.observe(time);
     this.#lastOrigin = origin;
+    // The response of a foreign-key join must not be sorted before the change that asked for it.
+    const sortTime = Math.max(time, sortTimeOf(item));
     // The sources of a program without windows or timers accept any time.
-    if (time > this.#plausibleUpTo)
+    if (sortTime > this.#plausibleUpTo)
       this.#plausibleUpTo = Math.floor(this.task.clock.nowMs()) + this.task.futureMsMax;
-    this.#newest = Math.max(this.#newest, Math.min(time, this.#plausibleUpTo));
+    this.#newest = Math.max(this.#newest, Math.min(sortTime, this.#plausibleUpTo));
   }
 
   #headersOf(item: Item, time: number): Output["headers"] {

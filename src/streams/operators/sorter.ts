@@ -70,7 +70,7 @@ export class Sorter extends TimedOperator {
   override receive(item: Item, side: number): void {
     const output = this.outputs[side]!;
     if (this.#sides[side]!.kind === "versioned") return;
-    const time = Math.max(sortTimeOf(item), this.#timeOfPredecessor(item, side));
+    const time = Math.max(this.#ownTime(item, side), this.#timeOfPredecessor(item, side));
     if (time <= this.#completeUpTo && time < this.oldestWaiting) return output.release(item);
     try {
       this.#keep(item, side, time);
@@ -122,6 +122,13 @@ export class Sorter extends TimedOperator {
 
   protected override fire(item: Item, row: Row): void {
     this.outputs[Number(row.slot[0])]!.release(item);
+  }
+
+  /** Senders cap an implausible time, so such a change would wait longer than its own effects. */
+  #ownTime(item: Item, side: number): number {
+    const time = sortTimeOf(item);
+    if (this.#sides[side]!.kind !== "table") return time;
+    return time > this.task.clock.nowMs() + this.task.futureMsMax ? 0 : time;
   }
 
   /** The time of the waiting record that this one must not overtake, or -1. */

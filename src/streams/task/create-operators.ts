@@ -2,7 +2,7 @@ import type { Operator, Place, TaskContext } from "../operators/operator.ts";
 import { Sorter } from "../operators/sorter.ts";
 import type { Step } from "../topology/graph.ts";
 
-export interface StepOperators {
+interface StepOperators {
   readonly operator: Operator;
   /** The sorter before the step and its outputs, if the step has one. */
   readonly sorting: readonly Operator[];

@@ -19,7 +19,7 @@ import { LocalInput, LocalTask } from "./local-task.ts";
 /** A program that writes to its own source may never come to rest. */
 const COMMITS_MAX = 100_000;
 
-export interface LocalCluster {
+interface LocalCluster {
   readonly clock: Clock;
   readonly partitionsOf: (topic: string) => number;
   /** Decides how unevenly the tasks work through a backlog. */
