@@ -86,6 +86,22 @@ test("a slice ends with the job that uses up its time", () => {
   assert.deepEqual([pace.mustYield, pace.lastJobMs], [false, 0]);
 });
 
+test("slow jobs after fast ones overrun a slice only once", () => {
+  const clock = new ManualClock(0);
+  const pace = new Pace(clock, timeoutMs);
+  const slowJobs = [10, 100, 100].map((jobMs) => {
+    pace.beginSlice(0);
+    for (let job = 0; job < 8; job++) pace.spend(0);
+    let count = 0;
+    for (; !pace.mustYield; count++) {
+      clock.moveTo(clock.nowMs() + jobMs);
+      pace.spend(0);
+    }
+    return count;
+  });
+  assert.deepEqual(slowJobs, [8, 8, 1]);
+});
+
 test("jobs wait for a commit that they could delay by more than an eighth of its timeout", () => {
   const clock = new ManualClock(0);
   const pace = new Pace(clock, timeoutMs);

@@ -8,6 +8,10 @@ export const SLICE_MS = 5;
 const OVERLAP_SHARE = 1 / 8;
 /** Each successful commit multiplies the remembered time of the slowest job by this. */
 const SLOW_JOB_DECAY = 0.75;
+/** Once so many jobs have fitted into a slice, the clock is read only once for as many more. */
+const FAST_JOBS = 8;
+/** Once two readings of the clock have been this far apart, it is read after every job. */
+const SLOW_JOB_MS = 250;
 
 /** Bounds the work of an instance: a slice by time, and a commit by what brokers take in time. */
 export class Pace implements WorkBudget {
@@ -22,6 +26,8 @@ export class Pace implements WorkBudget {
   #sliceEndMs = 0;
   #jobStartMs = 0;
   #slowestJobMs = 0;
+  #jobs = 0;
+  #hasSlowJobs = false;
   #commitStartMs = Infinity;
   #waitsForCommit = false;
   /** Whether the limit was reached for the next commit, and for the running one. */
@@ -47,6 +53,7 @@ export class Pace implements WorkBudget {
     this.#hasBeenFull ||= this.isFull;
     this.#jobStartMs = nowMs;
     this.#sliceEndMs = nowMs + SLICE_MS;
+    this.#jobs = 0;
     this.isTimeUp = false;
     this.lastJobMs = 0;
     this.#waitsForCommit =
@@ -54,12 +61,14 @@ export class Pace implements WorkBudget {
   }
 
   spend(bytes: number): void {
-    const nowMs = this.#clock.monotonicMs();
     this.#bytes += bytes;
+    if (++this.#jobs > FAST_JOBS && this.#jobs % FAST_JOBS !== 0 && !this.#hasSlowJobs) return;
+    const nowMs = this.#clock.monotonicMs();
     const jobMs = nowMs - this.#jobStartMs;
     this.#jobStartMs = nowMs;
     if (nowMs < this.#sliceEndMs) return;
     this.isTimeUp = true;
+    this.#hasSlowJobs ||= jobMs >= SLOW_JOB_MS;
     this.lastJobMs = Math.max(this.lastJobMs, jobMs);
     this.#slowestJobMs = Math.max(this.#slowestJobMs, this.lastJobMs);
   }
