@@ -471,3 +471,18 @@ for (const [remedy, wrong, corrected] of mistakes) {
     await site.expect(corrected, 1);
   });
 }
+
+test("a repartition before a fold can be rolled back and deployed again without a loss", async () => {
+  await using site = await Deployment.open();
+  const folding = (isMoved: boolean): Version => ({
+    build: (app) =>
+      (isMoved ? app.stream(clicks).repartition("moved") : app.stream(clicks)).aggregate(
+        "sums",
+        sizes,
+      ),
+  });
+  for (const round of [1, 2, 3, 4]) {
+    await site.expect(folding(round % 2 === 0), round);
+    await site.send();
+  }
+});

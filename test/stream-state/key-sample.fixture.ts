@@ -20,6 +20,12 @@ interface Key {
   readonly id: number;
 }
 
+interface Sample {
+  readonly folder: string;
+  /** The first format has no maps and lists. */
+  readonly hasCollections: boolean;
+}
+
 const KEY_SCHEMA = {
   type: "record",
   name: "Key",
@@ -75,7 +81,12 @@ function declareTopics(name: string, key: Codec<Key>) {
   return { name, topics };
 }
 
-function declareSteps(app: App, { name, topics }: Format, seen: Record<string, unknown[]>) {
+function declareSteps(
+  app: App,
+  { name, topics }: Format,
+  seen: Record<string, unknown[]>,
+  hasCollections: boolean,
+) {
   const report = (step: string, declare: (name: string) => Stream<unknown, unknown>): void => {
     declare(`${name}.${step}`).map((value) => (seen[step] ??= []).push(value));
   };
@@ -104,8 +115,17 @@ function declareSteps(app: App, { name, topics }: Format, seen: Record<string, u
       onRecord(value, cell) {
         cell.set((cell.get() ?? 0) + Number(value));
         cell.wakeAt(cell.time + 50);
+        if (!hasCollections) return;
+        cell.map<number, string>("large").set(Number(value), "x".repeat(2_000));
+        cell.list<number>("values").push(Number(value));
       },
-      onTimer: (cell) => cell.emit(cell.get()!),
+      onTimer(cell) {
+        cell.emit(cell.get()!);
+        if (!hasCollections) return;
+        const large = cell.map<number, string>("large");
+        for (const value of cell.list<number>("values"))
+          cell.emit(value + large.get(value)!.length);
+      },
     }),
   );
   const near = { beforeMs: 0, afterMs: 10, graceMs };
@@ -127,11 +147,16 @@ async function collectValues(rows: AsyncIterable<{ value: unknown }>): Promise<u
   return values;
 }
 
-async function run(broker: TestBroker, kafka: Kafka, folder: string, events: readonly Event[]) {
+async function run(
+  broker: TestBroker,
+  kafka: Kafka,
+  { folder, hasCollections }: Sample,
+  events: readonly Event[],
+) {
   const app = streams("sample");
   const parts = FORMATS.map((format) => {
     const emitted: Record<string, unknown[]> = {};
-    return { emitted, tables: declareSteps(app, format, emitted) };
+    return { emitted, tables: declareSteps(app, format, emitted, hasCollections) };
   });
   const producer = kafka.producer();
   for (const [name, id, value, timestamp] of events) {
@@ -156,25 +181,25 @@ async function run(broker: TestBroker, kafka: Kafka, folder: string, events: rea
 
 /** Runs the second half on the files in a folder. Returns the results for each format of keys. */
 export async function continueKeySample(
-  folder: string,
+  sample: Sample,
 ): Promise<{ results: unknown[]; warnings: string[] }> {
-  await using broker = await openBroker(folder, START_MS + 60_000, { schemaRegistry: true });
+  await using broker = await openBroker(sample.folder, START_MS + 60_000, { schemaRegistry: true });
   const warnings: string[] = [];
   const warn = (message: string): void => void warnings.push(message);
   const kafka = await broker.connect({ logger: { debug() {}, info() {}, warn, error: warn } });
-  return { results: await run(broker, kafka, folder, SECOND_HALF), warnings };
+  return { results: await run(broker, kafka, sample, SECOND_HALF), warnings };
 }
 
-async function runFirstHalf(folder: string): Promise<void> {
-  await using broker = await openBroker(folder, START_MS, { schemaRegistry: true });
+async function runFirstHalf(sample: Sample): Promise<void> {
+  await using broker = await openBroker(sample.folder, START_MS, { schemaRegistry: true });
   for (const source of FORMATS.flatMap(({ topics }) => Object.values(topics)))
     await broker.topic(source).create();
-  await run(broker, await broker.connect(), folder, FIRST_HALF);
+  await run(broker, await broker.connect(), sample, FIRST_HALF);
 }
 
 if (import.meta.main) {
   const folder = mkdtempSync(join(tmpdir(), "moldau-sample-"));
-  await runFirstHalf(folder);
+  await runFirstHalf({ folder, hasCollections: process.argv[2] !== "format-1" });
   pack(folder, join(KEY_SAMPLES, process.argv[2]!));
   rmSync(folder, { recursive: true });
 }

@@ -152,6 +152,14 @@ test("a running instance learns of a grown source, a deleted changelog and a res
   await assert.rejects(program.check(), { code: "PROGRAM_RESET" });
 });
 
+test("an instance stops if the cluster id changes under it, and can start again", async (t) => {
+  const { kafka } = await cluster(t);
+  const program = await prepareProgram(kafka, sales);
+  t.mock.getter(kafka.cluster, "clusterId", () => "restored");
+  await assert.rejects(program.check(), { code: "PROGRAM_RESET", message: /restored/ });
+  assert.equal((await prepareProgram(kafka, sales)).changelogOf("sales").clusterId, "restored");
+});
+
 test("in a rolling upgrade the new version goes on with the state, and the old one stops and stays out", async (t) => {
   const { broker, kafka } = await cluster(t);
   await broker.topic(payments).create();

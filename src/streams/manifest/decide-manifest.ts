@@ -55,17 +55,17 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
   });
   const revision = (previous?.revision ?? 0) + 1;
   const taken = new Set([...before, ...retired].map(({ topic }) => topic));
-  const named = wanted.map((one): InternalTopic => {
-    const { stage, ...fields } = one;
+  const named = wanted.map((planned): InternalTopic => {
+    const { stage, ...fields } = planned;
     const next = {
       ...fields,
-      partitions: stage === undefined ? counts.get(one.topic)! : tasksOfStage(stage, counts),
+      partitions: stage === undefined ? counts.get(planned.topic)! : tasksOfStage(stage, counts),
     };
-    const old = kept.get(one);
+    const old = kept.get(planned);
     // A renamed or dropped step may still have the topic of this name.
     if (old === undefined)
-      return taken.has(one.topic)
-        ? { ...next, topic: `${plan.name}-${one.name}.r${revision}-${one.role}` }
+      return taken.has(planned.topic)
+        ? { ...next, topic: `${plan.name}-${planned.name}.r${revision}-${planned.role}` }
         : next;
     refuseMisreading(plan, { old, next });
     refuseLoss(plan, old, found.get(old.topic));
@@ -128,7 +128,7 @@ function pairUp(
 ): Map<Wanted, InternalTopic> {
   const renamed = new Map(Object.entries(plan.options.renamed ?? {}));
   const has = (list: readonly Wanted[], step: string): boolean =>
-    list.some((one) => one.step === step);
+    list.some((planned) => planned.step === step);
   for (const [from, to] of renamed) {
     if (!has(wanted, from) || !renamed.has(to) || !has(wanted, to)) continue;
     const message = `\`renamed\` gives "${from}" the name "${to}", which another step gives up at the same time`;
@@ -145,7 +145,7 @@ function pairUp(
       step = renamed.get(step) ?? step;
     const name =
       has(wanted, step) && !has(before, step) ? step + old.name.slice(old.step.length) : old.name;
-    const next = wanted.find((one) => one.role === old.role && one.name === name);
+    const next = wanted.find((planned) => planned.role === old.role && planned.name === name);
     if (next !== undefined && !kept.has(next)) kept.set(next, old);
   }
   return kept;

@@ -171,9 +171,9 @@ export class PreparedProgram {
 
   #internal(role: InternalTopic["role"], name: string): InternalTopic {
     const found = this.#agreement.manifest.topics.find(
-      (one) => one.role === role && one.name === name,
+      (topic) => topic.role === role && topic.name === name,
     );
-    assert(found !== undefined, "the manifest has each internal topic of the plan", { name });
+    assert(found !== undefined, "the manifest must have each internal topic of the plan", { name });
     return found;
   }
 

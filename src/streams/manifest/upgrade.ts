@@ -50,7 +50,7 @@ async function hasPassedRecords(preparation: Preparation, topic: string): Promis
   );
   return committed.some(
     ({ partition, offset }) =>
-      offset > (ranges.find((one) => one.partition === partition)?.earliest ?? 0),
+      offset > (ranges.find((position) => position.partition === partition)?.earliest ?? 0),
   );
 }
 
@@ -226,7 +226,7 @@ async function isDrained(preparation: Preparation, { topic }: InternalTopic): Pr
     throw brokerError(ErrorCode.UNSTABLE_OFFSET_COMMIT, { topic });
   }
   const offsets = ranges.map(({ partition, earliest }) => {
-    const offset = committed.find((one) => one.partition === partition)?.offset ?? 0;
+    const offset = committed.find((position) => position.partition === partition)?.offset ?? 0;
     return { topic, partition, offset: Math.max(offset, earliest ?? 0) };
   });
   const consumer = kafka.consume(topic, { ...READ_LARGE_BATCHES, from: { offsets }, until: "end" });

@@ -91,7 +91,7 @@ function lagOf(tasks: readonly TaskView[], topic: string): number | undefined {
   if (tasks.some(({ role }) => role !== "active")) return undefined;
   return sumOf(
     tasks.flatMap(({ inputs }) =>
-      inputs.filter((one) => one.topic === topic).map(({ lag }) => lag),
+      inputs.filter((input) => input.topic === topic).map(({ lag }) => lag),
     ),
   );
 }
@@ -118,7 +118,7 @@ function totalsOf(steps: readonly StreamStep[]): StreamFigures {
   };
 }
 
-/** Such as `tumbling, 1 min, grace 5 s`. Codecs are left out. */
+/** Formats the settings of a step, such as `tumbling, 1 min, grace 5 s`. Codecs are left out. */
 function detailOf({ settings }: StepDescription): string | undefined {
   const { window = "", type = "", sizeMs, everyMs, ...others } = settings;
   const ordered = { sizeMs, everyMs: everyMs === sizeMs ? undefined : everyMs, ...others };

@@ -21,6 +21,8 @@ test("a program appears with its topology and figures, also on a phone, and stay
   await page.getByRole("link", { name: "shop" }).click();
   const counts = page.getByRole("button", { name: /^counts .*1 skipped .*\/s · \d+ B/ });
   await hurry(counts.waitFor());
+  const times = page.getByRole("region", { name: "Stream time of each stage" });
+  await hurry(times.getByText(/T\d\d:.*Z/).waitFor());
   assert.deepEqual(await violationsInBothThemes(page), []);
 
   await page.setViewportSize(PHONE);
@@ -32,4 +34,12 @@ test("a program appears with its topology and figures, also on a phone, and stay
   await running.close();
   await page.getByText("No instance is running").waitFor();
   assert.doesNotMatch(await page.getByRole("button", { name: /^counts/ }).innerText(), /\/s/);
+
+  await hurry(shop.start("a"));
+  await open("#/topics/shop-counts-changelog");
+  await hurry(page.getByText("internal", { exact: true }).waitFor());
+  await cluster.kafka.admin.deleteTopic("shop-counts-changelog");
+  await open("#/streams/shop");
+  await hurry(page.getByRole("alert").getByText("STATE_LOST").waitFor());
+  assert.equal(await page.evaluate("document.documentElement.scrollWidth"), PHONE.width);
 });

@@ -39,12 +39,12 @@ export async function describeFound(
   const all = [...values.values()].flatMap((value) => statusIn(value) ?? []);
   const oldestMs = cluster.platform.clock.nowMs() - STATUS_AGE_MS_MAX;
   const statuses = members.map(({ memberId }) =>
-    all.findLast((one) => one.memberId === memberId && one.atMs >= oldestMs),
+    all.findLast((status) => status.memberId === memberId && status.atMs >= oldestMs),
   );
   const state = isResetting ? "resetting" : stateOf(group, statuses);
   // While tasks move, some are in no status or in two, and a sum would be wrong.
   const counted = state === "running" || state === "restoring" ? statuses : [];
-  const newest = statuses.find((one) => one !== undefined) ?? all.at(-1);
+  const newest = statuses.find((status) => status !== undefined) ?? all.at(-1);
   const steps = (newest?.steps ?? []).map((step) => {
     const ofInstance = (status: InstanceStatus | undefined): StreamFigures =>
       status?.steps.find(({ id, kind }) => id === step.id && kind === step.kind)?.figures ?? {};
@@ -61,7 +61,7 @@ export async function describeFound(
     ...(failure && { failure }),
     instances,
     steps,
-    figures: figuresOfAll(counted.map((one) => one?.figures ?? {})),
+    figures: figuresOfAll(counted.map((status) => status?.figures ?? {})),
   };
 }
 
@@ -83,7 +83,7 @@ function stateOf(
   if (group?.state !== "Stable") return "rebalancing";
   if (statuses.includes(undefined)) return "unknown";
   const owned = statuses
-    .flatMap((one) => one?.tasks ?? [])
+    .flatMap((status) => status?.tasks ?? [])
     .filter(({ role }) => role !== "standby");
   const distinct = new Set(owned.map(({ stage, partition }) => `${partition} ${stage}`)).size;
   if (distinct !== owned.length || distinct !== statuses[0]?.programTasks) return "rebalancing";

@@ -59,7 +59,7 @@ export function sumOf(parts: readonly (number | undefined)[]): number | undefine
   return combine(parts, (a, b) => a + b);
 }
 
-/** The figures of several instances together. Of global tables the largest count. */
+/** Adds up the figures of several instances. For a global table it takes the largest figure. */
 export function figuresOfAll(parts: readonly StreamFigures[], isGlobal = false): StreamFigures {
   const known = FIGURES.flatMap((name) => {
     const values = parts.map((part) => part[name]);

@@ -26,7 +26,7 @@ export interface InputStart extends InputSpec, InputOffset, StartDecision {
 }
 
 /**
- * Finds where a task goes on, once the transactions of its former owners have ended.
+ * Finds where a task continues, once the transactions of its former owners have ended.
  *
  * @throws MoldauError `OFFSETS_CHANGED` or `INPUT_LOST`
  */
@@ -77,7 +77,9 @@ async function lookUp(
   const startOf = await logStarts(cluster, inputs, signal);
   const query = { group: plan.name, partitions: inputs, requireStable: true };
   const offsets = await fetchOffsets(cluster, query, cluster.deadline({ signal }));
-  const outdated = offsets.find((one) => one.leaderEpoch > leaderEpochOf(cluster, one));
+  const outdated = offsets.find(
+    (committed) => committed.leaderEpoch > leaderEpochOf(cluster, committed),
+  );
   const endOf = await highWatermarks(cluster, inputs, signal);
   if (outdated !== undefined && outdated.offset > endOf(outdated)) {
     await cluster.metadataOf([outdated.topic], { signal });

@@ -1,0 +1,5 @@
+import { readdirSync } from "node:fs";
+import { testKeySample } from "./key-sample-check.fixture.ts";
+import { KEY_SAMPLES } from "./key-sample.fixture.ts";
+
+for (const sample of readdirSync(KEY_SAMPLES)) if (sample !== "format-1") testKeySample(sample);
