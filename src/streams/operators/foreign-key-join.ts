@@ -46,6 +46,8 @@ export class Subscriber extends Sender {
   }
 
   override receive(item: Item): void {
+    // A change without a request still waits in the join's sorter, and later requests must follow it.
+    this.observe(item, item.time);
     const from = foreignKeyOf(this.task, this.#foreignKey, item, item.old?.());
     const to = foreignKeyOf(this.task, this.#foreignKey, item, item.value);
     if (from !== null && from !== to) this.send(item, from, CANCEL + item.rawKey);

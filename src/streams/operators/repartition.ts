@@ -61,7 +61,7 @@ export abstract class Sender extends Operator {
   }
 
   protected send(item: Item, key: ByteString | null, value: unknown, time = item.time): void {
-    this.#observe(item, time);
+    this.observe(item, time);
     this.task.send({
       topic: this.topic,
       key: key === null ? null : bytesOf(key),
@@ -71,7 +71,7 @@ export abstract class Sender extends Operator {
     });
   }
 
-  #observe(item: Item, time: number): void {
+  protected observe(item: Item, time: number): void {
     const { origin } = item;
     if (origin === undefined || origin !== this.#lastOrigin) this.#trusted.observe(time);
     this.#lastOrigin = origin;

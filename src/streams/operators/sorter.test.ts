@@ -253,10 +253,15 @@ test("a lookup sees each change of a row that more than a page of rows refer to"
   assert.deepEqual(await written(run), [null, "p", "q"]);
 });
 
-for (const changes of [">k0@10 >k1@5", ">k0@10 >k1@9000000000", ">k0@9000000000 >k1@5"]) {
+for (const changes of [
+  ">k2@10 >k1@5",
+  "unrelated@10 >k1@5",
+  ">k0@10 >k1@9000000000",
+  ">k0@9000000000 >k1@5",
+]) {
   test(`a sorted foreign-key join ends with the last of the changes ${changes}`, async () => {
     const app = streams("app");
-    const table = joined(app);
+    const table = app.table(a).join("j", app.table(b), { by: (value) => value.split(">")[1] });
     app.stream(c).lookup(table);
     const run = testStreams(app, { partitions: 3, startMs: 100 });
     await run.backlog(async () => {
