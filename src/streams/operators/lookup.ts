@@ -3,7 +3,7 @@ import { sync } from "./callback.ts";
 import { Delay } from "./hold.ts";
 import { isMissing, type Item } from "./item.ts";
 import { Operator, type Place } from "./operator.ts";
-import { OrderWatch } from "./order-watch.ts";
+import { OrderWatch, warnOfDelayedTable } from "./order-watch.ts";
 import type { AnyCodec, RowCodec } from "./row-codec.ts";
 import { SortedStream, type Sorter } from "./sorter.ts";
 import type { Callback } from "./stateless.ts";
@@ -29,6 +29,7 @@ export class Lookup extends Operator implements HistoryReader {
     const stream = this.#sorter?.place.inputs[0] ?? input;
     this.#delay = stream instanceof Delay ? stream : undefined;
     this.#table = tableAt(place, 1);
+    warnOfDelayedTable(place);
     this.keepsRows = keepsRows;
     if (keepsRows && this.#delay) this.#delay.onArrival = (item) => this.#checkArrival(item);
     this.#table.keepFor?.(this);

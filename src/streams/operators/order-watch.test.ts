@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { streams, testStreams, tumbling, type App } from "../index.ts";
+import { streams, testStreams, tumbling, type App, type Table } from "../index.ts";
 import { a, append, b, out, records, show, Task } from "../task/task.fixture.ts";
 
 const windows = tumbling({ sizeMs: 10, graceMs: 0 });
@@ -114,6 +114,50 @@ const rows: [name: string, build: (app: App) => void, values: string[], warnings
     0,
   ],
 ];
+
+/** Tables that get their rows only after `p` and `q` were read, with the rows of those times. */
+const delayedTables: [name: string, table: (app: App) => Table<string, unknown>, rows: string[]][] =
+  [
+    ["closed windows", (app) => closed(app).count("t"), ["1", "1"]],
+    [
+      "unmatched records",
+      (app) =>
+        joined(app)
+          .filter((value) => value !== "y")
+          .toTable("t"),
+      ["x", "x"],
+    ],
+    [
+      "a join with closed windows",
+      (app) => closed(app).count("c").join("t", app.table(b)),
+      ["1,p", "1,q"],
+    ],
+    [
+      "timers",
+      (app) =>
+        app
+          .stream(a)
+          .process<never, string>("p", {
+            onRecord: (_value, cell) => cell.wakeAt(7),
+            onTimer: (cell) => cell.emit("t"),
+          })
+          .toTable("t"),
+      ["undefined", "t"],
+    ],
+  ];
+
+for (const [name, table, exact] of delayedTables) {
+  const build = (options?: { inOrder: true }) => (app: App) =>
+    app
+      .stream(b)
+      .lookup(table(app), options)
+      .map(([, row]) => String(row))
+      .to(out);
+  rows.push(
+    [`a lookup comes before the rows of ${name}`, build(), ["undefined", "undefined"], 1],
+    [`with inOrder, a lookup waits for the rows of ${name}`, build({ inOrder: true }), exact, 0],
+  );
+}
 
 for (const [name, build, values, warnings] of rows) {
   test(`${name}, with ${warnings} warnings`, () => {

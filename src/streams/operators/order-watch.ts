@@ -29,3 +29,15 @@ export class OrderWatch {
     });
   }
 }
+
+/** A lookup cannot know which rows are still to come, so it warns when its task starts. */
+export function warnOfDelayedTable({ task, id, order }: Place): void {
+  if (!order.hasDelayedTable) return;
+  task.warn?.("a lookup may come before its row", {
+    step: id,
+    reason:
+      "its table gets rows only when windows close or timers fire, and records do not wait for that",
+    remedy:
+      "This is harmless if the latest available row is enough. If a record needs the row of its own time, give the lookup inOrder: true.",
+  });
+}

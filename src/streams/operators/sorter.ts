@@ -63,7 +63,11 @@ export class Sorter extends TimedOperator {
 
   /** A record with the time of the limit may still come, and could be the change of a table. */
   get #completeUpTo(): number {
-    const complete = Math.max(this.bounds.limit - 1, this.bounds.drained);
+    let complete = Math.max(this.bounds.limit - 1, this.bounds.drained);
+    for (let side = 0; side < this.#sides.length; side++) {
+      if (this.#sides[side]!.isAwaited)
+        complete = Math.min(complete, this.place.inputs[side]!.bounds.limit - 1);
+    }
     return this.#isStrict ? Math.min(complete, this.place.inputs[0]!.bounds.limit) : complete;
   }
 

@@ -302,6 +302,7 @@ export class StreamHandle extends Handle {
       kind,
       name,
       usesTime: true,
+      hasOnTimer: kind === "process" && steps.onTimer !== undefined,
       stores: [{ slotBytes: "any" }, ...(hasWallTimers ? [WALL_TIMER_STORE] : [])],
       format: { value: state.name, input: this.codec.name },
       create: (place) => new Process(place, { steps, state, input: this.codec, hasWallTimers }),

@@ -14,6 +14,7 @@ const UNPLANNED: StepOrder = {
   feedsStrictSorter: false,
   isUnordered: false,
   getsChanges: false,
+  hasDelayedTable: false,
   goesByTime: false,
 };
 
@@ -45,6 +46,8 @@ export interface NewStep {
   /** Settings that may change between runs. */
   readonly settings?: StepSettings;
   readonly usesTime?: boolean;
+  /** Whether it is a `process` whose timers can emit results. */
+  readonly hasOnTimer?: boolean;
   readonly needsOrder?: OrderNeed;
   readonly create: (place: Place) => Operator;
 }

@@ -23,10 +23,19 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
     ),
     (step) => (step.kind === "final" ? [] : allInputsOf(step)),
   );
+  // The history of a table is exact only if the steps that derive it wait too.
+  const strictTables = steps.filter(isStrict).map(({ inputs }) => inputs[1]!);
+  const derivingStrict = reachable(strictTables, allInputsOf);
+  const waitsForResults = (step: Step): boolean =>
+    isStrict(step) || (derivingStrict.has(step) && step.inputs.some(hasDelayedResults));
   const unordered = new Set<Step>();
   const sorted: Step[] = [];
   for (const step of steps) {
-    if (step.needsOrder && needsOrder.has(step) && (isStrict(step) || lacksOrder(step, unordered)))
+    if (
+      step.needsOrder &&
+      needsOrder.has(step) &&
+      (waitsForResults(step) || lacksOrder(step, unordered))
+    )
       sorted.push(step);
     else if (emitsUnordered(step, unordered)) unordered.add(step);
   }
@@ -34,7 +43,7 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
     sorted.flatMap(({ inputs }) => inputs),
     allInputsOf,
   );
-  const feedingStrict = reachable(sorted.filter(isStrict), recordInputsOf);
+  const feedingStrict = reachable(sorted.filter(isStrict), allInputsOf);
   return new Map(
     steps.map((step) => [
       step,
@@ -42,7 +51,7 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
         sorter: sorted.includes(step)
           ? {
               ...sorterName(step, sorted),
-              sides: sidesOf(step, unordered),
+              sides: sidesOf(step, unordered, waitsForResults(step)),
               isStrict: isStrict(step),
             }
           : undefined,
@@ -52,6 +61,10 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
         getsChanges: stepsBefore(step).some(
           (earlier) => isTableChange(earlier) || earlier.kind === "process",
         ),
+        hasDelayedTable:
+          step.kind === "lookup" &&
+          !waitsForResults(step) &&
+          step.inputs.slice(1).some(hasDelayedResults),
         goesByTime: goesByTime(step, sorted.includes(step)),
       },
     ]),
@@ -60,6 +73,17 @@ export function planOrder(steps: readonly Step[]): Map<Step, StepOrder> {
 
 function isStrict({ needsOrder }: Step): boolean {
   return needsOrder?.isStrict === true;
+}
+
+/** Whether a step, or one upstream of it, keeps results until later input releases them. */
+function hasDelayedResults(step: Step): boolean {
+  return [...reachable([step], allInputsOf)].some(
+    ({ kind, format, hasOnTimer }) =>
+      hasOnTimer === true ||
+      kind === "final" ||
+      kind === "hold" ||
+      (kind === "streamJoin" && format?.["type"] !== "inner"),
+  );
 }
 
 function reachable(first: readonly Step[], next: (step: Step) => readonly Step[]): Set<Step> {
@@ -121,12 +145,18 @@ function tableOf(step: Step): Step | undefined {
   return TABLES.includes(step.kind) ? step : undefined;
 }
 
-function sidesOf(step: Step, unordered: ReadonlySet<Step>): SortedSide[] {
+function sidesOf(step: Step, unordered: ReadonlySet<Step>, waitsForResults: boolean): SortedSide[] {
   return step.inputs.map((input, side) => {
     const codec = step.needsOrder!.codecs[side]!;
+    const isAwaited =
+      waitsForResults && hasDelayedResults(input) && !(isStrict(step) && side === 0);
     if (tableOf(input) !== undefined)
-      return { kind: step.usesTime === true ? "versioned" : "table", codec };
-    return { kind: unordered.has(input) || isStrict(step) ? "unordered" : "ordered", codec };
+      return { kind: step.usesTime === true ? "versioned" : "table", codec, isAwaited };
+    return {
+      kind: unordered.has(input) || isStrict(step) || isAwaited ? "unordered" : "ordered",
+      codec,
+      isAwaited,
+    };
   });
 }
 

@@ -22,6 +22,8 @@ export interface SortedSide {
    */
   readonly kind: "unordered" | "ordered" | "table" | "versioned";
   readonly codec: RowCodec;
+  /** Whether all records wait for the open windows and timers upstream of this side. */
+  readonly isAwaited: boolean;
 }
 
 export interface SorterPlan {
@@ -42,6 +44,8 @@ export interface StepOrder {
   readonly isUnordered: boolean;
   /** Whether it gets changes of state, whose order counts more than their times. */
   readonly getsChanges: boolean;
+  /** Whether it is a lookup that does not wait for the windows and timers before its table. */
+  readonly hasDelayedTable: boolean;
   /** Whether it expects the order of time, although an earlier step or task may delay a record. */
   readonly goesByTime: boolean;
 }
