@@ -115,10 +115,11 @@ export class LeaderEpochCache {
     const latest = this.#entries.at(-1);
     if (latest !== undefined && latest.epoch === epoch && startOffset >= latest.startOffset) return;
     const kept = this.#entries.filter(
-      (entry) => entry.epoch < epoch && entry.startOffset < startOffset,
+      (entry) => entry.epoch <= epoch && entry.startOffset < startOffset,
     );
     const firstDropped = this.#entries[kept.length]?.startOffset ?? startOffset;
-    kept.push({ epoch, startOffset });
+    // A former leader whose own epoch has no records can fetch further records of the epoch before.
+    if (kept.at(-1)?.epoch !== epoch) kept.push({ epoch, startOffset });
     this.#replace(kept, Math.min(startOffset, firstDropped));
     if (!this.#fileHasEntries) this.#writeUnsynced();
   }

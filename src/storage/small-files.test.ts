@@ -135,6 +135,26 @@ test("leader epochs: assignment, ends, cuts at both sides, and their file", asyn
   assert.deepEqual(again.entries, cache.entries);
 });
 
+for (const [epoch, offset, expected] of [
+  [3, 7, "1@0 3@5"],
+  [3, 5, "1@0 3@5"],
+  [4, 7, "1@0 3@5 4@7"],
+  [6, 7, "1@0 3@5 6@7"],
+  [1, 5, "1@0"],
+] as const) {
+  test(`earlier records keep their leader epoch when epoch ${epoch} at offset ${offset} replaces an empty one`, () => {
+    const cache = new LeaderEpochCache(newDisk().disk, "/d");
+    cache.assign(1, 0);
+    cache.assign(3, 5);
+    cache.assign(5, 7);
+    cache.assign(epoch, offset);
+    assert.equal(
+      cache.entries.map((entry) => `${entry.epoch}@${entry.startOffset}`).join(" "),
+      expected,
+    );
+  });
+}
+
 test("a producer snapshot with a flipped bit anywhere is damage", () => {
   const entry = {
     producerId: 6,
