@@ -3,8 +3,7 @@ import type { PlacementGuard } from "../keys/placement-guard.ts";
 import { Item } from "../operators/item.ts";
 import type { Job } from "../operators/operator.ts";
 import type { Input } from "../operators/source.ts";
-import { topicsBefore } from "../topology/compile.ts";
-import { upstreamOf } from "../topology/graph.ts";
+import { deferredTopics } from "./deferred-topics.ts";
 import type { JobRunner, ProcessorOptions } from "./job-runner.ts";
 
 /** The promise resolves when the next attempt will give one of the others. */
@@ -45,12 +44,7 @@ export class InputReader {
   constructor(input: Input, topic: string, runner: JobRunner, { stage }: ProcessorOptions) {
     this.input = input;
     this.#runner = runner;
-    this.followsCalls = stage.steps.some(
-      ({ kind, inputs }) =>
-        kind === "lookup" &&
-        topicsBefore(inputs.slice(1)).includes(topic) &&
-        upstreamOf(inputs.slice(0, 1)).some((step) => step.kind === "mapAsync"),
-    );
+    this.followsCalls = deferredTopics(stage.steps).includes(topic);
     this.#guard = runner.keys.guard(topic, input.place.keyCodec);
   }
 

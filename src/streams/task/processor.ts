@@ -22,6 +22,7 @@ import type {
   WorkBudget,
 } from "./contract.ts";
 import { createOperators, needsTime } from "./create-operators.ts";
+import { canOvertakeDeferred } from "./deferred-topics.ts";
 import { InputReader, RecordJob } from "./input-reader.ts";
 import { JobRunner, KeyPending, type ProcessorOptions } from "./job-runner.ts";
 import { awaitedTimeOf, slowestStreamTime } from "./task-progress.ts";
@@ -43,6 +44,8 @@ export class TaskProcessor implements Processor {
   readonly #asyncSteps: readonly MapAsync[];
   readonly #processSteps: readonly Process[];
   readonly #deferred = new Queue<RecordJob>();
+  /** The task takes no record while so many are deferred. */
+  readonly #deferredMax: number;
   readonly #laterBounds = new Map<string, TimeBounds>();
   #next: RecordJob | undefined;
   /** Most records come from the same topic as the one before. */
@@ -60,6 +63,7 @@ export class TaskProcessor implements Processor {
 
   constructor(options: ProcessorOptions) {
     this.#runner = new JobRunner(options);
+    this.#deferredMax = canOvertakeDeferred(options.stage.steps) ? 1 : DEFERRED_MAX;
     this.#budget = options.host.budget;
     this.#keyReview = reviewStoredKeys(this.#runner, options);
     const created = [...createOperators(this.#runner, options.stage.steps)];
@@ -74,7 +78,7 @@ export class TaskProcessor implements Processor {
   }
 
   get isReady(): boolean {
-    if (this.hasWork || this.#isBusy || this.#deferred.size >= DEFERRED_MAX) return false;
+    if (this.hasWork || this.#isBusy || this.#deferred.size >= this.#deferredMax) return false;
     return !this.#hasFullStep();
   }
 
