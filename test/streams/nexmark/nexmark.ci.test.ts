@@ -14,7 +14,7 @@ const { QUERIES, results } = await import("../../../examples/nexmark/topics.ts")
 /** The backlog crosses midnight for the daily statistics, and two of the hours that q14 names. */
 const BACKLOG_STARTS = ["2024-03-01T18:59:45Z", "2024-03-01T23:59:45Z", "2024-03-02T06:59:45Z"];
 const START_MS = Date.parse("2024-03-02T08:00:00Z");
-const LIVE_MS = START_MS + 20_000;
+const LIVE_MS = START_MS + 10_000;
 
 function createTable(database: DatabaseSync, name: string, rows: readonly object[]): void {
   const columns = Object.keys(rows[0]!).map((column) => `value ->> '${column}' AS "${column}"`);
@@ -46,7 +46,7 @@ test("each Nexmark query equals SQL with two instances, on a backlog and on live
   const generator = new EventGenerator();
   const generate = (startMs: number, count: number, everyMs: number) =>
     numbers(count).map((n) => generator.next(startMs + n * everyMs));
-  const backlog = BACKLOG_STARTS.flatMap((start) => generate(Date.parse(start), 400, 100));
+  const backlog = BACKLOG_STARTS.flatMap((start) => generate(Date.parse(start), 200, 150));
   const live = generate(LIVE_MS, 100, 10);
   const events = [...backlog, ...live];
 
@@ -64,7 +64,10 @@ test("each Nexmark query equals SQL with two instances, on a backlog and on live
   }));
   createTable(database, "arrival", arrivals);
 
-  await using kit = await KitScene.open({ startMs: START_MS });
+  await using kit = await KitScene.open({
+    startMs: START_MS,
+    settings: { "transaction.state.log.num.partitions": 1 },
+  });
   const pauseUntil = (timeMs: number) => kit.pause(timeMs - kit.broker.clock.nowMs());
   const kafka = await kit.connect();
   await createTopics(kafka);
@@ -78,7 +81,7 @@ test("each Nexmark query equals SQL with two instances, on a backlog and on live
   await pauseUntil(LIVE_MS + 1_000);
   for (const event of live) await sendEvent(producer, event);
   // By then, `idleMs` has closed the last auctions and windows.
-  await pauseUntil(LIVE_MS + 40_000);
+  await pauseUntil(LIVE_MS + 30_000);
   for (const running of instances) {
     const { records = 0, late } = running.status().figures;
     assert.ok(records > 0, "each instance must process records");

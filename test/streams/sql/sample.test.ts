@@ -1,0 +1,16 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { generateScenario } from "./generate.ts";
+import { describeScenario } from "./scenario.ts";
+import { runScenario } from "./trial.ts";
+
+/** Among them are lookups and tables downstream of a repartition, and keys in several encodings. */
+const SEEDS = [17, 46, 162];
+
+for (const seed of SEEDS) {
+  test(`the generated program of seed ${seed} gives the results of SQL`, async () => {
+    const scenario = generateScenario(seed);
+    const { problems } = await runScenario(scenario);
+    assert.deepEqual(problems, [], [...problems, describeScenario(scenario)].join("\n"));
+  });
+}
