@@ -64,7 +64,7 @@ const parts: ReadonlyMap<string, Part> = new Map(
     "long-tests": {
       about: "the test files named NAME.release.test.ts that no other part runs",
       commands: () => [["test", ...testsOfNoPart()]],
-      debian: CLIENT_PROGRAMS,
+      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
     },
     properties: {
       about: "npm test with a new seed for its property tests",

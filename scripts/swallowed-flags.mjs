@@ -16,6 +16,10 @@ const FLAGS = {
   topic: "--topic",
   data: "--data",
   brokers: "--brokers",
+  login: "--login",
+  public_url: "--public-url",
+  console_login: "--console-login",
+  console_url: "--console-url",
   read_only: "--read-only",
   console_read_only: "--console-read-only",
 };

@@ -34,7 +34,7 @@ export async function launchBrowser(): Promise<Browser> {
       "--disable-sync",
       // The login page of the identity provider in the tests asks for a font on the internet.
       "--no-proxy-server",
-      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1",
+      "--host-resolver-rules=MAP tools.example.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1",
     ],
   });
 }

@@ -9,7 +9,8 @@ import { below } from "./clusters/cluster-address.ts";
 import type { OnDemandConsole } from "./clusters/on-demand-console.ts";
 import { readDryRun } from "./http/dry-run.ts";
 import { exchangeOf } from "./http/exchange.ts";
-import { hostCheck, problem, refuseChanges, sameSite, withPolicy } from "./http/guard.ts";
+import { problem, refuseChanges, refuseProxies, sameSite, withPolicy } from "./http/guard.ts";
+import type { Sharing } from "./http/sharing.ts";
 import { healthResponse, whyDown } from "./metrics/health-route.ts";
 import { metricLines } from "./metrics/metrics.ts";
 import { problemOf } from "./http/problem.ts";
@@ -54,6 +55,9 @@ export interface ConsoleAppOptions {
   readonly pageFolder: string;
   /** Host names that browsers may use for the console, besides IP addresses and `localhost`. */
   readonly hostNames: readonly string[];
+  readonly sharing?: Sharing | undefined;
+  /** The console listens on this machine only. */
+  readonly isLocal?: boolean;
   readonly logger: Logger;
 }
 
@@ -61,10 +65,13 @@ export interface ConsoleAppOptions {
 export function consoleApp(options: ConsoleAppOptions): Hono {
   const { state, onDemand, sessions, clusters, isReadOnly, disk, pageFolder, hostNames, logger } =
     options;
+  const { sharing = {}, isLocal = false } = options;
   const cluster = clusters?.current;
   const app = new Hono(below(cluster));
   app.use(withPolicy);
-  app.use(sameSite(hostCheck(hostNames)));
+  app.use(sameSite(hostNames, sharing.publicUrl));
+  const isPublished = sharing.publicUrl !== undefined || sharing.login === "off";
+  if (sessions === undefined && isLocal && !isPublished) app.use(refuseProxies);
   app.use("/api/*", async (context, next) => {
     await next();
     if (!context.res.headers.has("cache-control")) context.header("cache-control", "no-store");
@@ -74,7 +81,7 @@ export function consoleApp(options: ConsoleAppOptions): Hono {
     context.json(clusters ?? ({ current: "", names: [] } satisfies ClusterNames)),
   );
   if (sessions !== undefined) {
-    sessionRoutes(app, { sessions, isReadOnly, cluster });
+    sessionRoutes(app, { sessions, isReadOnly, cluster, sharing });
     // Only a user can ask the cluster, so the state of the console's own brokers decides.
     app.get("/health", async (context) => healthResponse(context, await whyDown(options.insight)));
   } else {
@@ -98,7 +105,7 @@ function onDemandRoutes(app: Hono, onDemand: OnDemandConsole): void {
   });
 }
 
-/** The API and the metrics, with the rights of the state's client. */
+/** The API and the metrics, with the permissions of the state's client. */
 export function stateRoutes(state: ConsoleState, logger: Logger, cluster?: string): Hono {
   const app = new Hono(below(cluster));
   if (state.audit !== undefined) app.use("/api/*", auditChanges(state));

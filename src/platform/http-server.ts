@@ -2,6 +2,8 @@
 export interface HttpExchange {
   /** The IP address of the client. */
   readonly remoteAddress: string;
+  /** The version of HTTP in the request, such as `1.1`. */
+  readonly httpVersion?: string;
   /**
    * Calls `listener` once, when the response has been sent or the client has gone. An event stream or a download lasts
    * longer than the call of its handler.

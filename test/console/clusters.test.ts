@@ -1,11 +1,13 @@
 /** Several clusters in one console. */
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { clustersOfProfiles, profilesOf } from "../../src/cli/console/profile-clusters.ts";
 import { readOptions } from "../../src/cli/specs/option.ts";
 import { consoleCommand } from "../../src/cli/specs/tools.ts";
-import type { MessageDetail } from "../../src/console/shared/api.ts";
+import type { Terminal } from "../../src/cli/terminal/terminal.ts";
+import type { ClusterInfo, MessageDetail } from "../../src/console/shared/api.ts";
 import type { AuditList } from "../../src/console/shared/audit-api.ts";
 import type { NamedCluster } from "../../src/host/console/console-options.ts";
 import { moldauHere } from "../cli/moldau.fixture.ts";
@@ -16,6 +18,7 @@ import { ConsoleCluster } from "./console.fixture.ts";
 const AWAY = "broker:9999";
 const opened = new AsyncDisposableStack();
 let env: Readonly<Record<string, string>>;
+let terminal: Terminal;
 let host: ConsoleClient;
 
 before(async () => {
@@ -40,9 +43,11 @@ before(async () => {
     );
     assert.equal(code, 0, stderr);
     const { stdin, stdout } = process;
-    const terminal = { stdin, stdout, stderr: process.stderr, env, platform: serving.platform };
+    terminal = { stdin, stdout, stderr: process.stderr, env, platform: serving.platform };
     assert.deepEqual(profilesOf(terminal, options), ["test", "prod", "away"]);
-    clusters.push(...(await clustersOfProfiles(terminal, options, [name], "127.0.0.1")));
+    clusters.push(
+      ...(await clustersOfProfiles(terminal, options, [name], { host: "127.0.0.1", sharing: {} })),
+    );
   }
   for (const [name, { kafka }] of profiles.slice(0, 2)) {
     await kafka.admin.createTopic({ name: "orders" });
@@ -89,6 +94,29 @@ test("options for one connection are refused with several profiles", async () =>
   assert.match(refused.stderr, /--user is for one cluster, not for 2/);
   const unknown = await moldauHere([...several, "--profile", "prd"], { env });
   assert.match(unknown.stderr, /there is no profile prd/);
+});
+
+test("the page learns the profile of each cluster", async () => {
+  const { connection } = await host.get<ClusterInfo>("/clusters/prod/api/cluster");
+  assert.deepEqual(connection, { profile: "prod" });
+});
+
+test("each cluster of a published console needs its own provider or --login off", async () => {
+  const file = join(env["XDG_CONFIG_HOME"] ?? "", "oidc.json");
+  writeFileSync(file, JSON.stringify({ issuer: "https://idp.example.test", client_id: "prod" }));
+  const exposure = { host: "127.0.0.1", sharing: { publicUrl: "https://tools.example.test/" } };
+  const read = (oidc: string[], login: string[]): Promise<NamedCluster[]> => {
+    const options = { ...readOptions(consoleCommand.options), oidc, login };
+    return clustersOfProfiles(terminal, options, ["test", "prod"], exposure);
+  };
+  await assert.rejects(read([file], []), { remedy: /--oidc test=oidc.json/ });
+  await assert.rejects(read([`prod=${file}`], []), { remedy: /--login test=off/ });
+  await assert.rejects(read([], ["test=off"]), /could use the cluster of profile prod/);
+  const clusters = await read([`prod=${file}`], ["test=off"]);
+  assert.deepEqual(
+    clusters.map(({ connect, provider }) => (connect ? "open" : provider?.options.clientId)),
+    ["open", "prod"],
+  );
 });
 
 test("each cluster has its own list of changes", async () => {

@@ -8,11 +8,13 @@ import { givenOf } from "../specs/option.ts";
 import type { consoleCommand } from "../specs/tools.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import { clientAccess } from "./client-access.ts";
-import { connectClustersOf } from "./connect-cluster.ts";
+import { clientAccess, describeConnection, type ConsoleExposure } from "./client-access.ts";
+import { connectClusterOf } from "./connect-cluster.ts";
+import { readIdentityProvider } from "./identity-provider-file.ts";
+import { parseLogin } from "./sharing-options.ts";
 import type { NamedCluster } from "../../host/console/console-options.ts";
 
-/** A browser waits so long for a cluster that is away. */
+/** How long a browser waits for a cluster that is unavailable. */
 const CONNECT_MAX_MS = 5000;
 const PATIENCE_MS = 1000;
 
@@ -30,7 +32,6 @@ const ONE_CONNECTION = [
   "user",
   "password-file",
   "registry",
-  "oidc",
 ] as const;
 
 /** The names of the profiles whose clusters a console shows; `undefined` for one cluster without a name. */
@@ -58,7 +59,7 @@ export async function clustersOfProfiles(
   terminal: Terminal,
   options: Options<typeof consoleCommand>,
   names: readonly string[],
-  host: string,
+  exposure: ConsoleExposure,
 ): Promise<NamedCluster[]> {
   const [wrong] = givenOf(options, ONE_CONNECTION);
   if (wrong !== undefined) {
@@ -71,7 +72,9 @@ export async function clustersOfProfiles(
   const env = Object.fromEntries(
     Object.entries(terminal.env).filter(([name]) => !name.startsWith("MOLDAU_")),
   );
-  const connectClusters = connectClustersOf(terminal.platform, options.connect, names);
+  const connectUrls = byProfile("connect", options.connect, names, "http://host:8083");
+  const providerFiles = byProfile("oidc", options.oidc, names, "oidc.json");
+  const logins = byProfile("login", options.login.filter(namesProfile), names, "off");
   const clusters: NamedCluster[] = [];
   // One after the other, since each may ask for a password.
   for (const name of names) {
@@ -81,14 +84,45 @@ export async function clustersOfProfiles(
     const registry = await registryAccessOf(terminal, connection, settings.properties);
     const connect = (): Promise<Kafka> =>
       Kafka.connect(client, { timeoutMs: CONNECT_MAX_MS, patienceMs: PATIENCE_MS });
+    const file = providerFiles.get(name);
+    const provider = file === undefined ? undefined : readIdentityProvider(file);
+    const login = parseLogin(logins.get(name)) ?? exposure.sharing.login;
+    const sharing = { ...exposure.sharing, login };
     clusters.push({
       name,
-      ...clientAccess(client, host, connect, `the cluster of profile ${name}`),
+      ...clientAccess({ ...exposure, sharing, client, connect, provider, profile: name }),
+      connection: describeConnection(client, settings),
       bootstrap: client.bootstrap.join(","),
       insight: undefined,
       ...registry,
-      connectCluster: connectClusters.get(name),
+      connectCluster: connectClusterOf(terminal.platform, connectUrls.get(name)),
     });
   }
   return clusters;
+}
+
+/** Whether a value of `--login` is for one profile. */
+export function namesProfile(value: string): boolean {
+  return value.includes("=");
+}
+
+/** The values of an option that is written as `PROFILE=VALUE`. */
+function byProfile(
+  option: string,
+  entries: readonly string[],
+  profiles: readonly string[],
+  example: string,
+): ReadonlyMap<string, string> {
+  const values = new Map<string, string>();
+  for (const entry of entries) {
+    const [, profile = "", value = ""] = /^([^=/]+)=(.*)$/.exec(entry) ?? [];
+    if (!profiles.includes(profile)) {
+      throw usageProblem(
+        `--${option} ${entry} names no profile of this console`,
+        `with several clusters, write --${option} ${profiles[0]}=${example}`,
+      );
+    }
+    values.set(profile, value);
+  }
+  return values;
 }

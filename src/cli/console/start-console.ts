@@ -1,6 +1,6 @@
 import { nodeListeners } from "../../config/listeners.ts";
 import type { IdentityProviderOptions } from "../../console/sessions/identity-provider.ts";
-import type { HostPlatform } from "../../platform/host-platform.ts";
+import { exposesPasswords, type Sharing } from "../../console/http/sharing.ts";
 import type { ConsolePlan } from "./process/console-plan.ts";
 import type { Listen } from "./process/http-ports.ts";
 import { LagLimits } from "../../console/state/lag-limits.ts";
@@ -23,6 +23,8 @@ import {
 } from "../../host/console/console-host.ts";
 import { parseListenAddress } from "../start/listen-address.ts";
 import { Problem, usageProblem } from "../terminal/problem.ts";
+import type { Terminal } from "../terminal/terminal.ts";
+import { readSharing } from "./sharing-options.ts";
 
 /** The record of changes made with the console. */
 export const AUDIT_FILE = "console-audit.jsonl";
@@ -52,10 +54,21 @@ export function parseConsoleAddress(
 }
 
 /** Throws for wrong options, before a node is started that would have to be stopped. */
-export function checkConsoleOptions(platform: HostPlatform, options: Options<typeof start>): void {
+export function checkConsoleOptions(
+  { platform, env }: Terminal,
+  options: Options<typeof start>,
+): void {
   parseConsoleAddress(options.console ?? "off", ANY_PORT);
   masksOf(maskRulesOf(options));
   connectClusterOf(platform, options["console-connect"]);
+  if (readNodeSharing(options, env).login === "off" && options["console-oidc"] !== undefined) {
+    throw usageProblem("--console-oidc cannot be used with --console-login off");
+  }
+}
+
+function readNodeSharing(options: Options<typeof start>, env: Terminal["env"]): Sharing {
+  const { "console-url": url, "console-login": login, "console-allow-http": allowsHttp } = options;
+  return readSharing({ url, login, allowsHttp }, env);
 }
 
 function maskRulesOf(options: Options<typeof start>): MaskRules | undefined {
@@ -65,6 +78,7 @@ function maskRulesOf(options: Options<typeof start>): MaskRules | undefined {
 
 export interface NodeConsole {
   readonly options: Options<typeof start>;
+  readonly env: Terminal["env"];
   readonly logger: Logger;
   /** The address that the console shows for clients, `host:port`. */
   readonly bootstrap: string;
@@ -80,6 +94,7 @@ export interface NodeConsole {
  */
 export async function startConsole({
   options,
+  env,
   logger,
   bootstrap,
   source,
@@ -88,14 +103,29 @@ export async function startConsole({
 }: NodeConsole): Promise<ConsolePlan | undefined> {
   // With any free port for clients there are most likely several brokers, as in tests.
   const port = options.port === 0 ? 0 : CONSOLE_PORT;
-  const byDefault = { host: CONSOLE_HOST, port, mayMove: true };
+  const sharing = readNodeSharing(options, env);
+  const byDefault = { host: CONSOLE_HOST, port, mayMove: sharing.publicUrl === undefined };
   const address = parseConsoleAddress(options.console ?? "on", byDefault);
   if (address === undefined) return undefined;
   const hidden = maskRulesOf(options);
-  const decision = accessWith(source, options["console-oidc"], address.host);
+  const decision = accessWith({ ...source, sharing }, options["console-oidc"], address.host);
   if ("refusal" in decision) {
     logger.warn(`starting without a console: ${decision.refusal}`, { remedy: decision.remedy });
     return undefined;
+  }
+  const { logIn, tls } = decision.access;
+  // Without a public URL, the console has the same encryption as the listener of the node.
+  const requiresHttps = sharing.requiresHttps === true && sharing.publicUrl !== undefined;
+  const protectsPasswords = logIn !== undefined && sharing.requiresHttps === true;
+  if (protectsPasswords && exposesPasswords(sharing, address.host, tls !== undefined)) {
+    const outcome = requiresHttps
+      ? "starting without a console: it would take"
+      : "the console takes";
+    logger.warn(`${outcome} passwords from other machines without HTTPS`, {
+      remedy:
+        "Name a proxy with --console-url https://…, or accept the risk with --console-allow-http.",
+    });
+    if (requiresHttps) return undefined;
   }
   const lagLimits = options["console-lag-limit"];
   try {
@@ -111,8 +141,9 @@ export async function startConsole({
     return {
       host,
       port: bound,
-      url: urlOf({ host, names, tls: decision.access.tls }, bound),
+      url: urlOf({ host, names, tls }, bound),
       names,
+      sharing: { ...sharing, requiresHttps },
       isReadOnly: options["console-read-only"],
       auditFile: `${folder}/${AUDIT_FILE}`,
       hidden,

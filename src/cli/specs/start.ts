@@ -60,6 +60,16 @@ const nodeOptions = {
     takes: "address",
     about: "on (default: 127.0.0.1:8080, or a free port), off, a port, or host:port",
   }),
+  "console-url": text({
+    takes: "url",
+    about: "public address of the console behind a proxy; requires logins",
+  }),
+  "console-login": choice({
+    takes: "mode",
+    of: ["required", "off"],
+    about: "required, or off to let every visitor use the console",
+  }),
+  "console-allow-http": flag({ about: "the console takes passwords over plain HTTP" }),
   "console-read-only": flag({ about: "the console refuses all changes" }),
   "console-connect": text({
     takes: "url",

@@ -23,10 +23,30 @@ export const consoleCommand = command({
   about: "Show topics, messages and groups of any Kafka in a browser",
   options: {
     listen: text({ takes: "address", about: "a port, or host:port (default: 127.0.0.1:8080)" }),
-    "read-only": flag({ about: "refuse all changes" }),
-    oidc: text({
+    "public-url": text({
+      takes: "url",
+      about: "the address that users open, such as that of a proxy; requires logins",
+    }),
+    login: texts({
+      takes: "mode",
+      about: "required, or off to give every visitor your permissions; also PROFILE=MODE",
+    }),
+    "https-cert": text({
       takes: "file",
-      about: "users log in at an identity provider: JSON with issuer and client_id",
+      about: "serve HTTPS with this certificate chain in PEM",
+      completes: "files",
+    }),
+    "https-key": text({
+      takes: "file",
+      about: "its private key in PEM (default: in the same file)",
+      completes: "files",
+    }),
+    "allow-http": flag({ about: "take passwords over plain HTTP from other machines" }),
+    "read-only": flag({ about: "refuse all changes" }),
+    oidc: texts({
+      takes: "file",
+      about:
+        "users log in at an identity provider: JSON with issuer and client_id; also PROFILE=FILE",
       completes: "files",
     }),
     connect: texts({
@@ -52,9 +72,10 @@ export const consoleCommand = command({
     ["moldau console -b kafka.example:9092", "a console for any cluster"],
     ["moldau console --profile test --profile prod", "for two clusters, with a switch"],
     [
-      "moldau console --listen 0.0.0.0:8080",
+      "moldau console --listen 0.0.0.0:8443 --https-cert web.pem",
       "for other machines too, with a login if the cluster has users",
     ],
+    ["moldau console --public-url https://example.com/kafka/", "behind a proxy, with logins"],
   ],
 });
 

@@ -21,7 +21,7 @@ export interface HttpServers {
 export async function openHttpServers(
   terminal: Terminal,
   options: Options<typeof start>,
-  cluster: Omit<NodeConsole, "options" | "listen"> & { readonly nodes: ConsoleNodes },
+  cluster: Omit<NodeConsole, "options" | "env" | "listen"> & { readonly nodes: ConsoleNodes },
 ): Promise<HttpServers> {
   // Both read topics from a broker.
   if (cluster.bootstrap === "") {
@@ -38,7 +38,7 @@ export async function openHttpServers(
   const ports = new HttpPorts(logger);
   const configAtStart = config.snapshot();
   const registry = await startRegistry(options, source, ports.listen);
-  const page = await startConsole({ ...cluster, options, listen: ports.listen });
+  const page = await startConsole({ ...cluster, options, env: terminal.env, listen: ports.listen });
   ports.serveWith(async () => {
     const { ConsoleSupervisor } = await import("../console/process/console-supervisor.ts");
     const { env, stdout, platform } = terminal;

@@ -49,7 +49,12 @@ export class TextStream {
         if (!this.signal.aborted) this.#controller?.close();
       });
     return new Response(body, {
-      headers: { "content-type": contentType, "cache-control": "no-store" },
+      // Without the last header, nginx holds events back until its buffer is full.
+      headers: {
+        "content-type": contentType,
+        "cache-control": "no-store",
+        "x-accel-buffering": "no",
+      },
     });
   }
 

@@ -1,5 +1,7 @@
 import type { Context, MiddlewareHandler } from "hono";
 import type { Problem } from "../shared/api.ts";
+import { exchangeOf } from "./exchange.ts";
+import { isForwarded } from "./forwarding.ts";
 
 /** The page loads from and connects to the console only, and other sites cannot show it in a frame. */
 const PAGE_POLICY =
@@ -9,6 +11,9 @@ const PAGE_POLICY =
 /** The worker that runs the user's filter has no access to the page or the network. */
 const FILTER_POLICY = "default-src 'none'; script-src 'unsafe-eval'; sandbox allow-scripts";
 const FILTER_PATH = "/filter-worker.js";
+
+const NAME_PUBLIC_URL =
+  "name its public address with --console-url (moldau start) or --public-url (moldau console).";
 
 const SESSION_PATH = /^\/api\/session(?:\/provider)?$/;
 const changing: ReadonlySet<string> = new Set(["POST", "PUT", "PATCH", "DELETE"]);
@@ -43,7 +48,9 @@ export const withPolicy: MiddlewareHandler = async (context, next) => {
  * Refuses requests from other sites. The `Host` header must be a known name, which prevents DNS rebinding. Changes must
  * come from the console's own origin, as JSON, which a form on another site cannot send.
  */
-export function sameSite(isKnownHost: (host: string) => boolean): MiddlewareHandler {
+export function sameSite(hostNames: readonly string[], publicUrl?: string): MiddlewareHandler {
+  const published = publicUrl === undefined ? undefined : new URL(publicUrl);
+  const isKnownHost = hostCheck(published ? [...hostNames, published.hostname] : hostNames);
   return async (context, next) => {
     const { method } = context.req;
     const host = context.req.header("host") ?? "";
@@ -51,8 +58,7 @@ export function sameSite(isKnownHost: (host: string) => boolean): MiddlewareHand
       return problem(context, 403, {
         code: "WRONG_HOST",
         message: `The console does not accept the host name "${host}".`,
-        remedy:
-          "Use the address that the broker printed at its start, or start it with --console HOST:PORT.",
+        remedy: `Use the address that the console printed at its start, or ${NAME_PUBLIC_URL}`,
       });
     }
     const site = context.req.header("sec-fetch-site");
@@ -61,9 +67,8 @@ export function sameSite(isKnownHost: (host: string) => boolean): MiddlewareHand
     if (isOtherOrigin && !isNavigation(context)) return refuseOrigin(context);
     if (!changing.has(method)) return next();
     const origin = context.req.header("origin");
-    if (origin !== undefined && origin !== `http://${host}` && origin !== `https://${host}`) {
-      return refuseOrigin(context);
-    }
+    const ownOrigins = [`http://${host}`, `https://${host}`, published?.origin];
+    if (origin !== undefined && !ownOrigins.includes(origin)) return refuseOrigin(context);
     const type = context.req.header("content-type") ?? "";
     if (method !== "DELETE" && !/^application\/json(?:;|$)/.test(type)) {
       const message = "Requests that change something need the content type application/json.";
@@ -72,6 +77,20 @@ export function sameSite(isKnownHost: (host: string) => boolean): MiddlewareHand
     return next();
   };
 }
+
+/**
+ * Protects a console that needs no login only because it listens on this machine. A reverse proxy
+ * would give the local user's permissions to all its visitors.
+ */
+export const refuseProxies: MiddlewareHandler = async (context, next) => {
+  const { path, raw } = context.req;
+  if (path === "/health" || !isForwarded(raw, exchangeOf(context))) return next();
+  return problem(context, 403, {
+    code: "NOT_PUBLISHED",
+    message: "This console has no logins, so it refuses requests through a proxy or with HTTP/1.0.",
+    remedy: `To share the console, ${NAME_PUBLIC_URL}`,
+  });
+};
 
 /** Refuses every change of a console that only reads; users still log in and out. */
 export const refuseChanges: MiddlewareHandler = async (context, next) => {
@@ -97,7 +116,7 @@ function refuseOrigin(context: Context): Response {
   return problem(context, 403, {
     code: "CROSS_SITE",
     message: "Pages of other sites cannot use the console.",
-    remedy: "Open the console itself. Programs can use the Kafka protocol.",
+    remedy: `Open the console itself. If it is behind a proxy, ${NAME_PUBLIC_URL}`,
   });
 }
 
@@ -111,7 +130,7 @@ export function hostnameOf(host: string): string {
  * Returns a function that checks the host name in the `Host` header: IP addresses, `localhost` and the configured names
  * are allowed.
  */
-export function hostCheck(named: readonly string[]): (host: string) => boolean {
+function hostCheck(named: readonly string[]): (host: string) => boolean {
   const known = new Set(["localhost", ...named.map((name) => name.toLowerCase())]);
   return (host) => known.has(host) || isAddress(host);
 }

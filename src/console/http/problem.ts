@@ -7,6 +7,7 @@ type Status = 400 | 401 | 403 | 404 | 409 | 413 | 429 | 500 | 503;
 
 const statuses: Readonly<Record<string, Status>> = {
   BOOTSTRAP_FAILED: 503,
+  HTTPS_REQUIRED: 403,
   LOGIN_FAILED: 401,
   LOGIN_LOCKED: 429,
   SASL_AUTHENTICATION_FAILED: 401,

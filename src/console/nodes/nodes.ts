@@ -50,6 +50,7 @@ export class Nodes {
     this.#facts = await clusterFacts(this.#kafka.cluster, {
       withReplicas: true,
       before: this.#facts,
+      wasLimited: this.#facts?.isLimited === true,
     });
     return this.#facts;
   }
@@ -83,7 +84,7 @@ export class Nodes {
     // Only the page's progress needs the moves. The controller lists them, and the user may lack permission.
     const isAnyHanging = nodes.some(({ isSilent }) => isSilent);
     const moves =
-      facts.quorum === "no controller"
+      facts.quorum === "no controller" || facts.isLimited
         ? []
         : await movesUnderWay(cluster, null, isAnyHanging ? soon : bounds).catch(() => []);
     // A broker that hangs would hold up the answer.

@@ -139,6 +139,18 @@ export class Sampler {
     if (!this.#isClosed) onSample({ atMs, topics, groups });
   }
 
+  /** Leaves out the topics whose settings the user is still denied, since brokers log denials. */
+  async #withoutDenied(names: readonly string[]): Promise<readonly string[]> {
+    const described = await this.#options.kafka.admin.describeTopics(
+      names.filter((name) => this.#retention.get(name) === "not allowed"),
+      { includeAuthorizedOperations: true, timeoutMs: CALL_MAX_MS },
+    );
+    const denied = described
+      .filter(({ value }) => value?.authorizedOperations?.includes("describeConfigs") === false)
+      .map(({ name }) => name);
+    return names.filter((name) => !denied.includes(name));
+  }
+
   /** Fetches the settings of new topics, and regularly those of all topics. */
   async #learnRetention(): Promise<void> {
     const { kafka, clock, onRetention } = this.#options;
@@ -152,9 +164,8 @@ export class Sampler {
     }
     if (names.length === 0) return;
     for (let from = 0; from < names.length; from += CONFIGS_CHUNK) {
-      const resources = names
-        .slice(from, from + CONFIGS_CHUNK)
-        .map((name) => ({ type: ConfigResourceType.topic, name }));
+      const allowed = await this.#withoutDenied(names.slice(from, from + CONFIGS_CHUNK));
+      const resources = allowed.map((name) => ({ type: ConfigResourceType.topic, name }));
       const described = await kafka.admin.describeConfigsOf(resources, {
         names: wantedConfigs,
         includeSynonyms: false,

@@ -1,6 +1,6 @@
 import type { Clock } from "../../platform/clock.ts";
 
-/** So many wrong passwords lock a user at one address, and so many an address for all users. */
+/** The numbers of wrong passwords that lock one user at an address, and all users there. */
 const PER_USER_MAX = 5;
 const PER_ADDRESS_MAX = 20;
 const LOCKED_MS = 30_000;
@@ -14,7 +14,11 @@ interface Failures {
   lastMs: number;
 }
 
-/** Locks logins for a short time after wrong passwords, against guessing. */
+/**
+ * Locks logins for a short time after wrong passwords, against guessing. Behind a proxy all
+ * visitors have one `address`, so the lock for all users applies to the `client` that the proxy
+ * reports. The lock for one user does not trust that report.
+ */
 export class FailedLogins {
   readonly #clock: Clock;
   readonly #failures = new Map<string, Failures>();
@@ -24,15 +28,15 @@ export class FailedLogins {
   }
 
   /** How long this login is locked, in milliseconds; 0 if it is not. */
-  lockedMs(address: string, user: string): number {
+  lockedMs(address: string, user: string, client = address): number {
     return Math.max(
-      this.#lockedMs(address, PER_ADDRESS_MAX),
+      this.#lockedMs(client, PER_ADDRESS_MAX),
       this.#lockedMs(`${address} ${user}`, PER_USER_MAX),
     );
   }
 
-  failed(address: string, user: string): void {
-    for (const key of [address, `${address} ${user}`]) {
+  failed(address: string, user: string, client = address): void {
+    for (const key of [client, `${address} ${user}`]) {
       const nowMs = this.#clock.monotonicMs();
       const known = this.#failures.get(key);
       const isRecent = known !== undefined && nowMs - known.lastMs < WINDOW_MS;

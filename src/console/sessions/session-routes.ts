@@ -1,12 +1,15 @@
 import type { Context, Hono } from "hono";
-import { deleteCookie, getCookie, setCookie } from "hono/cookie";
+import { getCookie, setCookie } from "hono/cookie";
+import { MoldauError } from "../../core/errors.ts";
 import { exchangeOf } from "../http/exchange.ts";
+import { cookiePath, forwardedAddress, isExposed, usesHttps } from "../http/forwarding.ts";
 import { problem } from "../http/guard.ts";
 import { problemOf } from "../http/problem.ts";
 import { BadRequest, readBody, text } from "../http/request.ts";
+import type { Sharing } from "../http/sharing.ts";
 import type { ProviderAddress, SessionInfo } from "../shared/api.ts";
 import type { Session } from "./session.ts";
-import type { Sessions } from "./sessions.ts";
+import type { Credentials, Sessions } from "./sessions.ts";
 
 const COOKIE_MAX_S = 12 * 60 * 60;
 /** Time for the login at an identity provider. */
@@ -20,15 +23,14 @@ const PASSWORD_CHARS_MAX = 4096;
 export interface SessionRoutesOptions {
   readonly sessions: Sessions;
   readonly isReadOnly: boolean;
+  readonly sharing: Sharing;
   /** One of several clusters in this console. Each has its own logins. */
   readonly cluster?: string | undefined;
 }
 
 /** Login and logout, and the API for users who are logged in. */
-export function sessionRoutes(
-  app: Hono,
-  { sessions, isReadOnly, cluster }: SessionRoutesOptions,
-): void {
+export function sessionRoutes(app: Hono, options: SessionRoutesOptions): void {
+  const { sessions, isReadOnly, cluster, sharing } = options;
   const cookieName = (context: Context): string => cookieNameOf(context, cluster);
   const sessionOf = (context: Context): Session | undefined =>
     sessions.find(getCookie(context, cookieName(context)));
@@ -36,7 +38,7 @@ export function sessionRoutes(
   const enter = (context: Context, session: Session): void => {
     const before = sessionOf(context);
     if (before !== undefined) sessions.end(before);
-    setSafeCookie(context, cookieName(context), session.token, COOKIE_MAX_S);
+    setSafeCookie(context, sharing, cookieName(context), session.token, COOKIE_MAX_S);
   };
 
   app.get("/api/session", (context) => {
@@ -50,20 +52,20 @@ export function sessionRoutes(
     };
     return context.json(info);
   });
-  providerRoutes(app, sessions, cluster, enter);
+  providerRoutes(app, options, enter);
 
   app.post("/api/session", async (context) => {
     const body = await readBody<{ user: unknown; password: unknown }>(context, "user", "password");
     const user = text(body.user, "The user").slice(0, USER_CHARS_MAX);
     const password = text(body.password, "The password").slice(0, PASSWORD_CHARS_MAX);
-    enter(context, await sessions.logIn({ user, password }, exchangeOf(context).remoteAddress));
+    enter(context, await logInWithPassword(context, options, { user, password }));
     return context.json({ login: "required", user, isReadOnly } satisfies SessionInfo);
   });
 
   app.delete("/api/session", (context) => {
     const session = sessionOf(context);
     if (session !== undefined) sessions.end(session);
-    deleteCookie(context, cookieName(context), { path: "/" });
+    setSafeCookie(context, sharing, cookieName(context), "", 0);
     return context.json({});
   });
 
@@ -73,7 +75,7 @@ export function sessionRoutes(
     return session.fetch(context.req.raw, context.env);
   });
 
-  scrapeRoute(app, sessions, sessionOf);
+  scrapeRoute(app, options, sessionOf);
   app.onError((error, context) => {
     const { status, body } = problemOf(error);
     return problem(context, status, body);
@@ -86,8 +88,7 @@ export function sessionRoutes(
  */
 function providerRoutes(
   app: Hono,
-  sessions: Sessions,
-  cluster: string | undefined,
+  { sessions, cluster, sharing }: SessionRoutesOptions,
   enter: (context: Context, session: Session) => void,
 ): void {
   const { provider } = sessions;
@@ -96,30 +97,56 @@ function providerRoutes(
   app.post("/api/session/provider", async (context) => {
     const { address } = await readBody<{ address: unknown }>(context, "address");
     const own = text(address, "The address").slice(0, ADDRESS_CHARS_MAX);
-    // The guard has compared the origin with the host.
+    // The guard has checked the origin.
     if (!own.startsWith(`${context.req.header("origin") ?? ""}/`)) {
       throw new BadRequest("The address is not the one of this console.");
     }
     const { url, state } = await provider.begin(own);
-    setSafeCookie(context, stateCookie(context), state, STATE_MAX_S);
+    setSafeCookie(context, sharing, stateCookie(context), state, STATE_MAX_S);
     return context.json({ url } satisfies ProviderAddress);
   });
   app.put("/api/session/provider", async (context) => {
     const { query } = await readBody<{ query: unknown }>(context, "query");
     const state = getCookie(context, stateCookie(context)) ?? "";
-    deleteCookie(context, stateCookie(context), { path: "/" });
+    setSafeCookie(context, sharing, stateCookie(context), "", 0);
     const answer = text(query, "The query").slice(0, ADDRESS_CHARS_MAX);
     enter(context, await sessions.finishAtProvider(state, answer));
     return context.json({});
   });
 }
 
-function setSafeCookie(context: Context, name: string, value: string, maxAge: number): void {
+function logInWithPassword(
+  context: Context,
+  { sessions, sharing }: SessionRoutesOptions,
+  credentials: Credentials,
+): Promise<Session> {
+  checkEncryption(context, sharing);
+  const client = sharing.publicUrl === undefined ? undefined : forwardedAddress(context.req.raw);
+  return sessions.logIn(credentials, exchangeOf(context).remoteAddress, client);
+}
+
+/** @throws MoldauError `HTTPS_REQUIRED` if the request must not carry a password */
+function checkEncryption(context: Context, { requiresHttps, publicUrl }: Sharing): void {
+  if (requiresHttps !== true || !isExposed(context.req.raw, exchangeOf(context))) return;
+  throw new MoldauError("The console takes no password over plain HTTP from another machine.", {
+    code: "HTTPS_REQUIRED",
+    remedy: `Use ${publicUrl ?? "HTTPS"}, or start the console with MOLDAU_CONSOLE_ALLOW_HTTP=true.`,
+  });
+}
+
+/** A `maxAge` of 0 deletes the cookie. */
+function setSafeCookie(
+  context: Context,
+  { publicUrl }: Sharing,
+  name: string,
+  value: string,
+  maxAge: number,
+): void {
   setCookie(context, name, value, {
     httpOnly: true,
     sameSite: "Strict",
-    secure: isEncrypted(context),
-    path: "/",
+    secure: usesHttps(context.req.raw),
+    path: cookiePath(context.req.raw, publicUrl),
     maxAge,
   });
 }
@@ -127,29 +154,30 @@ function setSafeCookie(context: Context, name: string, value: string, maxAge: nu
 /** `/metrics`: Prometheus logs in with each request, and keeps no cookies. */
 function scrapeRoute(
   app: Hono,
-  sessions: Sessions,
+  options: SessionRoutesOptions,
   sessionOf: (context: Context) => Session | undefined,
 ): void {
+  const { sessions, sharing } = options;
   const scrapers = new Map<string, Session>();
   app.get("/metrics", async (context) => {
     const own = sessionOf(context);
     if (own !== undefined) return own.fetch(context.req.raw, context.env);
     const header = context.req.header("authorization") ?? "";
     const [, scheme = "", found] = /^(basic|bearer) ([\w.~+/=-]+)$/i.exec(header) ?? [];
+    const isToken = scheme.toLowerCase() === "bearer";
+    // This comes before the challenge, which makes a browser ask for the password.
+    if (!isToken && sessions.hasPasswords) checkEncryption(context, sharing);
     if (found === undefined) {
       context.header("www-authenticate", 'Basic realm="Moldau"');
       return loginRequired(context);
     }
     let session = sessions.find(scrapers.get(found)?.token);
     if (session === undefined) {
-      if (scheme.toLowerCase() === "bearer") {
+      if (isToken) {
         session = await sessions.useToken(found);
       } else {
         const [user = "", ...rest] = Buffer.from(found, "base64").toString("utf8").split(":");
-        session = await sessions.logIn(
-          { user, password: rest.join(":") },
-          exchangeOf(context).remoteAddress,
-        );
+        session = await logInWithPassword(context, options, { user, password: rest.join(":") });
       }
       const [oldest] = scrapers;
       if (oldest !== undefined && scrapers.size >= SCRAPERS_MAX) {
@@ -174,12 +202,4 @@ function loginRequired(context: Context): Response {
 function cookieNameOf(context: Context, cluster: string | undefined): string {
   const port = /:(\d+)$/.exec(context.req.header("host") ?? "")?.[1] ?? "0";
   return `moldau-session-${port}${cluster === undefined ? "" : `-${cluster}`}`;
-}
-
-/** Whether the browser uses HTTPS, perhaps up to a proxy before the console. */
-function isEncrypted(context: Context): boolean {
-  return (
-    new URL(context.req.url).protocol === "https:" ||
-    context.req.header("x-forwarded-proto") === "https"
-  );
 }

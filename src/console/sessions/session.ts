@@ -7,7 +7,7 @@ import type { ConsoleState } from "../state/console-state.ts";
 import { rightsOf, type UserRights } from "./user-rights.ts";
 import { isWrongLogin } from "./wrong-login.ts";
 
-/** A session ends so long after its last request, and so long after the login. */
+/** The longest time without a request, and the longest time since the login. */
 const IDLE_MAX_MS = 60 * 60_000;
 const SESSION_MAX_MS = 12 * 60 * 60_000;
 /** A session logs in again this often, because an open connection proves nothing about today's password. */
@@ -15,7 +15,7 @@ const CONFIRM_EVERY_MS = 20_000;
 /** A session serves nothing on an older login. With the time between two checks, this stays below a minute. */
 const CONFIRMED_MAX_MS = 50_000;
 
-/** What a user of the console sees, with the rights of that user. */
+/** What a user of the console sees, with the permissions of that user. */
 export interface UserConsole {
   readonly state: ConsoleState;
   /** The routes of the API. */
@@ -63,10 +63,18 @@ export class Session {
     this.#usedMs = this.#beganMs;
   }
 
+  get usedMs(): number {
+    return this.#usedMs;
+  }
+
+  /** An open page has an event stream, and sends no other requests. */
+  get hasOpenPage(): boolean {
+    return (this.#console?.state.streams.count ?? 0) > 0;
+  }
+
   get isOver(): boolean {
     const nowMs = this.#clock.monotonicMs();
-    // An open page has an event stream, and sends no other requests.
-    const isIdle = nowMs - this.#usedMs > IDLE_MAX_MS && this.#console?.state.streams.count === 0;
+    const isIdle = nowMs - this.#usedMs > IDLE_MAX_MS && !this.hasOpenPage;
     return this.#isClosed || isIdle || nowMs - this.#beganMs > SESSION_MAX_MS;
   }
 
@@ -118,7 +126,7 @@ export class Session {
     let loggedIn: UserClient | undefined;
     try {
       loggedIn = await this.#access();
-      const rights = await rightsOf(loggedIn.kafka);
+      const rights = await rightsOf(loggedIn.kafka, this.#rights);
       if (!this.#isClosed && !isDeepStrictEqual(rights, this.#rights)) {
         // A new console has none of the decisions and data of the old rights. Open pages connect again.
         void this.#replaceConsole(loggedIn.consoleWith(rights));

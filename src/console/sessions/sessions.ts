@@ -5,12 +5,11 @@ import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
 import type { IdentityProvider, ProvidedUser } from "./identity-provider.ts";
 import { FailedLogins } from "./failed-logins.ts";
+import { SESSIONS_MAX, sessionToEnd } from "./session-limit.ts";
 import { Session, type UserAccess } from "./session.ts";
 import { isWrongLogin } from "./wrong-login.ts";
 
 const CHECK_EVERY_MS = 5000;
-/** Each session has connections of its own to the brokers. */
-const SESSIONS_MAX = 100;
 const TOKEN_BYTES = 32;
 
 export interface Credentials {
@@ -39,7 +38,7 @@ export interface ProviderLogin {
   readonly accessOf: (user: ProvidedUser) => UserAccess;
 }
 
-/** The logins of the console. Each has its own client, so that the brokers check the rights of every request. */
+/** The logins of the console. Each has its own client, so that the brokers check the permissions for every request. */
 export class Sessions {
   readonly #options: SessionsOptions;
   readonly #sessions = new Map<string, Session>();
@@ -53,13 +52,13 @@ export class Sessions {
   }
 
   /** @throws MoldauError `LOGIN_FAILED`, `LOGIN_LOCKED`, `TOO_MANY_SESSIONS`, and errors of the cluster */
-  async logIn(credentials: Credentials, address: string): Promise<Session> {
+  async logIn(credentials: Credentials, address: string, client?: string): Promise<Session> {
     const { accessOf } = this.#options;
     const { user } = credentials;
     if (accessOf === undefined) {
       throw new MoldauError("Users of this cluster have no passwords.", { code: "LOGIN_FAILED" });
     }
-    const lockedMs = this.#failed.lockedMs(address, user);
+    const lockedMs = this.#failed.lockedMs(address, user, client);
     if (lockedMs > 0) {
       throw new MoldauError("Too many wrong passwords.", {
         code: "LOGIN_LOCKED",
@@ -72,7 +71,7 @@ export class Sessions {
       return session;
     } catch (thrown) {
       if (!isWrongLogin(thrown)) throw thrown;
-      this.#failed.failed(address, user);
+      this.#failed.failed(address, user, client);
       throw new MoldauError("The user or the password is wrong.", { code: "LOGIN_FAILED" });
     }
   }
@@ -119,18 +118,21 @@ export class Sessions {
 
   async #begin(user: string, access: UserAccess): Promise<Session> {
     const { random, clock } = this.#options;
-    if (this.#sessions.size + this.#opening >= SESSIONS_MAX) {
-      throw new MoldauError(`${SESSIONS_MAX} users are logged in, which is the limit.`, {
-        code: "TOO_MANY_SESSIONS",
-        remedy: "Try again later.",
-        retriable: true,
-      });
-    }
+    if (this.#opening >= SESSIONS_MAX) throw tooMany("logins are in progress");
     this.#opening++;
     try {
       const token = random.bytes(TOKEN_BYTES).toString("base64url");
       const session = new Session({ clock, token, user, access });
       await session.confirm();
+      // Only a login that has succeeded may end another session.
+      if (this.#sessions.size >= SESSIONS_MAX) {
+        const replaced = sessionToEnd([...this.#sessions.values()], user);
+        if (replaced === undefined) {
+          await session.close();
+          throw tooMany("users are logged in");
+        }
+        this.end(replaced);
+      }
       this.#sessions.set(token, session);
       this.#timer ??= clock.setTimer(CHECK_EVERY_MS, () => this.#check());
       return session;
@@ -171,4 +173,12 @@ export class Sessions {
         ? undefined
         : this.#options.clock.setTimer(CHECK_EVERY_MS, () => this.#check());
   }
+}
+
+function tooMany(what: string): MoldauError {
+  return new MoldauError(`${SESSIONS_MAX} ${what}, which is the limit.`, {
+    code: "TOO_MANY_SESSIONS",
+    remedy: "Try again later.",
+    retriable: true,
+  });
 }

@@ -1,5 +1,6 @@
 import { describeBrokers } from "../../client/admin/brokers.ts";
-import { unreadableTopics } from "../../client/admin/describe-topics.ts";
+import { listTopics, unreadableTopics } from "../../client/admin/describe-topics.ts";
+import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { SCHEMAS_TOPIC } from "../shared/internal-topics.ts";
 import { NOTES_TOPIC } from "../shared/topic-note.ts";
@@ -15,14 +16,28 @@ export interface UserRights {
 }
 
 /** Asks the brokers for the rights of a client's user. This needs no controller. */
-export async function rightsOf({ cluster }: Kafka): Promise<UserRights> {
+export async function rightsOf({ cluster }: Kafka, before?: UserRights): Promise<UserRights> {
   const [{ authorizedOperations }, unreadable] = await Promise.all([
     describeBrokers(cluster, { includeAuthorizedOperations: true }),
-    unreadableTopics(cluster, [SCHEMAS_TOPIC, NOTES_TOPIC]),
+    unreadableKeptTopics(cluster, before?.unreadable ?? []),
   ]);
   return {
     mayDescribe: authorizedOperations?.includes("describe") === true,
     mayAlter: authorizedOperations?.includes("alter") === true,
     unreadable,
   };
+}
+
+/**
+ * Brokers log a denial for each request that names a hidden topic, but not for the list of all
+ * topics. So a topic that was unreadable is named again only if that list has it.
+ */
+async function unreadableKeptTopics(
+  cluster: Cluster,
+  before: readonly string[],
+): Promise<string[]> {
+  const listed = before.length === 0 ? [] : await listTopics(cluster, { includeInternal: true });
+  const hidden = before.filter((topic) => !listed.some(({ name }) => name === topic));
+  const others = [SCHEMAS_TOPIC, NOTES_TOPIC].filter((topic) => !hidden.includes(topic));
+  return [...hidden, ...(await unreadableTopics(cluster, others))].sort();
 }

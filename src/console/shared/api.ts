@@ -71,8 +71,16 @@ export interface ClusterInfo {
   readonly registry?: string;
   /** How clients log in, for the snippets. */
   readonly login?: ClientLogin;
+  /** How `moldau console` connects, for the snippets. With logins it has only `tls`. */
+  readonly connection?: ClientConnection | undefined;
   /** When the broker started. Known only for Moldau. */
   readonly startedMs?: number;
+}
+
+export interface ClientConnection {
+  readonly profile?: string | undefined;
+  readonly tls?: { readonly hasCa: boolean; readonly hasCertificate: boolean } | undefined;
+  readonly sasl?: Pick<ClientLogin, "user" | "mechanism"> | undefined;
 }
 
 export interface ClientLogin {

@@ -48,6 +48,7 @@ export interface ConsoleStateOptions {
   readonly bootstrap: string;
   readonly insight: BrokerInsight | undefined;
   readonly login?: ClientLogin;
+  readonly connection?: ClusterInfo["connection"];
   readonly lagLimits?: LagLimits | undefined;
   /** The schema registry, if there is one. */
   readonly registry?: RegistryClient | undefined;
@@ -194,6 +195,7 @@ export class ConsoleState {
       ...(this.#isLimited ? { isLimited: true as const } : {}),
       ...(level === undefined || level === null ? {} : { metadataVersion: String(level) }),
       bootstrap: this.#options.bootstrap,
+      connection: this.#options.connection,
       ...(this.connectors === undefined ? {} : { hasConnectors: true as const }),
       ...(this.#options.registry === undefined ? {} : { registry: this.#options.registry.url }),
       ...(this.#options.login === undefined ? {} : { login: this.#options.login }),

@@ -2,7 +2,8 @@
 import type { Kafka } from "../../client/kafka.ts";
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import { enabledMechanisms, usesSasl, usesTls } from "../../config/security/listener-security.ts";
-import { LOCAL_HOSTS, nodeListeners, type Listener } from "../../config/listeners.ts";
+import { nodeListeners, type Listener } from "../../config/listeners.ts";
+import { isLocalHost, requiresLogin, type Sharing } from "../../console/http/sharing.ts";
 import type { IdentityProviderOptions } from "../../console/sessions/identity-provider.ts";
 import type { Credentials, LoggedIn } from "../../console/sessions/sessions.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
@@ -32,15 +33,16 @@ export interface AccessSource {
   readonly addressesOf: (listener: string) => string;
   /** Users of the console log in at this identity provider. */
   readonly provider?: IdentityProviderOptions | undefined;
+  readonly sharing?: Sharing | undefined;
 }
 
 /**
- * On this machine the console needs no login if the broker has a listener without one, as ever. From other machines it
- * asks for a login, unless everyone there can use the broker without one anyway. With an identity provider it always
- * does.
+ * On this machine the console needs no login if the broker has a listener without one. On other
+ * interfaces it asks for a login, unless other machines can use the broker without one anyway.
+ * With an identity provider or a public URL it always asks, unless logins are switched off.
  */
 export function consoleAccess(source: AccessSource, consoleHost: string): AccessDecision {
-  const { config } = source;
+  const { config, sharing = {} } = source;
   const { brokers } = nodeListeners(config);
   const open =
     brokers.find(({ protocol }) => protocol === "PLAINTEXT") ??
@@ -68,11 +70,17 @@ export function consoleAccess(source: AccessSource, consoleHost: string): Access
     const passwords = withLogin && loginAccess(source, withLogin, isLocal);
     return { access: { tls: tlsOfConsole(source, withTokens, isLocal), ...passwords, ...byToken } };
   }
-  if (open !== undefined && isLocal) return { access: openAccess(source, open) };
-  if (withLogin !== undefined) return { access: loginAccess(source, withLogin, isLocal) };
-  if (open !== undefined && !isLocalHost(open.host)) {
-    return { access: openAccess(source, open) };
+  if (sharing.login === "off") {
+    if (open !== undefined) return { access: openAccess(source, open) };
+    return {
+      refusal: "its logins are switched off, but every listener requires one",
+      remedy: "Use --console-login required.",
+    };
   }
+  const mayBeOpen = open !== undefined && !requiresLogin(sharing);
+  if (mayBeOpen && isLocal) return { access: openAccess(source, open) };
+  if (withLogin !== undefined) return { access: loginAccess(source, withLogin, isLocal) };
+  if (mayBeOpen && !isLocalHost(open.host)) return { access: openAccess(source, open) };
   if (open === undefined) {
     return {
       refusal: "no listener lets it in",
@@ -80,13 +88,11 @@ export function consoleAccess(source: AccessSource, consoleHost: string): Access
     };
   }
   return {
-    refusal: `without logins, everyone who reaches ${consoleHost} could use the cluster`,
-    remedy: "Make logins with moldau secure, or listen on 127.0.0.1.",
+    refusal: `without logins, everyone who reaches ${sharing.publicUrl ?? consoleHost} could use the cluster`,
+    remedy: requiresLogin(sharing)
+      ? "Make logins with moldau secure, or let every visitor in with --console-login off."
+      : "Make logins with moldau secure, or listen on 127.0.0.1.",
   };
-}
-
-export function isLocalHost(host: string): boolean {
-  return LOCAL_HOSTS.has(host) || host.startsWith("127.");
 }
 
 function mechanismsOf(config: BrokerConfig, { name }: Listener): (typeof MECHANISMS)[number][] {
@@ -132,7 +138,7 @@ function tokenAccess(
   };
 }
 
-/** Secrets from other machines need encryption. On this one, browsers would only warn of the authority. */
+/** Secrets from other machines need encryption. Locally, it would only cause a browser warning. */
 function tlsOfConsole(
   { platform, config }: AccessSource,
   listener: Listener,
@@ -193,7 +199,7 @@ async function tlsTo(
   const needsIdentity = config.getFor(name, "ssl.client.auth") !== "none";
   return {
     ...own,
-    // Without an authority of its own, the certificate is self-signed or of a public one.
+    // Without a truststore, the certificate is self-signed or issued by a public CA.
     ca: own.ca ?? [...(await platform.rootCertificates()), ...(cert === undefined ? [] : [cert])],
     ...(needsIdentity ? { cert, key } : {}),
   };

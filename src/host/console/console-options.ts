@@ -1,5 +1,6 @@
 import type { Kafka } from "../../client/kafka.ts";
 import type { ConnectClient } from "../../console/connect/connect-client.ts";
+import type { Sharing } from "../../console/http/sharing.ts";
 import type { Masks } from "../../console/messages/masks.ts";
 import type { BrokerInsight } from "../../console/sampling/broker-insight.ts";
 import type {
@@ -7,6 +8,7 @@ import type {
   ProvidedUser,
 } from "../../console/sessions/identity-provider.ts";
 import type { Credentials, LoggedIn } from "../../console/sessions/sessions.ts";
+import type { ClientConnection } from "../../console/shared/api.ts";
 import type { LagLimits } from "../../console/state/lag-limits.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { ServerCertificate } from "../../platform/http-server.ts";
@@ -31,11 +33,13 @@ export interface ClusterAccess {
   readonly provider?: ProviderAccess | undefined;
   /** The address that the console shows for clients, `host:port`. */
   readonly bootstrap: string;
+  /** How the command line has connected, for the commands and programs on the page. */
+  readonly connection?: ClientConnection;
   /** Figures of the broker in this process, if there is one. */
   readonly insight: BrokerInsight | undefined;
   /** The schema registry, to decode messages and show schemas. */
   readonly registry?: RegistryClient | undefined;
-  /** Instead of `registry`: a registry with logins in this process. Each user has their own rights there. */
+  /** Instead of `registry`: a registry with logins in this process. Each user has their own permissions there. */
   readonly ownRegistry?: OwnRegistry | undefined;
   /** Instead of `registry` for users with a password: the registry takes the same login as the cluster. */
   readonly registryAs?: ((credentials: Credentials) => RegistryClient) | undefined;
@@ -60,6 +64,7 @@ export interface ListenOptions {
   readonly host: string;
   /** More names under which browsers may open it. */
   readonly names?: readonly string[];
+  readonly sharing?: Sharing;
   /** 0 for any free port. */
   readonly port: number;
   /** Takes any free port if this one is in use; otherwise a port in use is an error. */

@@ -2,6 +2,7 @@ import { AuditLog } from "../../console/audit/audit-log.ts";
 import { clustersApp } from "../../console/clusters/clusters-app.ts";
 import { OnDemandConsole } from "../../console/clusters/on-demand-console.ts";
 import { consoleApp, stateRoutes } from "../../console/console-app.ts";
+import { isLocalHost } from "../../console/http/sharing.ts";
 import type { IdentityProvider } from "../../console/sessions/identity-provider.ts";
 import { Sessions, type Credentials, type LoggedIn } from "../../console/sessions/sessions.ts";
 import type { UserClient, UserConsole } from "../../console/sessions/session.ts";
@@ -67,6 +68,8 @@ async function consoleOf(
     disk,
     pageFolder: options.pageFolder ?? consolePageFolder(disk),
     hostNames: [host, ...(options.names ?? [])],
+    sharing: options.sharing,
+    isLocal: isLocalHost(host),
     logger,
   });
   return {
@@ -87,7 +90,7 @@ async function usersOf(
   access: ClusterAccess,
   name: string | undefined,
 ): Promise<Users> {
-  const { bootstrap, connect, logIn, provider, insight, connectCluster } = access;
+  const { bootstrap, connection, connect, logIn, provider, insight, connectCluster } = access;
   const { clock, random, disk } = platform;
   const log = auditFile === undefined ? undefined : new AuditLog({ disk, clock, path: auditFile });
   if (logIn === undefined && provider === undefined) {
@@ -98,7 +101,7 @@ async function usersOf(
       const audit = log && { log, profile: name, mayRead: true };
       const registry = registryOf(access, { kafka, mayAlter: true });
       const shown = { insight, ...registry, connectCluster, masks, lagLimits, audit };
-      return new ConsoleState({ kafka, logger, bootstrap, ...shown });
+      return new ConsoleState({ kafka, logger, bootstrap, connection, ...shown });
     };
     if (name === undefined) return { state: await open() };
     const openOne = async (): Promise<UserConsole> => {
@@ -118,6 +121,7 @@ async function usersOf(
     const shown = {
       insight: known,
       login,
+      connection: connection && { tls: connection.tls },
       ...registryOf(access, { kafka, mayAlter, credentials }),
       // Connect does not know the users of the cluster.
       connectCluster: connectCluster && (mayAlter ? connectCluster : "forbidden"),

@@ -125,6 +125,7 @@ async function serverOf({ handle, certificate }: HttpService): Promise<Server> {
 function exchangeOf({ incoming, outgoing }: HttpBindings | Http2Bindings): HttpExchange {
   return {
     remoteAddress: incoming.socket.remoteAddress ?? "",
+    httpVersion: incoming.httpVersion,
     onEnd(listener) {
       if (outgoing.destroyed) listener();
       else outgoing.once("close", listener);

@@ -6,7 +6,6 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import Provider from "oidc-provider";
 import type { Page } from "playwright-core";
 import { connect } from "../../../src/client/connect.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
@@ -22,14 +21,16 @@ import { silentLogger } from "../../../src/logging/logger.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { startBroker } from "../cli/process.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
+import {
+  brokerSettings,
+  CLIENT_ID,
+  createProvider,
+  logInAtProvider,
+  TOKEN_S,
+} from "./identity-provider.fixture.ts";
 import { SkippingClock } from "./skipping-clock.fixture.ts";
 import { newPage, page, useBrowser } from "./windows.fixture.ts";
 
-const CLIENT_ID = "moldau-console";
-const TOKEN_S = 600;
-/** The provider prints a notice for each of these that has no lifetime. */
-const ARTIFACTS =
-  "AccessToken ClientCredentials Grant IdToken Interaction RefreshToken Session".split(" ");
 const scratch = scratchFolder();
 let answer: RequestListener;
 let server: Server;
@@ -43,22 +44,6 @@ const platform = { ...nodeHostPlatform, clock };
 
 useBrowser();
 
-function brokerSettings(): string[] {
-  return [
-    "listeners=CLIENTS://127.0.0.1:0,OWN://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
-    "listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,OWN:PLAINTEXT,CONTROLLER:PLAINTEXT",
-    "inter.broker.listener.name=OWN",
-    "listener.name.clients.sasl.enabled.mechanisms=OAUTHBEARER",
-    `org.apache.kafka.sasl.oauthbearer.allowed.urls=${issuer}/jwks`,
-    `listener.name.clients.oauthbearer.sasl.oauthbearer.jwks.endpoint.url=${issuer}/jwks`,
-    `sasl.oauthbearer.expected.issuer=${issuer}`,
-    "sasl.oauthbearer.expected.audience=kafka",
-    "connection.failed.authentication.delay.ms=0",
-    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "super.users=User:ANONYMOUS;User:ada",
-  ];
-}
-
 before(async () => {
   server = createServer((request, response) => answer(request, response));
   server.listen(0, "127.0.0.1");
@@ -67,7 +52,7 @@ before(async () => {
   issuer = `http://localhost:${(server.address() as AddressInfo).port}`;
   const { config } = loadNodeConfig({
     dataDirectory: scratch.path,
-    flags: { set: brokerSettings() },
+    flags: { set: brokerSettings(issuer) },
   });
   node = await startNode({ platform: nodePlatform, config, logger: silentLogger });
   const provider = { issuer, clientId: CLIENT_ID, scope: "openid", parameters: {} };
@@ -107,45 +92,8 @@ after(async () => {
   scratch.remove();
 });
 
-/** Its login page takes any name and password; tokens are for the brokers. */
 function providerFor(address: string): RequestListener {
-  const provider = new Provider(issuer, {
-    clients: [
-      {
-        client_id: CLIENT_ID,
-        token_endpoint_auth_method: "none",
-        redirect_uris: [address],
-        grant_types: ["authorization_code", "refresh_token"],
-      },
-      {
-        client_id: "prometheus",
-        client_secret: "secret",
-        grant_types: ["client_credentials"],
-        redirect_uris: [],
-        response_types: [],
-      },
-    ],
-    issueRefreshToken: () => true,
-    ttl: Object.fromEntries(
-      ARTIFACTS.map((name) => [name, name === "AccessToken" ? TOKEN_S : 3600]),
-    ),
-    findAccount: (_context, sub) => ({ accountId: sub, claims: () => ({ sub }) }),
-    cookies: { keys: ["not secret"] },
-    features: {
-      clientCredentials: { enabled: true },
-      resourceIndicators: {
-        enabled: true,
-        defaultResource: () => "urn:kafka",
-        useGrantedResource: () => true,
-        getResourceServerInfo: () => ({
-          scope: "",
-          audience: "kafka",
-          accessTokenFormat: "jwt",
-          jwt: { sign: { alg: "RS256" } },
-        }),
-      },
-    },
-  });
+  const provider = createProvider(issuer, address);
   provider.on("grant.success", ({ oidc }) => {
     if (oidc.params?.["grant_type"] === "refresh_token") renewals++;
   });
@@ -156,12 +104,7 @@ function providerFor(address: string): RequestListener {
 async function logIn(user: string, hash: string, url = host.url): Promise<Page> {
   const view = await newPage();
   await view.goto(`${url}/${hash}`);
-  await view.getByRole("button", { name: `Log in at ${new URL(issuer).host}` }).press("Enter");
-  await view.locator("input[name=login]").fill(user);
-  await view.locator("input[name=password]").fill("any");
-  await view.keyboard.press("Enter");
-  await view.getByRole("button", { name: "Continue" }).press("Enter");
-  await view.getByRole("button", { name: `Log out ${user}` }).waitFor();
+  await logInAtProvider(view, issuer, user);
   return view;
 }
 
@@ -232,7 +175,7 @@ test("the console of moldau start uses the provider that --console-oidc names", 
   t.after(() => own.remove());
   writeFileSync(join(own.path, "provider.json"), JSON.stringify({ issuer, client_id: CLIENT_ID }));
   const flags = ["--console", "0", "--console-oidc", "provider.json"];
-  const set = brokerSettings().flatMap((setting) => ["--set", setting]);
+  const set = brokerSettings(issuer).flatMap((setting) => ["--set", setting]);
   await using broker = await startBroker(["start", ...flags, ...set], { folder: own.path });
   const url = broker.ready.console ?? assert.fail("the broker has no console");
   answer = providerFor(`${url}/`);

@@ -60,7 +60,7 @@ async function startAndServe(
   options: Options<typeof start>,
   temporary: string | undefined,
 ): Promise<ExitCode> {
-  checkConsoleOptions(terminal.platform, options);
+  checkConsoleOptions(terminal, options);
   const forPeople = terminal.stdout.isTTY === true;
   const { configuration, secured } = readSecuredConfiguration(terminal, file, options);
   const { loaded, environment } = configuration;

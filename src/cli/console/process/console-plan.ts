@@ -1,5 +1,6 @@
 /** The data from which the console's process is set up. It is fixed when the node starts. */
 import type { ConfigSnapshot } from "../../../config/broker-config.ts";
+import type { Sharing } from "../../../console/http/sharing.ts";
 import type { IdentityProviderOptions } from "../../../console/sessions/identity-provider.ts";
 import type { ClusterInsightOptions } from "../../../host/console/insight/cluster-insight.ts";
 import type { Address } from "../../../host/hosted-node.ts";
@@ -15,6 +16,7 @@ export interface OpenPort extends Address {
 /** The flags of the console, with the contents of the files that they name. */
 export interface ConsolePlan extends OpenPort {
   readonly names: readonly string[];
+  readonly sharing: Sharing;
   readonly bootstrap: string;
   readonly isReadOnly: boolean;
   readonly auditFile: string;

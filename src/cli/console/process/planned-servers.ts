@@ -51,8 +51,9 @@ export async function openPlannedServers(
     addressesOf: (name: string) => plan.addresses.get(name) ?? "",
   };
   const toRegistry = plan.registry && accessOf(source, plan.registry.host);
-  const { provider, host } = plan.console ?? {};
-  const toConsole = host === undefined ? undefined : accessOf({ ...source, provider }, host);
+  const { provider, host, sharing } = plan.console ?? {};
+  const toConsole =
+    host === undefined ? undefined : accessOf({ ...source, provider, sharing }, host);
   configure(dynamicNow);
   const served = new Map<ServerName, HttpConnections>();
   let registry: RegistryHost | undefined;

@@ -55,6 +55,11 @@ export interface ClusterFactsOptions {
   readonly withReplicas?: boolean;
   /** The result of the last call. A new controller does not know when a node was last seen. */
   readonly before?: ClusterFacts | undefined;
+  /**
+   * The user could not describe the cluster at the last call. Brokers log each denied request, so
+   * log directories are left out, and the quorum is requested only if a node does not answer.
+   */
+  readonly wasLimited?: boolean;
 }
 
 type ControllerFacts = Pick<ClusterFacts, "quorum" | "recovery">;
@@ -63,10 +68,13 @@ type Probe = Partial<Pick<NodeFacts, "failure" | "lastSeenMs" | "logDirs" | "buc
 /** Collects the facts. It throws only if no node describes the cluster. */
 export async function clusterFacts(
   cluster: Cluster,
-  { withReplicas = false, before }: ClusterFactsOptions = {},
+  { withReplicas = false, before, wasLimited = false }: ClusterFactsOptions = {},
 ): Promise<ClusterFacts> {
   const { isOfControllers } = cluster;
-  const { probes, quorum, recovery, sourceId } = await askNodes(cluster, withReplicas);
+  const { probes, quorum, recovery, sourceId } = await askNodes(cluster, {
+    withReplicas,
+    wasLimited,
+  });
   const deadline = cluster.deadline();
   // If no advertised address can be reached from here, a bootstrap address may still answer.
   const source = await (sourceId === undefined
@@ -90,6 +98,7 @@ export async function clusterFacts(
     return { ...broker, failure, logDirs, bucket, lastSeenMs: seenMs };
   });
   const isLimited = authorizedOperations?.includes("describe") === false;
+  if (wasLimited && !isLimited) return clusterFacts(cluster, { withReplicas, before });
   return {
     isOfControllers,
     isLimited,
@@ -103,7 +112,7 @@ export async function clusterFacts(
 }
 
 /** Asks all nodes at once. `sourceId` is a node that answers, if possible one that reaches the controller. */
-async function askNodes(cluster: Cluster, withReplicas: boolean) {
+async function askNodes(cluster: Cluster, options: ClusterFactsOptions) {
   const probes = new Map<number, Probe>();
   const found: ControllerFacts & { sourceId?: number } = { quorum: "no controller" };
   const decided = new AbortController();
@@ -118,15 +127,21 @@ async function askNodes(cluster: Cluster, withReplicas: boolean) {
   const ask = async (id: number): Promise<void> => {
     if (probes.has(id)) return;
     probes.set(id, {});
-    const answer = await probe(cluster, id, withReplicas);
+    const answer = await probe(cluster, id, options);
     probes.set(id, answer);
     if (answer.failure !== undefined) return;
     found.sourceId ??= id;
+    if (options.wasLimited === true) return;
     const isNeeded = cluster.isOfControllers || questions.length < QUORUM_BROKERS_MAX;
     if (isNeeded && !decided.signal.aborted) questions.push(askQuorum(id));
   };
   const askKnown = () => Promise.all(Array.from(cluster.brokers.keys(), ask));
   await Promise.all([askKnown(), orError(cluster.metadataOf([], soon(cluster))).then(askKnown)]);
+  if (options.wasLimited === true && found.sourceId !== undefined) {
+    const isAnySilent = [...probes.values()].some(({ failure }) => failure !== undefined);
+    if (!isAnySilent) return { probes, ...found, quorum: "not reported" as const };
+    questions.push(askQuorum(found.sourceId));
+  }
   if (questions.length === 0) {
     await cluster.anyConnection(cluster.deadline(soon(cluster)));
     questions.push(askQuorum(undefined));
@@ -135,7 +150,11 @@ async function askNodes(cluster: Cluster, withReplicas: boolean) {
   return { probes, ...found };
 }
 
-async function probe(cluster: Cluster, id: number, withReplicas: boolean): Promise<Probe> {
+async function probe(
+  cluster: Cluster,
+  id: number,
+  { withReplicas = false, wasLimited = false }: ClusterFactsOptions,
+): Promise<Probe> {
   const deadline = cluster.deadline(soon(cluster));
   const reach = async (): Promise<BrokerConnection> => {
     const connection = await cluster.connectionTo(id, deadline, NODE_CHANNEL);
@@ -150,7 +169,7 @@ async function probe(cluster: Cluster, id: number, withReplicas: boolean): Promi
   }
   if (reached instanceof KafkaError) return { failure: reached };
   const lastSeenMs = cluster.platform.clock.nowMs();
-  if (cluster.isOfControllers) return { lastSeenMs };
+  if (cluster.isOfControllers || wasLimited) return { lastSeenMs };
   const question = { partitions: withReplicas ? undefined : [], includeBucket: true };
   const storage = await orError(describeLogDirsAt(reached, question, soon(cluster)));
   return storage instanceof KafkaError ? { lastSeenMs } : { lastSeenMs, ...storage };

@@ -37,7 +37,7 @@ const authorization = \`Basic \${Buffer.from(login).toString("base64")}\`;\n`
 
 /** The registry gets the login of the cluster. */
 const flag = (url: string): string =>
-  ` --registry ${shellWord(url)}${cluster.value?.login === undefined ? "" : addressFlag()}`;
+  ` --registry ${shellWord(url)}${(cluster.value?.login ?? cluster.value?.connection?.profile) === undefined ? "" : addressFlag()}`;
 const pathOf = (subject: string): string => `subjects/${encodeURIComponent(subject)}`;
 
 export const subjectsSnippets = (url: string): Snippets => ({

@@ -1,6 +1,14 @@
-import type { ClientLogin } from "../../../shared/api.ts";
 import { cluster } from "../../state/live.ts";
 import { seenFormats } from "../../state/seen-schemas.ts";
+import {
+  AUTHORITY,
+  connectionFlags,
+  connectionOptions,
+  shellWord,
+  userConnection,
+} from "./connection-code.ts";
+
+export { shellWord };
 
 /** Shell commands and a TypeScript program that do the same as the page. */
 export interface Snippets {
@@ -13,26 +21,9 @@ export function bootstrap(): string {
   return cluster.value?.bootstrap ?? "localhost:9092";
 }
 
-/** The certificate of the cluster's authority, as `moldau secure` names it. */
-const AUTHORITY = "authority.pem";
-/** A file with a token of the identity provider. */
-const TOKEN = "token";
-
-/** ` -b HOST:PORT` for the command line, without the default address, and the login. It asks for the password. */
+/** The flags that name the cluster and the login, each after a space. */
 export function addressFlag(): string {
-  const address = bootstrap();
-  const where =
-    address === "localhost:9092" || address === "127.0.0.1:9092" ? "" : ` -b ${address}`;
-  const login = cluster.value?.login;
-  if (login === undefined) return where;
-  const tls = login.isEncrypted ? ` --tls --ca ${AUTHORITY}` : "";
-  if (login.mechanism === "OAUTHBEARER") {
-    const token = `-X "sasl.oauthbearer.token.endpoint.url=file:$PWD/${TOKEN}"`;
-    return `${where} --sasl-mechanism OAUTHBEARER ${token}${tls}`;
-  }
-  const mechanism =
-    login.mechanism === "SCRAM-SHA-512" ? "" : ` --sasl-mechanism ${login.mechanism}`;
-  return `${where} --user ${shellWord(login.user)}${mechanism}${tls}`;
+  return connectionFlags(bootstrap(), userConnection(cluster.value ?? {}));
 }
 
 /** ` --registry URL` for commands that decode messages. */
@@ -86,11 +77,6 @@ async function textOf(bytes: Buffer | null, header?: Buffer | null): Promise<str
   };
 }
 
-/** A word for the shell, quoted if necessary. */
-export function shellWord(text: string): string {
-  return /^[\w./:=@,+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
-}
-
 /** A string literal in TypeScript. */
 export function literal(text: string): string {
   return JSON.stringify(text);
@@ -98,34 +84,16 @@ export function literal(text: string): string {
 
 /** A program that connects, runs `body` and closes the client. */
 export function program(body: string, imports = "connect"): string {
-  const login = cluster.value?.login;
-  const readsFile = login?.isEncrypted === true ? 'import { readFileSync } from "node:fs";\n' : "";
+  const options = connectionOptions(userConnection(cluster.value ?? {}));
+  const readsFile = (options + body).includes(': readFileSync("')
+    ? 'import { readFileSync } from "node:fs";\n'
+    : "";
   return `${readsFile}import { ${imports} } from "moldau";
 
-const kafka = await connect(${literal(bootstrap())}${login === undefined ? "" : optionsFor(login)});
+const kafka = await connect(${literal(bootstrap())}${options});
 ${body.trim()}
 await kafka.close();
 `;
-}
-
-/** The password comes from the same variable as on the command line. */
-function optionsFor({ user, mechanism, isEncrypted }: ClientLogin): string {
-  const tls = isEncrypted ? `\n  tls: { ca: readFileSync("${AUTHORITY}") },` : "";
-  if (mechanism === "OAUTHBEARER") {
-    return `, {${tls}
-  sasl: {
-    mechanism: "OAUTHBEARER",
-    token: async () => ({ value: process.env.MOLDAU_TOKEN ?? "" }),
-  },
-}`;
-  }
-  return `, {${tls}
-  sasl: {
-    mechanism: "${mechanism}",
-    username: ${literal(user)},
-    password: process.env.MOLDAU_PASSWORD ?? "",
-  },
-}`;
 }
 
 const LIST_LAGS = `const groups = await kafka.admin.listGroups();
