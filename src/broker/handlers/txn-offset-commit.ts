@@ -12,12 +12,22 @@ import type { Partition } from "../partition/partition.ts";
 import { TransactionCheck } from "../transactions/transaction-check.ts";
 import { route, type Uses } from "./route.ts";
 
-type Parts = Uses<"clock" | "config" | "groups" | "replicas" | "transactionPeers" | "transactions">;
+type Parts = Uses<
+  | "clock"
+  | "config"
+  | "groups"
+  | "metadata"
+  | "observer"
+  | "replicas"
+  | "transactionPeers"
+  | "transactions"
+>;
 
 /** From here a client knows the error that makes it abort its transaction. */
 const ABORTABLE_VERSION = 4;
 /** From here the group is added to the transaction without AddOffsetsToTxn. */
 const JOINS_VERSION = 5;
+const TOPIC_ID_VERSION = 6;
 
 /**
  * TxnOffsetCommit, versions 0 to 6: offsets that take effect with the transaction.
@@ -45,9 +55,29 @@ async function handle(
   if (typeof current === "number") return refuse(request, current);
   const refusal = transaction.refusalOf(current, producer);
   if (refusal !== undefined) return refuse(request, errorInVersion(refusal.errorCode, apiVersion));
+  observe(request, context, broker);
   return new Promise((resolve) => {
     broker.groups.txnOffsetCommit(groupContext(context), request, resolve);
   });
+}
+
+function observe(
+  { groupId, producerId, topics }: TxnOffsetCommitRequest,
+  { apiVersion, clientId, clientAddress }: RequestContext,
+  { groups, metadata, observer }: Parts,
+): void {
+  const partition = groups.partitionFor(groupId);
+  if (observer === undefined || partition === undefined) return;
+  const offsets = topics.map(({ name, topicId, partitions }) => ({
+    name: apiVersion >= TOPIC_ID_VERSION ? (metadata.topicName(topicId) ?? "") : name,
+    partitions: partitions.map(({ partitionIndex, committedOffset }) => ({
+      partitionIndex,
+      committedOffset,
+    })),
+  }));
+  observer.pendingCommits.add({ producerId, partition }, () =>
+    observer.committed({ clientId, clientAddress }, groupId, offsets),
+  );
 }
 
 /** The partition of `__consumer_offsets` that has the group, or why this broker does not serve it. */

@@ -2,6 +2,7 @@ import type { Clock } from "../../platform/clock.ts";
 import { ClientTable } from "./client-table.ts";
 import type { TopicCounters } from "./topic-counters.ts";
 import type { RequestContext } from "../request/request-context.ts";
+import { PendingCommits } from "./pending-commits.ts";
 
 /**
  * Pairs of a client and a topic or partition that are counted each for itself. All others are
@@ -142,6 +143,7 @@ export class Observer {
   readonly produced = new ClientTable<string, ClientTraffic>();
   readonly fetched = new ClientTable<string, ClientTraffic>();
   readonly commits = new Map<string, CommitPlace>();
+  readonly pendingCommits = new PendingCommits();
   /** The clients that joined a group last, the newest last: a member that fails at once never commits. */
   readonly joins = new Map<string, readonly JoinedClient[]>();
   /** Commits arrived for more partitions than are kept. */
@@ -210,7 +212,7 @@ export class Observer {
   }
 
   committed(
-    { clientId, clientAddress: host }: RequestContext,
+    { clientId, clientAddress: host }: Pick<RequestContext, "clientId" | "clientAddress">,
     group: string,
     topics: readonly {
       readonly name: string;

@@ -12,6 +12,7 @@ import type { TopicRestores } from "../topic-restore/topic-restores.ts";
 import { EPOCH_PER_TRANSACTION } from "./join-transaction.ts";
 import type { TransactionPeers } from "./transaction-peers.ts";
 import { ACKS_ALL } from "../partition/waiting-appends.ts";
+import type { Observer } from "../observer/observer.ts";
 
 interface SendingParts extends Parts {
   readonly nodeId: number;
@@ -39,6 +40,7 @@ interface Parts {
   readonly groups: GroupCoordinator;
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
+  readonly observer?: Observer | undefined;
   readonly backup?: { readonly restores: TopicRestores } | undefined;
 }
 
@@ -73,7 +75,10 @@ export async function writeMarker(
     return new Promise((resolve) => {
       groups.endTransaction(index, {
         ...marker,
-        succeed: () => resolve(ErrorCode.NONE),
+        succeed: () => {
+          broker.observer?.pendingCommits.end({ producerId, partition: index }, marker.commit);
+          resolve(ErrorCode.NONE);
+        },
         fail: (error) => resolve(markerErrorOf(error)),
       });
     });
