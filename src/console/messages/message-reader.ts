@@ -11,6 +11,8 @@ import { PageRows, type FinishRows } from "./page-rows.ts";
 import { RecordSearch, type MessageSearch } from "./record-search.ts";
 import { Budget, SCAN_BOUNDS, type ScanBounds } from "./scan-budget.ts";
 import { Turns } from "./turns.ts";
+import { incompleteRead } from "./incomplete-read.ts";
+import { byTime, inTimeOrder } from "./message-order.ts";
 
 /** Reading backwards, each step covers this many times the offsets of the previous one. */
 const STEP_GROWTH = 4;
@@ -43,6 +45,8 @@ export interface PageRequest extends MessageSearch {
    * overlap in time. Otherwise only the first or last `limit` of them are returned, and the others are read again.
    */
   readonly isAnyOrder?: boolean;
+  /** Fails if a partition is unavailable, or if records are deleted before they are read. */
+  readonly mustBeComplete?: boolean;
   /** Limit for each key, value and header in the response. */
   readonly bytesMax: number;
   /** Gets each row of the page once, while the row still has its record. */
@@ -73,6 +77,7 @@ interface Scan {
   /** The rows that `take` makes. */
   readonly rows?: PageRows | undefined;
   readonly signal?: AbortSignal | undefined;
+  readonly mustBeComplete?: boolean | undefined;
   /** Estimated number of records needed from each partition. */
   readonly needed?: number;
 }
@@ -136,10 +141,11 @@ export class MessageReader {
     partition,
     key,
     isEverywhere,
-  }: Pick<PageRequest, "topic" | "partition" | "key" | "isEverywhere">): Promise<
+    mustBeComplete,
+  }: Pick<PageRequest, "topic" | "partition" | "key" | "isEverywhere" | "mustBeComplete">): Promise<
     Map<number, Bounds>
   > {
-    return this.bounds(topic, partition, isEverywhere === true ? undefined : key);
+    return this.bounds(topic, partition, isEverywhere === true ? undefined : key, mustBeComplete);
   }
 
   /** First and end offsets of one partition, of those where producers put a key, or of all. */
@@ -147,6 +153,7 @@ export class MessageReader {
     topic: string,
     partition: number | undefined,
     key?: Buffer,
+    mustBeComplete = false,
   ): Promise<Map<number, Bounds>> {
     const { admin } = this.#kafka;
     const described = await admin.describeTopic(topic, { timeoutMs: CALL_MAX_MS });
@@ -163,7 +170,36 @@ export class MessageReader {
     );
     const error = found[0]?.error;
     if (known.length === 0 && error !== undefined) throw error;
-    return new Map(known);
+    const bounds = new Map(known);
+    const missing = described.partitions.find(
+      ({ partition: index }) => isRead(index) && !bounds.has(index),
+    );
+    if (mustBeComplete && missing !== undefined) {
+      throw incompleteRead(`partition ${missing.partition} has no leader that answers`);
+    }
+    return bounds;
+  }
+
+  /** Reads the records of rows again, with other limits. Deleted records are left out. */
+  async rowsAt(
+    topic: string,
+    wanted: readonly MessageRow[],
+    { bytesMax, finish, signal }: Pick<PageRequest, "bytesMax" | "finish" | "signal">,
+  ): Promise<ReadonlyMap<MessageRow, MessageRow>> {
+    const byPlace = new Map(wanted.map((row) => [`${row.partition} ${row.offset}`, row]));
+    const ranges = new Map<number, Range>();
+    for (const { partition, offset } of wanted.toSorted((a, b) => a.offset - b.offset)) {
+      ranges.set(partition, { from: ranges.get(partition)?.from ?? offset, to: offset + 1 });
+    }
+    const found = new Map<MessageRow, MessageRow>();
+    const rows = new PageRows(finish);
+    const take = (record: RawRecord): void => {
+      const row = byPlace.get(`${record.partition} ${record.offset}`);
+      if (row !== undefined) found.set(row, rows.add(rowOf(record, this.#masks, bytesMax), record));
+    };
+    await this.#scan({ topic, ranges, take, rows, signal });
+    await rows.finish();
+    return found;
   }
 
   /** The record at an offset, or `undefined` if the offset has none or it was deleted. */
@@ -213,6 +249,7 @@ export class MessageReader {
         at: { timestamp: beginning.timeMs },
       }));
       const found = await this.#kafka.admin.listOffsets(queries, { timeoutMs: CALL_MAX_MS });
+      for (const { error } of found) if (error !== undefined) throw error;
       return new Map(
         found.map(({ partition, value }) => [
           partition,
@@ -232,10 +269,13 @@ export class MessageReader {
     bounds: Map<number, Bounds>,
     begin: Cursor,
   ): Promise<MessagePage> {
-    const { limit, bytesMax } = request;
+    const { limit, bytesMax, mustBeComplete } = request;
     const budget = new Budget(this.#bounds, () => this.#nowMs());
     const ranges = new Map<number, Range>();
     for (const [partition, { start, end }] of bounds) {
+      if (mustBeComplete === true && (begin.get(partition) ?? start) < Math.min(start, end)) {
+        throw incompleteRead(`records of partition ${partition} were deleted meanwhile`);
+      }
       const from = Math.max(start, begin.get(partition) ?? start);
       if (from < end) ranges.set(partition, { from, to: end });
     }
@@ -254,9 +294,11 @@ export class MessageReader {
     const needed = isSearch ? Infinity : perPartition;
     const { topic, signal } = request;
     const search = this.search(request);
-    const scan = { topic, ranges, budget, search, take, rows, signal, needed };
+    const scan = { topic, ranges, budget, search, take, rows, signal, needed, mustBeComplete };
     const { reached } = await this.#scan(scan);
-    const kept = [...found.values()].flat().sort(byTime).slice(0, inPage);
+    const kept = inTimeOrder([...found.values()].flat())
+      .slice(0, inPage)
+      .sort(byTime);
     await rows.finish(kept);
     const next = new Map(reached);
     const left = new Set([...found.values()].flat());
@@ -313,8 +355,8 @@ export class MessageReader {
       isEnough: ({ length }) => length >= perPartition,
       signal,
     });
-    const sorted = found.sort(byTime);
-    const kept = sorted.slice(-inPage);
+    const sorted = inTimeOrder(found);
+    const kept = sorted.slice(-inPage).sort(byTime);
     await rows.finish(kept);
     const next = new Map(lowers);
     for (const record of sorted.slice(0, -inPage)) {
@@ -415,6 +457,7 @@ export class MessageReader {
     take,
     rows,
     signal,
+    mustBeComplete,
     needed = largest(
       [...ranges.values()].map(({ from, to }) => to - from),
       0,
@@ -432,7 +475,7 @@ export class MessageReader {
       },
       until: "end",
       isolation: "read_uncommitted",
-      onOutOfRange: "earliest",
+      onOutOfRange: mustBeComplete === true ? "fail" : "earliest",
       prefetchMaxBytes: PREFETCH_BYTES_MAX,
       ...(needed > FEW_RECORDS ? {} : { fetchPartitionMaxBytes: FEW_FETCH_BYTES }),
       ...(signal === undefined ? {} : { signal }),
@@ -508,8 +551,4 @@ function between(from: Cursor, to: Cursor): number {
   let count = 0;
   for (const [partition, offset] of from) count += (to.get(partition) ?? offset) - offset;
   return count;
-}
-
-function byTime(a: MessageRow, b: MessageRow): number {
-  return a.timestamp - b.timestamp || a.partition - b.partition || a.offset - b.offset;
 }

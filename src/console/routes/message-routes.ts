@@ -29,19 +29,14 @@ import { planReplay, replay } from "../messages/replay.ts";
 import { BadRequest, numberIn, readBody, text, wholeNumber } from "../http/request.ts";
 import { isDryRun, planned } from "../http/dry-run.ts";
 import { continuing } from "../audit/change-outcome.ts";
+import { downloadMessages } from "../messages/download.ts";
 
 const LIMIT = 50;
 const LIMIT_MAX = 500;
 /** The same for `order=any`, with which filters in the browser read large parts of a topic. */
 const ANY_ORDER_LIMIT_MAX = 2000;
 const BUCKETS_MAX = 200;
-/** Messages in a download of the newest ones without a search. */
-const DOWNLOAD_NEWEST = 500;
-const DOWNLOAD_PAGE = 5000;
-/** Messages that are formatted without a pause for the event loop. */
-const DOWNLOAD_SLICE = 250;
-/** Downloads have whole keys and values. */
-const DOWNLOAD_BYTES_MAX = 2 ** 31;
+const DOWNLOAD_CHUNK_CHARACTERS = 64 * 1024;
 
 export function messageRoutes(app: Hono, state: ConsoleState): void {
   app.get("/api/topics/:name/messages", async (context) => {
@@ -98,20 +93,9 @@ export function messageRoutes(app: Hono, state: ConsoleState): void {
 function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv"): void {
   app.get(`/api/topics/:name/messages.${format}`, async (context) => {
     const asked = await withKeySchema(state, pageRequestOf(context, context.req.param("name")));
-    const isNewest =
-      asked.beginning.kind === "newest" && asked.search === "" && asked.key === undefined;
     // Fetching the offsets first fails for a missing topic while the response can still have an error status.
-    const ends = endsOf(await state.reader.boundsOf(asked));
-    const request: PageRequest = {
-      ...asked,
-      // A search returns all matches, in the order of their time.
-      beginning:
-        asked.beginning.kind === "newest" && !isNewest ? { kind: "oldest" } : asked.beginning,
-      until: cursorOf(context.req.query("until")) ?? ends,
-      limit: isNewest ? DOWNLOAD_NEWEST : DOWNLOAD_PAGE,
-      bytesMax: DOWNLOAD_BYTES_MAX,
-      finish: (rows) => decoded(state, rows, DOWNLOAD_BYTES_MAX),
-    };
+    const ends = endsOf(await state.reader.boundsOf({ ...asked, mustBeComplete: true }));
+    const request = { ...asked, until: cursorOf(context.req.query("until")) ?? ends };
     const columns = readColumns(context.req.query("columns") ?? "");
     const lineOf = (message: MessageRow): string =>
       format === "csv"
@@ -122,7 +106,17 @@ function downloadRoute(app: Hono, state: ConsoleState, format: "ndjson" | "csv")
       format === "csv" ? "text/csv; charset=utf-8" : "application/x-ndjson; charset=utf-8",
       async () => {
         if (format === "csv") await out.write(csvHead(columns));
-        await download(state, request, lineOf, out);
+        let lines = "";
+        try {
+          for await (const message of downloadMessages(state, { ...request, signal: out.signal })) {
+            lines += lineOf(message);
+            if (lines.length < DOWNLOAD_CHUNK_CHARACTERS) continue;
+            await out.write(lines);
+            lines = "";
+          }
+        } finally {
+          await out.write(lines);
+        }
       },
       (error) =>
         format === "csv" ? `error,${csvField(error)}\r\n` : `${JSON.stringify({ error })}\n`,
@@ -194,6 +188,7 @@ function pageRequestOf(context: Context, topic: string): PageRequest {
     search = "",
     key,
     everywhere,
+    complete,
     before,
     after,
     bytes,
@@ -220,6 +215,7 @@ function pageRequestOf(context: Context, topic: string): PageRequest {
     search,
     key: keyOf(key),
     isEverywhere: everywhere === "1",
+    mustBeComplete: complete === "1",
     bytesMax:
       bytes === undefined
         ? LINE_BYTES_MAX
@@ -270,32 +266,4 @@ async function detailOf(
     ...(before.record === undefined ? {} : { previous: await decodedRow(state, before.record) }),
     scanned: before.scanned,
   };
-}
-
-/** Writes all messages of a request, one per line, up to `request.until` or until the client closes the connection. */
-async function download(
-  state: ConsoleState,
-  request: PageRequest,
-  lineOf: (message: MessageRow) => string,
-  out: TextStream,
-): Promise<void> {
-  const { clock } = state.kafka.cluster.platform;
-  let next: PageRequest = request;
-  for (;;) {
-    const page = await state.reader.page(next);
-    const { messages } = page;
-    for (let from = 0; from < messages.length; from += DOWNLOAD_SLICE) {
-      await out.write(
-        messages
-          .slice(from, from + DOWNLOAD_SLICE)
-          .map(lineOf)
-          .join(""),
-      );
-      if (out.signal.aborted) return;
-      await new Promise<void>((resolve) => clock.setTimer(0, resolve));
-    }
-    const cursor = page.newer === undefined ? undefined : readCursor(page.newer);
-    if (out.signal.aborted || request.beginning.kind === "newest" || cursor === undefined) return;
-    next = { ...request, after: cursor };
-  }
 }

@@ -167,7 +167,7 @@ export async function readMatches(
   let scanned = 0;
   try {
     for (;;) {
-      const path = pathOf(topic, begin, cursor, filterPage(limit));
+      const path = `${pathOf(topic, begin, cursor, filterPage(limit))}&complete=1`;
       const page = await call<MessagePage>("GET", path, undefined, signal);
       checkDecoded(page.messages);
       const kept = await filter.keep(page.messages);
