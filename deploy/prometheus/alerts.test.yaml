@@ -364,7 +364,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: "warning", job: "kafka", consumergroup: "billing", topic: "orders" }
             exp_annotations:
-              summary: "The group billing is 10001 records behind in orders."
+              summary: "The group billing is 10001 offsets behind in orders."
               description: The page of the group in the console says why.
 
   - interval: 1m

@@ -273,7 +273,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "The group {{ $labels.consumergroup }} is {{ $value }} records behind in {{ $labels.topic }}."
+          summary: "The group {{ $labels.consumergroup }} is {{ $value }} offsets behind in {{ $labels.topic }}."
           description: The page of the group in the console says why.
 
       - alert: MoldauNodeBusy

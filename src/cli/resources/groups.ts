@@ -1,14 +1,12 @@
-import type { AnyGroupDescription, GroupSelector } from "../../client/admin/describe-groups.ts";
+import type { AnyGroupDescription } from "../../client/admin/describe-groups.ts";
 import { listGroups } from "../../client/admin/groups.ts";
 import type { GroupType } from "../../client/admin/names/group-types.ts";
-import { groupLagOf, type GroupLag, type GroupPartitionLag } from "../../client/admin/lag.ts";
+import type { GroupPartitionLag } from "../../client/admin/lag.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { namesMatching, notFound } from "../parsing/name-patterns.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
-import { listLogBounds } from "../../client/admin/log-positions.ts";
-import type { Outcome } from "../../client/admin/outcome.ts";
-import { beginningAtEarliest } from "../../console/groups/share-start.ts";
+import { lagsOf, type CountedLag } from "./group-lag.ts";
 
 /** The group names of a command: the arguments, or with `--regex` all names that match them. */
 export async function groupNames(
@@ -32,37 +30,7 @@ export async function missingGroup(cluster: Cluster, name: string): Promise<Prob
 
 export interface GroupWithLag {
   readonly description: AnyGroupDescription;
-  readonly lag: GroupLag;
-}
-
-/** The lag of groups, with their members. It includes the partitions in which a share group has not begun, as the console does. */
-export async function lagsOf(
-  cluster: Cluster,
-  groups: readonly GroupSelector[],
-): Promise<readonly Outcome<GroupLag>[]> {
-  const found = await groupLagOf(cluster, groups, { withMembers: true });
-  const unstarted = found.filter(
-    ({ value }) =>
-      value?.description?.type === "Share" &&
-      value.partitions.some(({ committed }) => committed === null),
-  );
-  const early = await beginningAtEarliest(
-    cluster,
-    unstarted.map(({ name }) => name),
-  );
-  return Promise.all(
-    found.map(async (outcome) => {
-      if (outcome.value === undefined || !early.has(outcome.name)) return outcome;
-      const bounds = await listLogBounds(cluster, outcome.value.partitions);
-      const partitions = outcome.value.partitions.map((one, index) => {
-        const log = bounds[index]?.value;
-        return one.committed !== null || log === undefined
-          ? one
-          : { ...one, lag: log.end - log.first };
-      });
-      return { ...outcome, value: { ...outcome.value, partitions } };
-    }),
-  );
+  readonly lag: CountedLag;
 }
 
 /** Groups with members, offsets and lag. Throws a problem for a group that does not exist. */

@@ -1,5 +1,17 @@
-import { integer, list, nullable, object, optional, shape, text, type ItemOf } from "./shape.ts";
+import {
+  boolean,
+  integer,
+  list,
+  nullable,
+  object,
+  optional,
+  shape,
+  text,
+  type ItemOf,
+} from "./shape.ts";
 import { streamProgram } from "./stream-program.ts";
+
+const lagIsUpperBound = optional(boolean("true if the lag counts offsets, not only records"));
 
 export const groupShape = shape("Group", "one group of moldau group list", {
   group: text("name of the group"),
@@ -8,6 +20,7 @@ export const groupShape = shape("Group", "one group of moldau group list", {
   protocolType: text("consumer for groups of consumers"),
   members: nullable(integer("null in a plain table")),
   lag: nullable(integer("uncommitted records of all partitions")),
+  lagIsUpperBound,
 });
 
 export type GroupRow = ItemOf<typeof groupShape>;
@@ -22,6 +35,7 @@ export const groupDescriptionShape = shape("GroupDescription", "one group in det
   coordinator: text("host:port of the coordinator"),
   coordinatorId: integer("broker id of the coordinator"),
   lag: nullable(integer("uncommitted records of all partitions; null if unknown")),
+  lagIsUpperBound,
   members: list(
     object(
       {
@@ -83,6 +97,7 @@ export const lagShape = shape("Lag", "the lag of one group, topic or partition",
   committed: nullable(integer("committed offset, with --by partition")),
   end: nullable(integer("end of the log, with --by partition")),
   lag: nullable(integer("uncommitted records; null if unknown")),
+  lagIsUpperBound,
   rate: nullable(integer("change of the lag in records per second; null the first time")),
 });
 

@@ -4,7 +4,7 @@ const figures = object(
   {
     records: optional(integer("records taken in")),
     rate: optional(number("records per second")),
-    lag: optional(integer("records that wait to be read")),
+    lag: optional(integer("offsets that wait to be read")),
     late: optional(integer("records that came after their window had closed")),
     skipped: optional(integer("records without the key or value that a step needs")),
     failed: optional(integer("records for which a codec or a callback threw")),

@@ -28,7 +28,7 @@ export interface GroupPartitionLag extends TopicPartition {
   readonly committed: number | null;
   /** The offset of the next record to be written; null if the partition no longer exists. */
   readonly end: number | null;
-  /** Records between the two; null if one of them is not known. */
+  /** Offsets between the two, including transaction markers; null if one of them is unknown. */
   readonly lag: number | null;
   /** The member that reads it, if members were requested. */
   readonly member: GroupMember | null;

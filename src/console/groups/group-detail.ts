@@ -24,10 +24,14 @@ import type {
 } from "../sampling/broker-insight.ts";
 import { groupType } from "../sampling/group-sampler.ts";
 import { decodedRow } from "../messages/decoded-rows.ts";
-import { lagIn, sumOfLags } from "../state/group-lag.ts";
+import { sumOfLags } from "../state/group-lag.ts";
 import { ifAllowed } from "../sessions/if-allowed.ts";
 import { groupOffsets, type GroupPosition } from "./group-positions.ts";
 import { shareVerdictOf, SILENT_MS, verdictOf, type FetchFacts } from "./verdict.ts";
+import { countRecords, type CountedLog } from "../../client/admin/counting/record-counts.ts";
+import { countLogs } from "../../client/admin/counting/count-logs.ts";
+import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
+import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 
 const CALL_MAX_MS = 10_000;
 /** Partitions for which the record or the producer that blocks a group is fetched. */
@@ -70,15 +74,15 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
   );
   const memberMovedMs = movesOf(state, name, memberRows);
   const times = state.view.nextRecordTimes(name);
+  const stalledSince = stallTimes(state, name);
   const partitionRows = sorted.map((partition, index): GroupPartition => {
     const key = keyOf(partition);
     const position = positions.get(key);
     const facts = { of: partition, nextRecordMs: times.get(key), ends: ends.get(key) };
     if (facts.ends === undefined) return withoutEnds(partition, position);
-    const shown = { ...facts, ends: facts.ends };
-    if (description.type === "Share")
-      return sharedPartitionOf(state, name, memberRows, position, shown);
-    return partitionOf(state, name, description.state, {
+    const shown = { ...facts, ends: facts.ends, movedMs: stalledSince(partition) };
+    if (description.type === "Share") return sharedPartitionOf(state, memberRows, position, shown);
+    return partitionOf(state, description.state, {
       ...shown,
       memberMovedMs,
       waitingFor,
@@ -88,18 +92,13 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
       fetched: fetches?.get(key),
     });
   });
-  // A share group has no lag where it has not begun.
-  const counted = partitionRows.filter(
-    (row) => row.lag !== undefined || row.endOffset === undefined,
-  );
-  const lag = sumOfLags(counted.map((row) => row.lag));
   return {
     name,
     type: groupType(description.type),
     state: description.state,
     members: memberRows.length,
     topics: [...new Set(sorted.map(({ topic }) => topic))],
-    ...(lag === undefined ? {} : { lag }),
+    ...totalLag(partitionRows),
     ...progressOf(state.view.groupRow(name)),
     protocol: description.protocolType,
     assignor: description.assignor ?? "",
@@ -108,6 +107,25 @@ export async function groupDetail(state: ConsoleState, name: string): Promise<Gr
     partitionRows: await withProducers(state, await withRecords(state, partitionRows)),
     ...(description.type === "Streams" ? { subtopologies: subtopologiesOf(description) } : {}),
   };
+}
+
+function totalLag(rows: readonly GroupPartition[]): Pick<GroupRow, "lag" | "upperBounds"> {
+  // A share group has no lag where it has not begun.
+  const counted = rows.filter((row) => row.lag !== undefined || row.endOffset === undefined);
+  const lag = sumOfLags(counted.map((row) => row.lag));
+  if (lag === undefined) return {};
+  return { lag, ...upperBounds({ lag: rows.some((row) => isUpperBound(row, "lag")) }) };
+}
+
+/** Since when a group has made no progress in a partition. Time without lag does not count. */
+function stallTimes(state: ConsoleState, group: string): (place: TopicPartition) => number {
+  const { view, sinceMs } = state;
+  const waiting = view.waitingSince(group);
+  return (place) =>
+    Math.max(
+      state.movedMs(group, place.topic, place.partition) ?? sinceMs,
+      waiting.get(keyOf(place)) ?? view.sample.atMs,
+    );
 }
 
 /** Each partition once, by topic and number. */
@@ -131,29 +149,34 @@ function withoutEnds(of: TopicPartition, position: GroupPosition | undefined): G
 /** Several members of a share group read the same partition. */
 function sharedPartitionOf(
   state: ConsoleState,
-  group: string,
   members: readonly MemberRow[],
   position: GroupPosition | undefined,
-  { of, ends, nextRecordMs }: { of: TopicPartition; ends: Ends; nextRecordMs: number | undefined },
+  {
+    of,
+    ends,
+    movedMs,
+    nextRecordMs,
+  }: { of: TopicPartition; ends: Ends; movedMs: number; nextRecordMs: number | undefined },
 ): GroupPartition {
   const readers = members.filter(({ assignment }) =>
     assignment.some(({ topic, partition }) => partition === of.partition && topic === of.topic),
   );
   const [reader] = readers;
-  const log = { startOffset: ends.start, endOffset: ends.end };
-  const lag = position && lagIn(log, position.offset, position.shareLag);
+  const count = position && countRecords(ends, position.offset, position.shareLag);
+  const lag = count?.records;
   const verdict = shareVerdictOf({
-    ...log,
+    ...ends,
     nowMs: state.kafka.cluster.platform.clock.nowMs(),
     hasMember: reader !== undefined,
     committed: position?.offset,
     lag,
-    lastStableOffset: ends.stable,
-    movedMs: state.movedMs(group, of.topic, of.partition) ?? state.sinceMs,
+    movedMs,
   });
   return {
     ...of,
-    ...log,
+    startOffset: ends.startOffset,
+    endOffset: ends.endOffset,
+    ...upperBounds({ lag: count?.isUpperBound }),
     ...(position === undefined || lag === undefined ? {} : { committed: position.offset, lag }),
     readers: readers.length,
     ...(reader === undefined ? {} : { memberId: reader.memberId, clientId: reader.clientId }),
@@ -221,47 +244,30 @@ function memberOf(
   };
 }
 
-interface Ends {
-  readonly start: number;
-  readonly end: number;
-  /** The last stable offset. */
-  readonly stable: number;
+interface Ends extends CountedLog {
+  readonly lastStableOffset: number;
 }
 
 async function endsOf(
-  { kafka }: ConsoleState,
+  { kafka: { cluster }, counter }: ConsoleState,
   wanted: readonly TopicPartition[],
 ): Promise<Map<string, Ends>> {
   const bounds = { timeoutMs: CALL_MAX_MS };
-  const topics = await kafka.admin.describeTopics(
-    [...new Set(wanted.map(({ topic }) => topic))],
-    bounds,
-  );
-  // A request for a partition without a leader would wait for one.
-  const led = new Set(
-    topics.flatMap(({ name: topic, value }) =>
-      (value?.partitions ?? []).flatMap(({ partition, leader }) =>
-        leader === null ? [] : [keyOf({ topic, partition })],
-      ),
-    ),
-  );
-  const partitions = wanted.filter((one) => led.has(keyOf(one)));
-  const [all, committed] = await Promise.all([
-    listLogBounds(kafka.cluster, partitions, bounds),
-    listLogBounds(kafka.cluster, partitions, { ...bounds, readCommitted: true }),
-  ]);
+  const logs = await countLogs(cluster, counter, wanted, { ...bounds, waitMs: COUNT_WAIT_MS });
+  const stable = await listLogBounds(cluster, [...logs.values()], {
+    ...bounds,
+    readCommitted: true,
+  });
   return new Map(
-    all.flatMap(({ name, value }, index) => {
-      if (value === undefined) return [];
-      const { first: start, end } = value;
-      return [[name, { start, end, stable: committed[index]?.value?.end ?? end }] as const];
-    }),
+    [...logs].map(([name, log], index) => [
+      name,
+      { ...log, lastStableOffset: stable[index]?.value?.end ?? log.endOffset },
+    ]),
   );
 }
 
 function partitionOf(
   state: ConsoleState,
-  group: string,
   groupState: string,
   {
     of,
@@ -272,8 +278,10 @@ function partitionOf(
     fetched,
     ends,
     waitingFor,
+    movedMs,
     memberMovedMs,
   }: {
+    readonly movedMs: number;
     readonly of: TopicPartition;
     readonly memberMovedMs: ReadonlyMap<string, number>;
     readonly waitingFor: readonly string[];
@@ -288,7 +296,8 @@ function partitionOf(
   const { topic, partition } = of;
   const { sinceMs } = state;
   const nowMs = state.kafka.cluster.platform.clock.nowMs();
-  const next = committed ?? ends.start;
+  const next = committed ?? ends.startOffset;
+  const lag = countRecords(ends, committed);
   const fetch = fetchOf(fetched?.place, next, nowMs);
   const verdict = verdictOf({
     nowMs,
@@ -296,11 +305,9 @@ function partitionOf(
     waitingFor,
     hasMember: reader !== undefined,
     committed,
-    startOffset: ends.start,
-    endOffset: ends.end,
-    lastStableOffset: ends.stable,
+    ...ends,
     fetch,
-    movedMs: state.movedMs(group, topic, partition) ?? sinceMs,
+    movedMs,
     memberMovedMs: memberMovedMs.get(reader?.memberId ?? "") ?? sinceMs,
     observedSinceMs: Math.max(sinceMs, fetched?.sinceMs ?? 0),
   });
@@ -308,9 +315,10 @@ function partitionOf(
     topic,
     partition,
     ...(committed === undefined ? {} : { committed }),
-    startOffset: ends.start,
-    endOffset: ends.end,
-    lag: lagIn({ startOffset: ends.start, endOffset: ends.end }, committed),
+    startOffset: ends.startOffset,
+    endOffset: ends.endOffset,
+    lag: lag.records,
+    ...upperBounds({ lag: lag.isUpperBound }),
     ...(reader === undefined ? {} : { memberId: reader.memberId, clientId: reader.clientId }),
     ...(reader === undefined || fetch === undefined || fetch === null
       ? {}

@@ -1,5 +1,6 @@
 import type { FetchPlace, Reader } from "../sampling/broker-insight.ts";
 import type { Verdict } from "../shared/api.ts";
+import { countRecords, type RecordCounts } from "../../client/admin/counting/record-counts.ts";
 
 /** How a member fetches from a partition. */
 export type FetchFacts = Reader & Pick<FetchPlace, "begunAt" | "begins">;
@@ -15,6 +16,7 @@ export interface ReadingFacts {
   readonly committed: number | undefined;
   readonly startOffset: number;
   readonly endOffset: number;
+  readonly counts?: RecordCounts;
   /** Open transactions begin at this offset or later. */
   readonly lastStableOffset: number;
   /**
@@ -50,9 +52,17 @@ const rebalancing: ReadonlySet<string> = new Set([
  * crashes, a rebalance, a deleted offset, no fetches, a record that fails, no commits, an open transaction.
  */
 export function verdictOf(facts: ReadingFacts): Verdict {
+  const verdict = firstReason(facts);
+  // A member that fetches at a marker fails at the record after it.
+  return verdict.offset === undefined
+    ? verdict
+    : { ...verdict, offset: nextRecord(facts, verdict.offset) };
+}
+
+function firstReason(facts: ReadingFacts): Verdict {
   const { endOffset, startOffset, committed, nowMs, fetch } = facts;
   const next = committed ?? startOffset;
-  const lag = Math.max(0, endOffset - Math.max(next, startOffset));
+  const lag = countRecords(facts, committed).records;
   if (!facts.hasMember && !rebalancing.has(facts.groupState)) {
     if (lag === 0) return { kind: "well", text: "All records are read. No member is reading now." };
     const text = "No member of the group reads this partition: start a consumer.";
@@ -69,6 +79,9 @@ export function verdictOf(facts: ReadingFacts): Verdict {
     const text = `The group is rebalancing and waits for ${members}.`;
     return { kind: "rebalancing", text, waitingFor: facts.waitingFor };
   }
+  if (lag === 0 && committed === undefined) {
+    return { kind: "well", text: "The partition has no records." };
+  }
   if (committed !== undefined && (committed < startOffset || committed > endOffset)) {
     const text =
       committed < startOffset
@@ -78,7 +91,7 @@ export function verdictOf(facts: ReadingFacts): Verdict {
   }
   const fetching = fetch === undefined ? undefined : byFetches(facts, next);
   if (fetching !== undefined) return fetching;
-  if (facts.lastStableOffset < endOffset && next >= facts.lastStableOffset) {
+  if (facts.lastStableOffset < endOffset && nextRecord(facts, next) >= facts.lastStableOffset) {
     const text = `An open transaction blocks all records from offset ${facts.lastStableOffset} on.`;
     return { kind: "open-transaction", text };
   }
@@ -99,7 +112,14 @@ export function verdictOf(facts: ReadingFacts): Verdict {
 /** Facts about a partition that a share group reads. */
 export type SharingFacts = Pick<
   ReadingFacts,
-  "nowMs" | "hasMember" | "committed" | "startOffset" | "endOffset" | "lastStableOffset" | "movedMs"
+  | "nowMs"
+  | "hasMember"
+  | "committed"
+  | "startOffset"
+  | "endOffset"
+  | "counts"
+  | "lastStableOffset"
+  | "movedMs"
 > & { readonly lag: number | undefined };
 
 /** Why a share group makes progress in a partition, or why not. Its members commit nothing, and their fetches name no offset. */
@@ -116,7 +136,7 @@ export function shareVerdictOf(facts: SharingFacts): Verdict {
   if (facts.nowMs - facts.movedMs < COMMITLESS_MS) {
     return { kind: "catching-up", text: "The group is working, but has not reached the end yet." };
   }
-  const offset = Math.max(committed, facts.startOffset);
+  const offset = nextRecord(facts, Math.max(committed, facts.startOffset));
   if (lastStableOffset < endOffset && offset >= lastStableOffset) {
     const text = `An open transaction blocks all records from offset ${lastStableOffset} on.`;
     return { kind: "open-transaction", text };
@@ -125,13 +145,18 @@ export function shareVerdictOf(facts: SharingFacts): Verdict {
   return { kind: "never-acknowledges", offset, text };
 }
 
+function nextRecord({ counts }: Pick<ReadingFacts, "counts">, offset: number): number {
+  return counts?.nextRecord(offset) ?? offset;
+}
+
 /** The verdict from the fetches of the member, or `undefined` if they show no problem. */
 function byFetches(facts: ReadingFacts, next: number): Verdict | undefined {
   const { fetch, nowMs } = facts;
   const observedMs = nowMs - facts.observedSinceMs;
   const stuck = fetch === null || fetch === undefined ? undefined : sameOffset(facts, fetch, next);
   if (stuck !== undefined) return stuck;
-  if ((fetch?.offset ?? 0) > next && nowMs - facts.memberMovedMs < SILENT_MS) {
+  const hasReadAhead = (fetch?.offset ?? 0) > nextRecord(facts, next);
+  if (hasReadAhead && nowMs - facts.memberMovedMs < SILENT_MS) {
     const text = "The member has fetched ahead and is processing those records.";
     return { kind: "catching-up", text };
   }
@@ -142,7 +167,7 @@ function byFetches(facts: ReadingFacts, next: number): Verdict | undefined {
       "The member is in the group but does not fetch: it is paused, or still processing earlier records.";
     return { kind: "never-fetches", text };
   }
-  if (fetch.offset > next && nowMs - facts.movedMs > COMMITLESS_MS && observedMs > COMMITLESS_MS) {
+  if (hasReadAhead && nowMs - facts.movedMs > COMMITLESS_MS && observedMs > COMMITLESS_MS) {
     const text = `The member has read up to offset ${fetch.offset} but does not commit.`;
     return { kind: "never-commits", text };
   }

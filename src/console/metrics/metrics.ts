@@ -14,6 +14,7 @@ import { topicPartitionName } from "../../core/topic-partition.ts";
 import { RECENT_MS } from "../state/record-times.ts";
 import { clientMetricLines } from "./client-metric-lines.ts";
 import { MetricFamily } from "./metric-family.ts";
+import { isUpperBound } from "../shared/upper-bounds.ts";
 
 const partitionLabels = ["topic", "partition"] as const;
 const groupPartitionLabels = ["group", "topic", "partition"] as const;
@@ -93,6 +94,12 @@ export const clusterFamilies = {
     "gauge",
     "Records that the group has not read yet.",
     groupPartitionLabels,
+  ),
+  lagIsUpperBound: new MetricFamily(
+    "moldau_group_lag_is_upper_bound",
+    "gauge",
+    "1 if the lag of the group counts offsets, some of which may hold no record.",
+    ["group"],
   ),
   lagSeconds: new MetricFamily(
     "moldau_group_lag_seconds",
@@ -252,7 +259,7 @@ export function* metricLines(
   const { insight, observed } = state;
   if (insight === undefined || observed === undefined) return;
   const processes = scrapedProcesses(insight);
-  yield* brokerProcessLines(insight, processes);
+  yield* brokerProcessLines(insight, processes, state.mayDescribeQuotas);
   const mayKnow = topicFilter(state, processes);
   yield* trafficLines(observed, mayKnow);
   yield* clientMetricLines(
@@ -269,11 +276,13 @@ export function* metricLines(
 export function* brokerProcessLines(
   insight: BrokerInsight,
   processes: readonly ScrapedProcess[] = scrapedProcesses(insight),
+  withQuotas = true,
 ): Generator<string, void, undefined> {
   const families = familiesOf(insight);
   yield* processLines(families, processes);
   yield* requestLines(families, processes, insight.observe().latencyBucketsMs);
-  yield* securityLines(families, processes);
+  yield* authorizerLines(families, processes);
+  if (withQuotas) yield* quotaLines(families, processes);
 }
 
 /** The brokers count all topics. With an authorizer, a user learns only of those that the cluster lists for this user. */
@@ -333,7 +342,8 @@ function* topicLines({ view }: ConsoleState): Generator<string, void, undefined>
 }
 
 function* groupLines({ view }: ConsoleState): Generator<string, void, undefined> {
-  const { committed, groupLag, lagSeconds, late, members, stuck } = clusterFamilies;
+  const { committed, groupLag, lagIsUpperBound, lagSeconds, late, members, stuck } =
+    clusterFamilies;
   const { topics, groups } = view.sample;
   yield committed.head;
   for (const group of groups) {
@@ -349,7 +359,7 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
     for (const topic of topicsOf(group)) {
       for (const [partition, offset] of offsetsOf(group, topic)) {
         const one = partitionIn(byName.get(topic), partition);
-        const lag = one && lagAt(group, topic, one, offset);
+        const lag = one && lagAt(group, topic, one, offset)?.records;
         if (lag !== undefined) yield groupLag.line([group.name, topic, partition], lag);
       }
     }
@@ -360,7 +370,7 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
     for (const topic of topicsOf(group)) {
       for (const [partition, offset] of offsetsOf(group, topic)) {
         const one = partitionIn(byName.get(topic), partition);
-        const lag = one && lagAt(group, topic, one, offset);
+        const lag = one && lagAt(group, topic, one, offset)?.records;
         if (lag === undefined) continue;
         const ms = lag > 0 ? times.get(topicPartitionName(topic, partition)) : view.sample.atMs;
         // Unknown for the first seconds.
@@ -372,6 +382,8 @@ function* groupLines({ view }: ConsoleState): Generator<string, void, undefined>
     }
   }
   const known = view.groupRows.filter(({ lag }) => lag !== undefined);
+  yield lagIsUpperBound.head;
+  for (const row of known) yield lagIsUpperBound.line([row.name], Number(isUpperBound(row, "lag")));
   yield late.head;
   for (const row of known) yield late.line([row.name], row.isLate ? 1 : 0);
   yield members.head;
@@ -484,8 +496,8 @@ function* requestLines(
   }
 }
 
-function* securityLines(
-  { acls, authorized, quotaLimit, quotaRate, quotaThrottle }: typeof brokerFamilies,
+function* authorizerLines(
+  { acls, authorized }: typeof brokerFamilies,
   processes: readonly ScrapedProcess[],
 ): Generator<string, void, undefined> {
   const authorizers = processes.flatMap(({ now, node }) =>
@@ -500,6 +512,12 @@ function* securityLines(
       yield authorized.line(["denied", ...node], authorizer.deniedCount);
     }
   }
+}
+
+function* quotaLines(
+  { quotaLimit, quotaRate, quotaThrottle }: typeof brokerFamilies,
+  processes: readonly ScrapedProcess[],
+): Generator<string, void, undefined> {
   const usages = processes.flatMap(({ now, node }) =>
     [...(now?.quotaUsages() ?? [])].map((usage) => ({ node, usage })),
   );

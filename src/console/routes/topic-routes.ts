@@ -17,7 +17,7 @@ import type {
   TopicDetail,
 } from "../shared/api.ts";
 import { deleteRecords } from "../messages/delete-records.ts";
-import { lagAt, offsetsOf, sumOfLags, topicsOf } from "../state/group-lag.ts";
+import { lagAt, offsetsOf, sumOfCounts, sumOfLags, topicsOf } from "../state/group-lag.ts";
 import { AuthorizationError } from "../../client/errors.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { GroupSample } from "../sampling/cluster-sample.ts";
@@ -27,6 +27,10 @@ import { topicRowOf } from "../state/topic-row.ts";
 import { object, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
 import { isDryRun, planned, plannedOrDone } from "../http/dry-run.ts";
 import { topicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
+import { countRecords, type CountedLog } from "../../client/admin/counting/record-counts.ts";
+import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
+import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
+import type { Bounds } from "../messages/message-reader.ts";
 
 const CALL_MAX_MS = 15_000;
 /** A broker or a bucket that hangs must not hold up the page of a topic. */
@@ -164,14 +168,16 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
   );
   const retention = state.view.retentionOf(name);
   const isTiered = typeof retention === "object" ? retention.isTiered : undefined;
-  const [sizes, tiering] = await Promise.all([
+  const [logs, sizes, tiering] = await Promise.all([
+    countedLogs(state, described, offsets),
     sizesOf(state, [...brokers], partitions),
     describeTiering(cluster, described, { isTiered, timeoutMs: FIGURES_MAX_MS }),
   ]);
   const newest = await newestRecords(state, described, tiering);
+  const live = state.view.topicRow(name);
+  const isRateUpperBound = isUpperBound(live, "inRecords");
   const partitionRows = described.partitions.map((one): PartitionRow => {
     const lastRecordMs = newest.get(one.partition)?.timestamp ?? undefined;
-    const log = offsets.get(one.partition);
     const sizeBytes = sizes === "not allowed" ? undefined : sizes.get(one.partition);
     return {
       partition: one.partition,
@@ -179,31 +185,29 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
       leaderEpoch: one.leaderEpoch ?? -1,
       replicas: one.replicas,
       isr: one.isr,
-      ...(log === undefined ? {} : { startOffset: log.start, endOffset: log.end }),
+      ...logFigures(logs.get(one.partition), isRateUpperBound),
       ...(sizeBytes === undefined ? {} : { sizeBytes }),
       inRecords: Math.round(state.view.partitionRate(name, one.partition) * 10) / 10,
       ...(lastRecordMs === undefined || lastRecordMs < 0 ? {} : { lastRecordMs }),
       ...knownTiering(tiering.get(one.partition)),
     };
   });
-  const live = state.view.topicRow(name);
   const groupRows = state.view.sample.groups
     .filter((group) => topicsOf(group).has(name))
-    .map((group): TopicDetail["groupRows"][number] => {
-      const lag = lagOf(group, name, offsets);
-      return { name: group.name, state: group.state, ...(lag === undefined ? {} : { lag }) };
-    })
+    .map((group) => groupRowOf(group, name, logs))
     .sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1) || (a.name < b.name ? -1 : 1));
   const row = topicRowOf({
     name,
     topicId: described.topicId ?? "",
     isInternal: described.isInternal,
     program: live === undefined ? (await topicOwners(cluster, [name])).get(name) : live.program,
-    partitions: partitionRows.map(({ replicas, isr, startOffset = 0, endOffset }) =>
-      endOffset === undefined
-        ? { replicas, isr, startOffset, endOffset: 0, isUnknown: true }
-        : { replicas, isr, startOffset, endOffset },
-    ),
+    partitions: partitionRows.map(({ partition, replicas, isr }) => ({
+      replicas,
+      isr,
+      ...(logs.get(partition) ?? { startOffset: 0, endOffset: 0, isUnknown: true }),
+    })),
+    isRateUpperBound,
+    isLagUpperBound: groupRows.some((group) => isUpperBound(group, "lag")),
     sizeBytes: sizes === "not allowed" ? sizes : totalOf(sizes),
     inRecords: live?.inRecords ?? 0,
     inBytes: live === undefined ? 0 : live.inBytes,
@@ -259,15 +263,58 @@ function totalOf(sizes: ReadonlyMap<number, number>): number | undefined {
   return sizes.size === 0 ? undefined : [...sizes.values()].reduce((sum, one) => sum + one, 0);
 }
 
-function lagOf(
+async function countedLogs(
+  { counter }: ConsoleState,
+  { name: topic, topicId, partitions }: TopicDescription,
+  offsets: ReadonlyMap<number, Bounds>,
+): Promise<ReadonlyMap<number, CountedLog>> {
+  const logs = partitions.flatMap(({ partition, leader, leaderEpoch }) => {
+    const bounds = offsets.get(partition);
+    if (bounds === undefined || leader === null) return [];
+    const place = { topic, topicId: topicId ?? topic, partition, leader, hasGroup: false };
+    return [
+      {
+        ...place,
+        leaderEpoch: leaderEpoch ?? -1,
+        startOffset: bounds.start,
+        endOffset: bounds.end,
+      },
+    ];
+  });
+  await counter.update(logs, COUNT_WAIT_MS);
+  return new Map(
+    logs.map((log) => [
+      log.partition,
+      { ...log, counts: counter.countsOf(log.topicId, log.partition) },
+    ]),
+  );
+}
+
+function logFigures(
+  log: CountedLog | undefined,
+  isRateUpperBound: boolean,
+): Pick<PartitionRow, "startOffset" | "endOffset" | "records" | "upperBounds"> {
+  if (log === undefined) return {};
+  const count = countRecords(log);
+  return {
+    startOffset: log.startOffset,
+    endOffset: log.endOffset,
+    records: count.records,
+    ...upperBounds({ records: count.isUpperBound, inRecords: isRateUpperBound }),
+  };
+}
+
+function groupRowOf(
   group: GroupSample,
   topic: string,
-  bounds: ReadonlyMap<number, { readonly start: number; readonly end: number }>,
-): number | undefined {
-  const lags = [...offsetsOf(group, topic)].map(([partition, committed]) => {
-    const log = bounds.get(partition);
-    const one = log && { partition, startOffset: log.start, endOffset: log.end };
-    return one && lagAt(group, topic, one, committed);
-  });
-  return sumOfLags(lags);
+  logs: ReadonlyMap<number, CountedLog>,
+): TopicDetail["groupRows"][number] {
+  const lag = sumOfCounts(
+    [...offsetsOf(group, topic)].map(([partition, committed]) => {
+      const log = logs.get(partition);
+      return log && lagAt(group, topic, { ...log, partition }, committed);
+    }),
+  );
+  const figures = lag && { lag: lag.records, ...upperBounds({ lag: lag.isUpperBound }) };
+  return { name: group.name, state: group.state, ...figures };
 }

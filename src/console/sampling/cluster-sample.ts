@@ -1,4 +1,5 @@
 import type { GroupRow } from "../shared/api.ts";
+import type { RecordCounts } from "../../client/admin/counting/record-counts.ts";
 
 /** State of a partition at the time of a sample. */
 export interface PartitionSample {
@@ -9,6 +10,7 @@ export interface PartitionSample {
   readonly isr: readonly number[];
   readonly startOffset: number;
   readonly endOffset: number;
+  readonly counts?: RecordCounts;
   /** No leader has told the offsets yet, and both are 0. */
   readonly isUnknown?: true;
 }

@@ -10,6 +10,8 @@ import type { RecentChanges } from "./recent-changes.ts";
 import { AuthorizationError } from "../../client/errors.ts";
 import type { TopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
 import { OwnerSampler } from "./owner-sampler.ts";
+import type { RecordCounter } from "../../client/admin/counting/record-counter.ts";
+import { CountSampler } from "./count-sampler.ts";
 
 /** Two samples a second while a page is open, otherwise one in five seconds for the history of groups. */
 const WATCHED_EVERY_MS = 500;
@@ -32,6 +34,7 @@ const wantedConfigs = [
 
 export interface SamplerOptions {
   readonly kafka: Kafka;
+  readonly counter: RecordCounter;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Changes since a time, in milliseconds since 1970. `isWatched` while a page or a scrape waits for samples. */
@@ -53,6 +56,7 @@ export class Sampler {
   readonly #owners: OwnerSampler;
   readonly #topics: TopicSampler;
   readonly #groups: GroupSampler;
+  readonly #counts: CountSampler;
   #timer: Timer | undefined;
   #isRunning = false;
   #isClosed = false;
@@ -65,6 +69,7 @@ export class Sampler {
     this.#options = options;
     this.#owners = new OwnerSampler(options.kafka.cluster);
     this.#topics = new TopicSampler(options.kafka);
+    this.#counts = new CountSampler(options.counter);
     this.#groups = new GroupSampler(options.kafka);
   }
 
@@ -125,14 +130,17 @@ export class Sampler {
   }
 
   async #sample(): Promise<void> {
-    const { clock, recentChanges, onOwners, onSample } = this.#options;
+    const { clock, counter, recentChanges, onOwners, onSample } = this.#options;
     const beganMs = clock.nowMs();
     const moved = await recentChanges(this.#sampledMs, this.#everyMs, this.#watchers > 0);
-    const [topics, groups] = await Promise.all([
-      this.#topics.sample(moved),
+    // The brokers do not count a marker as a write.
+    const written = moved.topics && new Set([...moved.topics, ...counter.topicsInTransaction()]);
+    const [offsets, groups] = await Promise.all([
+      this.#topics.sample({ ...moved, topics: written }),
       this.#groups.sample(moved),
     ]);
     const atMs = clock.nowMs();
+    const topics = await this.#counts.sample(offsets, groups);
     onOwners(await this.#owners.sample(this.#topics.names));
     // Set after success only: the next sample then covers the time of a failed one too.
     this.#sampledMs = beganMs;

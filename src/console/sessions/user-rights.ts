@@ -9,6 +9,8 @@ import { NOTES_TOPIC } from "../shared/topic-note.ts";
 export interface UserRights {
   /** Whether the user may describe the cluster. */
   readonly mayDescribe: boolean;
+  /** Whether the user may describe the settings of the cluster, which include the quotas. */
+  readonly mayDescribeConfigs: boolean;
   /** Whether the user may alter the cluster. */
   readonly mayAlter: boolean;
   /** Of the topics whose content a session keeps in memory, those that the user may not read. */
@@ -23,6 +25,7 @@ export async function rightsOf({ cluster }: Kafka, before?: UserRights): Promise
   ]);
   return {
     mayDescribe: authorizedOperations?.includes("describe") === true,
+    mayDescribeConfigs: authorizedOperations?.includes("describeConfigs") === true,
     mayAlter: authorizedOperations?.includes("alter") === true,
     unreadable,
   };

@@ -10,6 +10,7 @@
 import type { HealthInfo, Warning } from "./health-api.ts";
 import type { SchemaChoice, SchemaLabel } from "./schema-api.ts";
 import type { NoteRevision } from "./topic-note.ts";
+import type { Counted } from "./upper-bounds.ts";
 
 /** Body of every error response. */
 export interface Problem {
@@ -266,7 +267,7 @@ export interface OverviewPoint {
   readonly totalLag: number;
 }
 
-export interface OverviewSample {
+export interface OverviewSample extends Counted {
   readonly atMs: number;
   readonly topics: number;
   readonly partitions: number;
@@ -345,7 +346,7 @@ export interface FlowGroup {
   readonly lag?: number;
 }
 
-export interface TopicRow extends NoteRevision {
+export interface TopicRow extends NoteRevision, Counted {
   readonly name: string;
   readonly topicId: string;
   readonly isInternal: boolean;
@@ -374,7 +375,7 @@ export interface TopicRows {
   readonly removed: readonly string[];
 }
 
-export interface GroupRow {
+export interface GroupRow extends Counted {
   readonly name: string;
   readonly type: "classic" | "consumer" | "share" | "streams" | "unknown";
   readonly state: string;
@@ -386,6 +387,8 @@ export interface GroupRow {
   readonly isNotAllowed?: true;
   /** Change of the lag per second over the last ten seconds. */
   readonly lagTrend: number;
+  /** The lag has grown for a minute. */
+  readonly isFallingBehind?: true;
   readonly isStuck: boolean;
   /** It is stuck, and its members start again and again. At most times it may have none. */
   readonly isRestarting: boolean;
@@ -406,13 +409,9 @@ export interface GroupRows {
 /** `GET /api/topics/:name`. `POST /api/topics` takes {@link NewTopic}; `DELETE /api/topics/:name`. */
 export interface TopicDetail extends TopicRow {
   readonly partitionRows: readonly PartitionRow[];
-  readonly groupRows: readonly {
-    readonly name: string;
-    readonly state: string;
-    readonly lag?: number;
-  }[];
+  readonly groupRows: readonly Pick<GroupRow, "name" | "state" | "lag" | "upperBounds">[];
 }
-export interface PartitionRow {
+export interface PartitionRow extends Counted {
   readonly partition: number;
   readonly leader: number;
   readonly leaderEpoch: number;
@@ -420,6 +419,7 @@ export interface PartitionRow {
   readonly isr: readonly number[];
   readonly startOffset?: number;
   readonly endOffset?: number;
+  readonly records?: number;
   readonly sizeBytes?: number;
   readonly inRecords: number;
   /** Time of the newest record. */
@@ -716,7 +716,7 @@ export interface MemberRow {
   readonly software?: string;
   readonly assignment: readonly { readonly topic: string; readonly partition: number }[];
 }
-export interface GroupPartition {
+export interface GroupPartition extends Counted {
   readonly topic: string;
   readonly partition: number;
   /** For a share group its start offset: the first record that is not acknowledged. */

@@ -118,6 +118,44 @@ test("without a committed offset, the lag of an assigned partition counts from i
   assert.equal(view.groupRow("billing")?.isStuck, true);
 });
 
+test("a group that was idle is not stuck as soon as a record arrives", () => {
+  const view = new ClusterView();
+  const idle = sampleOf({ atMs: 0, ends: [5], committed: [5] });
+  for (const atMs of [0, 1000, 60_000]) view.apply({ ...idle, atMs });
+  const written = { ...sampleOf({ atMs: 0, ends: [6] }), groups: idle.groups };
+  const stuck = [61_000, 75_999, 76_000].map((atMs) => {
+    view.apply({ ...written, atMs });
+    return view.groupRow("billing")?.isStuck;
+  });
+  assert.deepEqual(stuck, [false, false, true]);
+});
+
+test("a group falls behind only if its lag has grown for a minute", () => {
+  const cases: readonly [string, (second: number) => number, firstAndLast: unknown[]][] = [
+    ["steady growth", (second) => second, [80, 199]],
+    ["slow growth", (second) => Math.floor(second * 0.9), [undefined, undefined]],
+    ["a commit every seven seconds", (second) => 500 + (second % 7) * 50, [undefined, undefined]],
+    ["one burst", (second) => (second < 90 ? 0 : 9000 - second), [undefined, undefined]],
+    ["growth that is caught up", (second) => (second < 110 ? second : second % 2), [80, 109]],
+    ["growth that stops", (second) => Math.min(second, 100), [80, 109]],
+  ];
+  for (const [name, lagAt, expected] of cases) {
+    const view = new ClusterView();
+    const warned = Array.from({ length: 200 }, (_, second) => second).filter((second) => {
+      const committed = second * 10_000;
+      view.apply(
+        sampleOf({
+          atMs: second * 1000,
+          ends: [committed + lagAt(second)],
+          committed: [committed],
+        }),
+      );
+      return view.groupRow("billing")?.isFallingBehind;
+    });
+    assert.deepEqual([name, warned[0], warned.at(-1)], [name, ...expected]);
+  }
+});
+
 test("a group with lag is stuck if it commits nothing for a while", () => {
   const view = new ClusterView();
   for (let second = 0; second <= 16; second++) {

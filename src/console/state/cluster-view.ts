@@ -4,15 +4,27 @@ import type { GroupRow, TopicRow } from "../shared/api.ts";
 import type {
   ClusterSample,
   GroupSample,
+  PartitionSample,
   Retentions,
   TopicSample,
 } from "../sampling/cluster-sample.ts";
 import { CounterRate } from "./counter-rate.ts";
-import { roundedRate, topicRowOf, type TopicFacts } from "./topic-row.ts";
+import { averageRecordBytes, roundedRate, topicRowOf, type TopicFacts } from "./topic-row.ts";
 import { LagLimits } from "./lag-limits.ts";
 import { oldestOf, type NextRecord } from "./record-times.ts";
-import { LagTable, topicsOf, type Lags, type TopicReading } from "./group-lag.ts";
+import {
+  LagTable,
+  partitionIn,
+  sumOfCounts,
+  topicsOf,
+  UNREAD,
+  type Lags,
+  type TopicReading,
+} from "./group-lag.ts";
 import type { TopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
+import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
+import type { Count } from "../../client/admin/counting/record-counts.ts";
+import { LagGrowth } from "./lag-growth.ts";
 
 /** Facts that are fetched less often, because they cost more and change less. */
 interface SlowFacts {
@@ -53,6 +65,7 @@ interface TopicState {
 
 interface GroupState {
   readonly lag: CounterRate;
+  readonly growth: LagGrowth;
   /** Topic → partition → committed offset, and when it last changed. */
   readonly offsets: Map<string, Map<number, { readonly offset: number; readonly movedMs: number }>>;
   sample: GroupSample;
@@ -64,7 +77,7 @@ interface GroupState {
   row: GroupRow;
 }
 
-const UNREAD: TopicReading = { groups: 0, lag: 0 };
+const NO_RATE: Count = { records: 0, isUpperBound: false };
 
 export interface ViewChanges {
   readonly topics: { readonly changed: TopicRow[]; readonly removed: string[] };
@@ -133,9 +146,24 @@ export class ClusterView {
     return times;
   }
 
+  /** Since when a group's next records have been waiting, by `topic-partition`. */
+  waitingSince(group: string): ReadonlyMap<string, number> {
+    return new Map(
+      this.#next
+        .get(group)
+        ?.map(({ topic, partition, sinceMs }) => [topicPartitionName(topic, partition), sinceMs]),
+    );
+  }
+
+  /** The state of a partition in the last sample. */
+  partition(topic: string, partition: number): PartitionSample | undefined {
+    return partitionIn(this.#topics.get(topic)?.sample, partition);
+  }
+
   /** Records written to a partition per second. */
   partitionRate(topic: string, partition: number): number {
-    return Math.max(0, this.#topics.get(topic)?.partitions.get(partition)?.perSecond ?? 0);
+    const ends = this.#topics.get(topic)?.partitions.get(partition);
+    return ends?.recordRate(this.partition(topic, partition)?.counts).records ?? 0;
   }
 
   retentionOf(topic: string): TopicFacts["retention"] {
@@ -219,7 +247,9 @@ export class ClusterView {
     const bytes = kept ?? new CounterRate(RATE_WINDOW_MS);
     const partitions = before?.partitions ?? new Map<number, CounterRate>();
     let ends = 0;
+    const rates: Count[] = [];
     for (const partition of topic.partitions) {
+      if (partition.isUnknown) continue;
       ends += partition.endOffset;
       let movement = partitions.get(partition.partition);
       if (movement === undefined) {
@@ -227,7 +257,9 @@ export class ClusterView {
         partitions.set(partition.partition, movement);
       }
       movement.add(atMs, partition.endOffset, beforeMs);
+      rates.push(movement.recordRate(partition.counts));
     }
+    const rate = sumOfCounts(rates) ?? NO_RATE;
     const { sizes } = this.#facts;
     // Sizes are some seconds old, so they may lack a new topic.
     const isEmpty = ends === 0 && !topic.partitions.some(({ isUnknown }) => isUnknown);
@@ -239,7 +271,8 @@ export class ClusterView {
     const facts = {
       ...topic,
       sizeBytes,
-      inRecords: Math.max(0, written.perSecond),
+      inRecords: rate.records,
+      isRateUpperBound: rate.isUpperBound,
       inBytes: Math.max(0, bytes.perSecond),
       retention: this.#facts.retention.get(topic.name),
       note: this.#facts.notes.get(topic.name),
@@ -258,12 +291,15 @@ export class ClusterView {
     const states = new Map<string, GroupState>();
     for (const group of sample.groups) {
       const before = this.#groups.get(group.name);
-      const lag = lags.byGroup.get(group.name);
+      const count = lags.byGroup.get(group.name);
+      const lag = count?.records;
+      const isLagUpperBound = count?.isUpperBound === true;
       const oldestMs = oldestOf(lags.next.get(group.name) ?? [], atMs);
       const isLate = this.#limits.isLate(group, oldestMs, atMs);
       const isSame =
         before?.sample === group &&
         before.row.lag === lag &&
+        isUpperBound(before.row, "lag") === isLagUpperBound &&
         before.row.oldestMs === oldestMs &&
         before.row.isLate === isLate &&
         !before.row.isRestarting;
@@ -272,7 +308,14 @@ export class ClusterView {
         continue;
       }
       const row = before?.row;
-      const next = nextGroup(group, before, { lag, oldestMs, isLate, atMs, beforeMs });
+      const next = nextGroup(group, before, {
+        lag,
+        isLagUpperBound,
+        oldestMs,
+        isLate,
+        atMs,
+        beforeMs,
+      });
       states.set(group.name, next);
       if (row === undefined || !sameRow(row, next.row)) changed.push(next.row);
     }
@@ -298,6 +341,7 @@ function isUnchanged(
   return (
     state.sample === topic &&
     state.reading.lag === reading.lag &&
+    state.reading.isLagUpperBound === reading.isLagUpperBound &&
     state.reading.groups === reading.groups &&
     state.isCounted === (producedBytes !== undefined) &&
     state.producedBytes === producedBytes?.get(topic.name) &&
@@ -314,31 +358,31 @@ function isStuckAt(
   return lag !== undefined && lag > 0 && atMs - movedMs >= STUCK_AFTER_MS;
 }
 
+interface GroupInputs {
+  readonly lag: number | undefined;
+  readonly isLagUpperBound: boolean;
+  readonly oldestMs: number | undefined;
+  readonly isLate: boolean;
+  readonly atMs: number;
+  readonly beforeMs: number;
+}
+
 function nextGroup(
   group: GroupSample,
   before: GroupState | undefined,
-  {
-    lag,
-    oldestMs,
-    isLate,
-    atMs,
-    beforeMs,
-  }: {
-    readonly lag: number | undefined;
-    readonly oldestMs: number | undefined;
-    readonly isLate: boolean;
-    readonly atMs: number;
-    readonly beforeMs: number;
-  },
+  { lag, isLagUpperBound, oldestMs, isLate, atMs, beforeMs }: GroupInputs,
 ): GroupState {
   const wasKnown = before?.row.lag !== undefined && lag !== undefined;
   const movement = wasKnown ? before.lag : new CounterRate(TREND_WINDOW_MS);
   movement.add(atMs, lag ?? 0, beforeMs);
+  const growth = wasKnown ? before.growth : new LagGrowth();
+  growth.add(atMs, lag ?? 0);
   const committedSum = before?.sample === group ? before.committedSum : sumOf(group.committed);
   // A share group also works on the records after one that holds back its start offset.
   const hasAcknowledged = group.type === "share" && (lag ?? 0) < (before?.row.lag ?? 0);
-  const hasMoved =
-    !wasKnown || before.committedSum !== committedSum || lag === 0 || hasAcknowledged;
+  // A group that had nothing to read gets the full time for its first commit.
+  const wasIdle = lag === 0 || before?.row.lag === 0;
+  const hasMoved = !wasKnown || before.committedSum !== committedSum || wasIdle || hasAcknowledged;
   const movedMs = hasMoved ? atMs : before.movedMs;
   const newStarts = group.starts - (before?.sample.starts ?? group.starts);
   const failedStarts = hasMoved ? 0 : before.failedStarts + newStarts;
@@ -352,6 +396,8 @@ function nextGroup(
     topics: [...topicsOf(group)].sort(),
     ...(lag === undefined ? {} : { lag }),
     lagTrend: roundedRate(movement.perSecond),
+    ...upperBounds({ lag: isLagUpperBound }),
+    ...(growth.isGrowing && !movement.isStill && { isFallingBehind: true }),
     isStuck,
     isRestarting:
       isStuck && failedStarts >= CRASH_LOOP_STARTS && atMs - startedMs < CRASH_LOOP_PAUSE_MS,
@@ -362,6 +408,7 @@ function nextGroup(
     before?.sample === group ? before.offsets : withChangedOffsets(before, group, atMs);
   return {
     lag: movement,
+    growth,
     offsets,
     sample: group,
     committedSum,
@@ -406,15 +453,12 @@ function sumOf(committed: GroupSample["committed"]): number {
 
 /** For brokers that do not count bytes: estimates them from the average record size of the topic. */
 function withEstimatedBytes(facts: TopicFacts): TopicFacts {
-  const records = facts.partitions.reduce(
-    (sum, { startOffset, endOffset }) => sum + Math.max(0, endOffset - startOffset),
-    0,
-  );
-  const { sizeBytes, inRecords } = facts;
-  if (inRecords === 0) return { ...facts, inBytes: 0 };
-  if (typeof sizeBytes !== "number") return { ...facts, inBytes: undefined };
-  const recordBytes = records === 0 ? 0 : sizeBytes / records;
-  return { ...facts, inBytes: facts.inRecords * recordBytes };
+  if (facts.inRecords === 0) return { ...facts, inBytes: 0 };
+  const recordBytes = averageRecordBytes(topicRowOf(facts), facts.retention);
+  return {
+    ...facts,
+    inBytes: recordBytes === undefined ? undefined : facts.inRecords * recordBytes,
+  };
 }
 
 function sameRow<T extends TopicRow | GroupRow>(a: T, b: T): boolean {

@@ -32,6 +32,8 @@ import { recentChanges } from "../sampling/recent-changes.ts";
 import { TailPositions } from "../messages/tail-position.ts";
 import type { ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
 import type { HealthInfo } from "../shared/health-api.ts";
+import { RecordCounter } from "../../client/admin/counting/record-counter.ts";
+import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 
 const BROKERS_EVERY_MS = 10_000;
 const CALL_MAX_MS = 10_000;
@@ -54,6 +56,8 @@ export interface ConsoleStateOptions {
   readonly registry?: RegistryClient | undefined;
   /** Whether this user may change its schemas. Default: yes. */
   readonly mayChangeSchemas?: boolean;
+  /** Whether this user may see the quotas of clients. Default: yes. */
+  readonly mayDescribeQuotas?: boolean;
   /** A Connect cluster; `forbidden` if this user may not use it. */
   readonly connectCluster?: ConnectClient | "forbidden" | undefined;
   /** Fields of records that this user may not see. */
@@ -73,6 +77,8 @@ interface Counters {
 export class ConsoleState {
   readonly kafka: Kafka;
   readonly view: ClusterView;
+  readonly counter: RecordCounter;
+  readonly mayDescribeQuotas: boolean;
   readonly live: Live;
   readonly history = new LagHistory();
   readonly reader: MessageReader;
@@ -117,6 +123,8 @@ export class ConsoleState {
     this.observed = insight?.observe();
     this.sinceMs = clock.nowMs();
     this.view = new ClusterView(options.lagLimits);
+    this.counter = new RecordCounter(kafka.cluster);
+    this.mayDescribeQuotas = options.mayDescribeQuotas !== false;
     this.live = new Live(this.view, clock);
     this.masks = options.masks;
     this.audit = options.audit;
@@ -137,6 +145,7 @@ export class ConsoleState {
     this.notes = new TopicNotes(kafka, this.reader, (notes) => this.view.learnNotes(notes));
     this.#sampler = new Sampler({
       kafka,
+      counter: this.counter,
       clock,
       logger,
       recentChanges: async (sinceMs, periodMs, isWatched) => {
@@ -377,6 +386,10 @@ export class ConsoleState {
       ...(outBytes === undefined ? {} : { outBytes }),
       ...(this.view.hasSizes ? { diskBytes: sum(sizes) } : {}),
       totalLag: sum(groups.map(({ lag }) => lag)),
+      ...upperBounds({
+        inRecords: own.some((row) => isUpperBound(row, "inRecords")),
+        lag: groups.some((row) => isUpperBound(row, "lag")),
+      }),
       unknownLags: groups.filter(({ lag }) => lag === undefined).length,
       underReplicated: sum(rows.map(({ underReplicated }) => underReplicated)),
       offline: offline.length,

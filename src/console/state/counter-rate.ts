@@ -1,3 +1,5 @@
+import { ONLY_RECORDS, type Count } from "../../client/admin/counting/record-counts.ts";
+
 interface Mark {
   readonly atMs: number;
   readonly value: number;
@@ -37,6 +39,15 @@ export class CounterRate {
     const last = this.#marks.at(-1);
     if (first === undefined || last === undefined || last.atMs <= first.atMs) return 0;
     return ((last.value - first.value) * 1000) / (last.atMs - first.atMs);
+  }
+
+  /** Records per second, if the values are offsets of a partition with these counts. */
+  recordRate(counts = ONLY_RECORDS): Count {
+    const from = this.#marks[0]?.value ?? 0;
+    const to = this.#marks.at(-1)?.value ?? 0;
+    if (to <= from) return { records: 0, isUpperBound: false };
+    const records = this.perSecond * (counts.between(from, to) / (to - from));
+    return { records, isUpperBound: records > 0 && !counts.isExact(from, to) };
   }
 
   /** The value did not change within the window. */

@@ -3,6 +3,8 @@ import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { CounterRate } from "./counter-rate.ts";
 import type { BrokerInsight, Observations } from "../sampling/broker-insight.ts";
+import type { RecordCounts } from "../../client/admin/counting/record-counts.ts";
+import { averageRecordBytes } from "./topic-row.ts";
 
 /** Producers, topics and groups in a sample: the busiest of each. */
 const BOXES_MAX = 40;
@@ -29,6 +31,7 @@ class EdgeRates {
     atMs: number,
     records: number,
     bytes: number,
+    counts?: RecordCounts,
   ): { records: number; bytes: number } {
     let rate = this.#rates.get(key);
     // After a longer gap the page was closed, and the old counters are useless for the current rate.
@@ -44,7 +47,7 @@ class EdgeRates {
     rate.records.add(atMs, records);
     rate.bytes.add(atMs, bytes);
     return {
-      records: Math.max(0, rate.records.perSecond),
+      records: rate.records.recordRate(counts).records,
       bytes: Math.max(0, rate.bytes.perSecond),
     };
   }
@@ -143,17 +146,19 @@ export class Flow {
         }
       }
       for (const [topic, offsets] of committed) {
-        let read = 0;
-        for (const offset of offsets.values()) read += offset;
-        const key = `${topic} ${name}`;
-        seen.add(key);
-        const { records } = this.#rates.next(key, sample.atMs, read, 0);
-        const { records: kept = 0, sizeBytes } = view.topicRow(topic) ?? {};
+        let records = 0;
+        for (const [partition, offset] of offsets) {
+          const key = `${topic} ${partition} ${name}`;
+          seen.add(key);
+          const counts = view.partition(topic, partition)?.counts;
+          records += this.#rates.next(key, sample.atMs, offset, 0, counts).records;
+        }
         // Groups commit offsets, not bytes, so the average record size of the topic has to do.
-        const recordBytes = kept === 0 ? 0 : (sizeBytes ?? 0) / kept;
-        const rate = rounded({ records, bytes: records * recordBytes });
+        const row = view.topicRow(topic);
+        const recordBytes = row && averageRecordBytes(row, view.retentionOf(topic));
+        const rate = rounded({ records, bytes: records * (recordBytes ?? 0) });
         const edge = { from: `topic:${topic}`, to: `group:${name}`, records: rate.records };
-        edges.push(sizeBytes === undefined ? edge : { ...edge, ...rate });
+        edges.push(recordBytes === undefined ? edge : { ...edge, ...rate });
       }
     }
     return edges;

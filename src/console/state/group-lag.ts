@@ -6,27 +6,41 @@ import type {
 } from "../sampling/cluster-sample.ts";
 
 import { RecordTimes, type NextRecord } from "./record-times.ts";
+import {
+  countRecords,
+  type Count,
+  type CountedLog,
+} from "../../client/admin/counting/record-counts.ts";
 
 /** Groups that read a topic, and their lag in it. */
 export interface TopicReading {
   readonly groups: number;
   /** `undefined` if it is unknown. */
   readonly lag: number | undefined;
+  readonly isLagUpperBound: boolean;
 }
 
+/** The next record of a group in a partition. */
+interface WaitingRecord extends NextRecord {
+  /** The time of the first sample in which it was the next record. */
+  readonly sinceMs: number;
+}
+
+export const UNREAD: TopicReading = { groups: 0, lag: 0, isLagUpperBound: false };
+
 export interface Lags {
-  readonly byGroup: ReadonlyMap<string, number | undefined>;
+  readonly byGroup: ReadonlyMap<string, Count | undefined>;
   /** The next record of each group in each partition with lag. */
-  readonly next: ReadonlyMap<string, readonly NextRecord[]>;
+  readonly next: ReadonlyMap<string, readonly WaitingRecord[]>;
   readonly byTopic: ReadonlyMap<string, TopicReading>;
 }
 
 interface GroupLag {
   readonly group: GroupSample;
   readonly topics: readonly (TopicSample | undefined)[];
-  readonly byTopic: readonly (readonly [topic: string, lag: number | undefined])[];
-  readonly total: number | undefined;
-  readonly next: readonly NextRecord[];
+  readonly byTopic: readonly (readonly [topic: string, lag: Count | undefined])[];
+  readonly total: Count | undefined;
+  readonly next: readonly WaitingRecord[];
 }
 
 /** Calculates the lag of every group. Keeps the result of groups that are unchanged, along with their topics. */
@@ -34,29 +48,29 @@ export class LagTable {
   #groups = new Map<string, GroupLag>();
   readonly #times = new RecordTimes();
 
-  of({ topics, groups }: ClusterSample): Lags {
+  of({ atMs, topics, groups }: ClusterSample): Lags {
     const samples = new Map(topics.map((topic) => [topic.name, topic]));
     const known = new Map<string, GroupLag>();
-    const byGroup = new Map<string, number | undefined>();
-    const next = new Map<string, readonly NextRecord[]>();
+    const byGroup = new Map<string, Count | undefined>();
+    const next = new Map<string, readonly WaitingRecord[]>();
     this.#times.keepTopics(new Set(topics.map(({ topicId }) => topicId)));
-    const byTopic = new Map<string, { groups: number; lag: number | undefined }>();
+    const byTopic = new Map<string, TopicReading>();
     for (const group of groups) {
       const before = this.#groups.get(group.name);
       const now =
         before !== undefined && isUnchanged(before, group, samples)
           ? before
-          : lagOf(group, samples, this.#times, before?.next ?? []);
+          : lagOf(group, samples, this.#times, before?.next ?? [], atMs);
       known.set(group.name, now);
       byGroup.set(group.name, now.total);
       next.set(group.name, now.next);
       for (const [topic, lag] of now.byTopic) {
-        const reading = byTopic.get(topic);
-        if (reading === undefined) byTopic.set(topic, { groups: 1, lag });
-        else {
-          reading.groups++;
-          reading.lag = sumOfLags([reading.lag, lag]);
-        }
+        const reading = byTopic.get(topic) ?? UNREAD;
+        byTopic.set(topic, {
+          groups: reading.groups + 1,
+          lag: sumOfLags([reading.lag, lag?.records]),
+          isLagUpperBound: reading.isLagUpperBound || lag?.isUpperBound === true,
+        });
       }
     }
     this.#groups = known;
@@ -77,28 +91,29 @@ function lagOf(
   group: GroupSample,
   samples: ReadonlyMap<string, TopicSample>,
   times: RecordTimes,
-  before: readonly NextRecord[],
+  before: readonly WaitingRecord[],
+  atMs: number,
 ): GroupLag {
-  const next: NextRecord[] = [];
+  const waiting = new Map(before.map((record) => [record.times, record]));
+  const next: WaitingRecord[] = [];
   const topics: (TopicSample | undefined)[] = [];
-  const byTopic: (readonly [topic: string, lag: number | undefined])[] = [];
+  const byTopic: (readonly [topic: string, lag: Count | undefined])[] = [];
   for (const name of topicsOf(group)) {
     const topic = samples.get(name);
-    let lag: number | undefined = 0;
+    const lags: (Count | undefined)[] = [];
     for (const [partition, committed] of offsetsOf(group, name)) {
       const found = partitionIn(topic, partition);
       if (topic === undefined || found === undefined) continue;
       const behind = lagAt(group, name, found, committed);
-      lag = lag === undefined || behind === undefined ? undefined : lag + behind;
-      const offset = Math.max(committed ?? 0, found.startOffset);
-      if (behind === undefined || behind === 0 || offset >= found.endOffset) continue;
-      const known = before[next.length];
+      lags.push(behind);
+      if (behind === undefined || behind.records === 0) continue;
+      const position = Math.max(committed ?? 0, found.startOffset);
+      // A marker at the group's position can be much older than the record after it.
+      const offset = found.counts?.nextRecord(position) ?? position;
+      const partitionTimes = times.of(topic.topicId, partition);
+      const known = waiting.get(partitionTimes);
       // A record that is still the next one keeps the time that was found for it.
-      if (
-        known?.offset === offset &&
-        known.partition === partition &&
-        known.topicId === topic.topicId
-      ) {
+      if (known?.offset === offset) {
         known.end = found.endOffset;
         next.push(known);
         continue;
@@ -109,13 +124,15 @@ function lagOf(
         partition,
         offset,
         end: found.endOffset,
-        times: times.of(topic.topicId, partition),
+        times: partitionTimes,
+        sinceMs: atMs,
       });
     }
     topics.push(topic);
-    byTopic.push([name, lag]);
+    byTopic.push([name, sumOfCounts(lags)]);
   }
-  const total = group.missing === undefined ? sumOfLags(byTopic.map(([, lag]) => lag)) : undefined;
+  const total =
+    group.missing === undefined ? sumOfCounts(byTopic.map(([, lag]) => lag)) : undefined;
   return { group, topics, byTopic, total, next };
 }
 
@@ -140,31 +157,22 @@ export function offsetsOf(
   return offsets;
 }
 
-/**
- * Records between the committed offset and the end. Without a committed offset all records count, since a new member
- * may have to read them. Deleted records don't. A share group has acknowledged some of the records after its start offset,
- * so its lag is `shareLag` if the broker counts it.
- */
-export function lagIn(
-  { startOffset, endOffset }: Pick<PartitionSample, "startOffset" | "endOffset">,
-  committed: number | undefined,
-  shareLag?: number,
-): number {
-  const unread = Math.max(0, endOffset - Math.max(committed ?? startOffset, startOffset));
-  if (shareLag === undefined) return unread;
-  // The start offset of an idle share group stays where it is when records are deleted.
-  return (committed ?? 0) < startOffset ? Math.min(shareLag, unread) : shareLag;
-}
-
 /** The lag of a group in a partition; `undefined` if it is unknown. */
 export function lagAt(
   { shareLags, missing }: GroupSample,
   topic: string,
-  one: Pick<PartitionSample, "partition" | "startOffset" | "endOffset" | "isUnknown">,
+  log: CountedLog & Pick<PartitionSample, "partition" | "isUnknown">,
   committed: number | undefined,
-): number | undefined {
-  if (missing !== undefined || one.isUnknown === true) return undefined;
-  return lagIn(one, committed, shareLags?.get(topic)?.get(one.partition));
+): Count | undefined {
+  if (missing !== undefined || log.isUnknown === true) return undefined;
+  return countRecords(log, committed, shareLags?.get(topic)?.get(log.partition));
+}
+
+/** `undefined` if one of the counts is unknown. */
+export function sumOfCounts(counts: readonly (Count | undefined)[]): Count | undefined {
+  const records = sumOfLags(counts.map((count) => count?.records));
+  if (records === undefined) return undefined;
+  return { records, isUpperBound: counts.some((count) => count?.isUpperBound === true) };
 }
 
 /** `undefined` if one of the lags is unknown. */

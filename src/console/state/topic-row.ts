@@ -2,6 +2,8 @@ import type { PartitionSample, TopicRetention } from "../sampling/cluster-sample
 import type { ListedNote } from "../notes/topic-notes.ts";
 import type { TopicRow } from "../shared/api.ts";
 import { isInternalTopic } from "../shared/internal-topics.ts";
+import { countRecords } from "../../client/admin/counting/record-counts.ts";
+import { upperBounds } from "../shared/upper-bounds.ts";
 
 /** Input for a topic's row. */
 export interface TopicFacts {
@@ -12,7 +14,7 @@ export interface TopicFacts {
   readonly program?: string | undefined;
   readonly partitions: readonly Pick<
     PartitionSample,
-    "replicas" | "isr" | "startOffset" | "endOffset" | "isUnknown"
+    "replicas" | "isr" | "startOffset" | "endOffset" | "counts" | "isUnknown"
   >[];
   /** Bytes of all replicas. Here and below, `undefined` is unknown. */
   readonly sizeBytes: number | "not allowed" | undefined;
@@ -23,18 +25,19 @@ export interface TopicFacts {
   /** Groups that read the topic, and the sum of their lags. */
   readonly groups: number;
   readonly lag: number | undefined;
+  readonly isRateUpperBound: boolean;
+  readonly isLagUpperBound: boolean;
   readonly note: ListedNote | undefined;
 }
 
 /** The row of a topic in lists, in live events and on the topic's own page. */
 export function topicRowOf(facts: TopicFacts): TopicRow {
   const { partitions, retention, sizeBytes, inBytes, lag, program } = facts;
-  let records = 0;
-  let underReplicated = 0;
-  for (const { startOffset, endOffset, replicas, isr } of partitions) {
-    records += Math.max(0, endOffset - startOffset);
-    if (isr.length < replicas.length) underReplicated++;
-  }
+  const counts = partitions.map((log) => countRecords(log));
+  const records = counts.reduce((sum, count) => sum + count.records, 0);
+  const underReplicated = partitions.filter(
+    ({ isr, replicas }) => isr.length < replicas.length,
+  ).length;
   return {
     name: facts.name,
     topicId: facts.topicId,
@@ -59,10 +62,28 @@ export function topicRowOf(facts: TopicFacts): TopicRow {
     ],
     groups: facts.groups,
     ...(lag === undefined ? {} : { lag }),
+    ...upperBounds({
+      records: counts.some(({ isUpperBound }) => isUpperBound),
+      inRecords: facts.isRateUpperBound,
+      lag: facts.isLagUpperBound,
+    }),
     underReplicated,
     labels: facts.note?.labels ?? [],
     noteOffset: facts.note?.noteOffset ?? -1,
   };
+}
+
+/**
+ * The average size of a record in one replica, for brokers that do not count bytes. It is unknown
+ * for a tiered topic, whose size lacks the records in the bucket.
+ */
+export function averageRecordBytes(
+  { records = 0, sizeBytes, replicationFactor }: TopicRow,
+  retention: TopicFacts["retention"],
+): number | undefined {
+  if (sizeBytes === undefined || (typeof retention === "object" && retention.isTiered))
+    return undefined;
+  return records === 0 ? 0 : sizeBytes / replicationFactor / records;
 }
 
 /** Rounds to one decimal place below 100 and to an integer above, so that rows change only visibly. */

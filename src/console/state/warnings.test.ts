@@ -37,9 +37,9 @@ test("a group in a crash loop is not one of the unused groups", () => {
 
 test("a group whose lag keeps growing is reported, a short peak is not", () => {
   const titles = titlesOf([
-    group("analytics", { lag: 217_000, lagTrend: 40 }),
+    group("analytics", { lag: 217_000, lagTrend: 40, isFallingBehind: true }),
     group("peak", { lag: 500, lagTrend: 400 }),
-    group("steady", { lag: 9_000, lagTrend: 0.1 }),
+    group("steady", { lag: 9_000, lagTrend: 2 }),
   ]);
   assert.deepEqual(titles, ["Group analytics falls behind"]);
 });

@@ -5,6 +5,7 @@ import { named } from "../../client/admin/health/health-check.ts";
 import type { GroupRow } from "../shared/api.ts";
 import type { HealthInfo, Warning } from "../shared/health-api.ts";
 import type { ClusterView } from "./cluster-view.ts";
+import { isUpperBound } from "../shared/upper-bounds.ts";
 
 /** What is known of the cluster. */
 type Cluster = Pick<ClusterView, "sample" | "groupRows">;
@@ -51,7 +52,7 @@ export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
     .filter((row) => row.isLate && !(row.isStuck && isUsed(row)))
     .sort((a, b) => (a.oldestMs ?? 0) - (b.oldestMs ?? 0));
   const growing = active
-    .filter((row) => !row.isStuck && !row.isLate && fallsBehind(row))
+    .filter((row) => !row.isStuck && !row.isLate && row.isFallingBehind === true)
     .sort(byLag);
   const unused = groupRows.filter((row) => !isUsed(row) && row.isStuck && !row.isLate).sort(byLag);
   return [
@@ -65,7 +66,7 @@ export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
     ...late.slice(0, NAMED_MAX).map((row) => ({
       severity: "warning" as const,
       title: `Group ${row.name} is ${ageText(sample.atMs - (row.oldestMs ?? 0))} behind`,
-      why: `Its lag is ${counted(row.lag, "record")}${growth(row)}.`,
+      why: `Its lag is ${lagText(row)}${growth(row)}.`,
       remedy:
         row.members === 0 ? "It has no members. Start a consumer of the group." : moreMembers(row),
       link: linkTo(row),
@@ -73,7 +74,7 @@ export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
     ...growing.slice(0, NAMED_MAX).map((row) => ({
       severity: "warning" as const,
       title: `Group ${row.name} falls behind`,
-      why: `Its lag is ${counted(row.lag, "record")}${growth(row)}.`,
+      why: `Its lag is ${lagText(row)}${growth(row)}.`,
       remedy: moreMembers(row),
       link: linkTo(row),
     })),
@@ -81,8 +82,9 @@ export function groupWarnings({ groupRows: all, sample }: Cluster): Warning[] {
   ];
 }
 
-function whyStuck({ type, members, lag, isRestarting }: KnownGroup): string {
-  const records = counted(lag, "record");
+function whyStuck(row: KnownGroup): string {
+  const { type, members, isRestarting } = row;
+  const records = lagText(row);
   return isRestarting
     ? `Its members start again and again, and its lag is ${records}.`
     : `It has ${counted(members, "member")} and a lag of ${records}, but ${type === "share" ? "acknowledges no records" : "commits no offsets"}.`;
@@ -112,9 +114,8 @@ function ageText(ms: number): string {
   return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} days`;
 }
 
-/** Whether the lag has grown at this rate for a minute or longer. */
-function fallsBehind({ lag, lagTrend }: KnownGroup): boolean {
-  return lagTrend >= 1 && lag >= lagTrend * 60;
+function lagText(row: KnownGroup): string {
+  return `${isUpperBound(row, "lag") ? "at most " : ""}${counted(row.lag, "record")}`;
 }
 
 function withoutMembers(unused: readonly KnownGroup[]): Warning[] {
@@ -128,7 +129,7 @@ function withoutMembers(unused: readonly KnownGroup[]): Warning[] {
         ? `Group ${first.name} has no members`
         : `${unused.length.toLocaleString("en")} groups have no members`,
       why: isOne
-        ? `Its lag is ${counted(first.lag, "record")}.`
+        ? `Its lag is ${lagText(first)}.`
         : `Records wait for ${named(unused.map(({ name }) => name))}.`,
       remedy: isOne
         ? "Start a consumer of the group, or delete it."

@@ -112,7 +112,7 @@ async function usersOf(
   }
   const consoleOfUser = (
     { kafka, login }: LoggedIn,
-    { mayDescribe, mayAlter }: UserRights,
+    { mayDescribe, mayDescribeConfigs, mayAlter }: UserRights,
     credentials?: Credentials,
   ): UserConsole => {
     // The broker's own counters are about all topics and clients.
@@ -120,6 +120,7 @@ async function usersOf(
     const masks = hidden?.exceptUsers.has(login.user) === true ? undefined : hidden?.masks;
     const shown = {
       insight: known,
+      mayDescribeQuotas: mayDescribeConfigs,
       login,
       connection: connection && { tls: connection.tls },
       ...registryOf(access, { kafka, mayAlter, credentials }),

@@ -280,9 +280,8 @@ test("transactions × three brokers: a partition without a leader has unknown of
     undefined,
   );
   await cluster.broker.faults.start({ broker: 3 });
-  // The record, and the marker of its transaction.
   await features.eventually(
     "the lag is known",
-    async () => (await groupRow(console_, "billing"))?.lag === 2,
+    async () => (await groupRow(console_, "billing"))?.lag === 1,
   );
 });

@@ -28,9 +28,13 @@ const cell = (name: string | RegExp) => page.getByRole("cell", { name });
 test("a compacted topic says that it may have fewer records than were written", async () => {
   const { admin } = cluster.kafka;
   await open("#/topics");
-  await page.getByRole("row", { name: /carts/ }).getByTitle("1 before compaction").waitFor();
+  await page
+    .getByRole("row", { name: /carts/ })
+    .getByTitle("This counts offsets")
+    .first()
+    .waitFor();
   await page.getByRole("link", { name: "carts" }).click();
-  await page.getByText("before compaction").waitFor();
+  await page.getByTitle("This counts offsets").first().waitFor();
   await page.getByText("newest per key").waitFor();
   await admin.deleteTopic("carts");
 });

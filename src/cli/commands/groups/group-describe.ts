@@ -9,14 +9,15 @@ import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { stateColor } from "../../resources/group-filter.ts";
 import { groupNames, groupsWithLag, totalLag, type GroupWithLag } from "../../resources/groups.ts";
-import { printItems, type Listing } from "../../output/listing.ts";
+import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { parsePartitions } from "../../parsing/name-patterns.ts";
 import type { GroupDescriptionItem, GroupPartition } from "../../shapes/group.ts";
 import { nestedListing } from "../../output/nested-listing.ts";
 import { type Column, renderTable } from "../../output/table.ts";
-import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { programText } from "./program-text.ts";
+import { lagBound, lagNote } from "../../resources/group-lag.ts";
 
 type Member = GroupDescriptionItem["members"][number];
 type Subtopology = NonNullable<GroupDescriptionItem["subtopologies"]>[number];
@@ -47,6 +48,7 @@ export function run(
           .join("\n"),
       );
     }
+    if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(items));
     return ExitCode.ok;
   });
 }
@@ -78,6 +80,7 @@ export function itemOf(
     coordinator,
     coordinatorId,
     lag: totalLag(partitions),
+    ...lagBound(lag.partitions.filter(isWanted)),
     members: members.map(memberOf),
     partitions,
     subtopologies: description.type === "Streams" ? tasksBySubtopology(description) : null,

@@ -1,17 +1,17 @@
 import { listGroups, type ListGroupsOptions } from "../../../client/admin/groups.ts";
-import type { GroupLag } from "../../../client/admin/lag.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { groupList } from "../../specs/group.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { groupFilter, stateColor } from "../../resources/group-filter.ts";
-import { outputFormat, printItems, type Listing } from "../../output/listing.ts";
+import { outputFormat, printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { matching, noMatch } from "../../parsing/name-patterns.ts";
 import type { GroupRow } from "../../shapes/group.ts";
-import type { Terminal } from "../../terminal/terminal.ts";
-import { lagsOf, totalLag } from "../../resources/groups.ts";
+import { write, type Terminal } from "../../terminal/terminal.ts";
+import { totalLag } from "../../resources/groups.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import type { ListedGroup } from "../../resources/stream-programs.ts";
+import { lagBound, lagNote, lagsOf, type CountedLag } from "../../resources/group-lag.ts";
 
 /** `moldau group list`, and `moldau streams list` with its own `list`. */
 export function run(
@@ -30,7 +30,7 @@ export function run(
       patterns,
       ({ group }) => group,
     );
-    const details = new Map<string, GroupLag>();
+    const details = new Map<string, CountedLag>();
     if (withDetails) {
       const selectors = listed.map(({ group, type }) => ({ group, type }));
       for (const { name, value } of await lagsOf(cluster, selectors)) {
@@ -47,6 +47,7 @@ export function run(
         protocolType,
         members,
         lag: found === undefined ? null : totalLag(found.partitions),
+        ...lagBound(found?.partitions ?? []),
       };
     });
     await printItems(
@@ -54,6 +55,7 @@ export function run(
       options,
       groupListing(rows, patterns, list !== undefined || isNarrowed(options)),
     );
+    if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(rows));
     return ExitCode.ok;
   });
 }

@@ -12,11 +12,19 @@ import { stateColor } from "../../resources/group-filter.ts";
 import { printItems, readByPeople, type Listing } from "../../output/listing.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { matching } from "../../parsing/name-patterns.ts";
-import { lagsOf, missingGroup, totalLag } from "../../resources/groups.ts";
+import { missingGroup, totalLag } from "../../resources/groups.ts";
 import type { LagRow } from "../../shapes/group.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import {
+  lagBound,
+  lagNote,
+  lagsOf,
+  type CountedLag,
+  type CountedPartitionLag,
+} from "../../resources/group-lag.ts";
+import { RecordCounter } from "../../../client/admin/counting/record-counter.ts";
 
 const DEFAULT_EVERY_MS = 2_000;
 /** Lines below the table, including an empty one. */
@@ -42,8 +50,10 @@ export async function run(
       if (rows.length === 0 && patterns.length > 0 && !watches && watch.groupCount === 0) {
         throw await missingGroup(cluster, patterns[0] ?? "");
       }
-      if (screen === undefined) await printItems(terminal, options, listingOf(rows, by));
-      else screen.show(frame(terminal, rows, by, everyMs), terminal);
+      if (screen === undefined) {
+        await printItems(terminal, options, listingOf(rows, by));
+        if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(rows));
+      } else screen.show(frame(terminal, rows, by, everyMs), terminal);
       if (!watches) return ExitCode.ok;
       await wait(terminal.platform.clock, everyMs, stop);
       if (stop.aborted) return ExitCode.ok;
@@ -74,6 +84,7 @@ function wait(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void>
 class LagWatch {
   groupCount = 0;
   readonly #cluster: Cluster;
+  readonly #counter: RecordCounter;
   readonly #patterns: readonly string[];
   readonly #by: By;
   readonly #onlyBehind: boolean;
@@ -81,6 +92,7 @@ class LagWatch {
 
   constructor(cluster: Cluster, patterns: readonly string[], by: By, onlyBehind: boolean) {
     this.#cluster = cluster;
+    this.#counter = new RecordCounter(cluster);
     this.#patterns = patterns;
     this.#by = by;
     this.#onlyBehind = onlyBehind;
@@ -91,7 +103,7 @@ class LagWatch {
     const groups = matching(all, this.#patterns, ({ group }) => group);
     this.groupCount = groups.length;
     const selectors = groups.map(({ group, type }) => ({ group, type }));
-    const found = await lagsOf(this.#cluster, selectors);
+    const found = await lagsOf(this.#cluster, selectors, this.#counter);
     const at = this.#cluster.platform.clock.nowMs();
     const states = new Map(groups.map((group) => [group.group, group]));
     const rows = found.flatMap(({ name, value, error }) =>
@@ -139,13 +151,13 @@ function unknownRows(
 }
 
 function rowsOf(
-  { group, partitions, description }: GroupLag,
+  { group, partitions, description }: CountedLag,
   listed: GroupListing | undefined,
   by: By,
   at: number,
 ): LagRow[] {
   const state = description?.state ?? listed?.state ?? "";
-  const row = (of: readonly GroupPartitionLag[], topic: string | null): LagRow => ({
+  const row = (of: readonly CountedPartitionLag[], topic: string | null): LagRow => ({
     at,
     group,
     state,
@@ -155,6 +167,7 @@ function rowsOf(
     committed: null,
     end: null,
     lag: totalLag(of),
+    ...lagBound(of),
     rate: null,
   });
   if (by === "group") {
@@ -251,7 +264,7 @@ function frame(terminal: Terminal, rows: readonly LagRow[], by: By, everyMs: num
   const groups = new Set(rows.map(({ group }) => group)).size;
   const time = new Date(terminal.platform.clock.nowMs()).toTimeString().slice(0, 8);
   const total = `${countText(groups, "group")}, lag ${least}${bold(String(sum))} (${rate > 0 ? "+" : ""}${rate} per second)`;
-  return `${table}\n${total}  ${dim(`${time}, every ${everyMs / 1000} s${hidden}; stop with Ctrl-C`)}\n`;
+  return `${table}${lagNote(rows) || "\n"}${total}  ${dim(`${time}, every ${everyMs / 1000} s${hidden}; stop with Ctrl-C`)}\n`;
 }
 
 /** Redraws the same lines of the terminal. */

@@ -381,7 +381,8 @@ export function runEmpty(
       };
     });
     const sum = [...counts.values()].reduce((all, count) => all + count, 0);
-    const records = counts.size < topics.length ? "all records" : countText(sum, "record");
+    const records =
+      counts.size < topics.length ? "all records" : `up to ${countText(sum, "record")}`;
     return carryOut(terminal, options, {
       changes: [...changes, ...found.missing.map((change) => ({ ...change, partitions: [] }))],
       question: `Delete ${records} of ${topics.map(({ name }) => name).join(", ")}?`,

@@ -22,7 +22,7 @@ import { apiPath, call, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
 import { groups } from "../state/live.ts";
 import { go, linkTo } from "../state/router.ts";
-import { Figure } from "../parts/common/figure.tsx";
+import { Figure, RecordFigure } from "../parts/common/figure.tsx";
 
 /** How often members and verdicts are fetched while the page is open. */
 const REFRESH_MS = 2000;
@@ -77,7 +77,7 @@ export function Group({ name }: { name: string }): JSX.Element {
             facts={[
               {
                 name: "Lag",
-                value: <Figure of={live.lag} as={format.count} />,
+                value: <RecordFigure row={live} name="lag" as={format.count} />,
                 note: trendNote(live),
               },
               {
@@ -365,7 +365,7 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
                   <Figure of={row.endOffset} as={format.count} />
                 </td>
                 <td class="num">
-                  <Figure of={row.lag} as={format.count} />
+                  <RecordFigure row={row} name="lag" as={format.count} />
                 </td>
                 <td class="num time">
                   {row.lag === 0 ? "–" : format.behind(row.nextRecordMs, nowMs)}

@@ -12,7 +12,7 @@ import { GroupBadge } from "../parts/groups/state-badge.tsx";
 import * as format from "../state/format.ts";
 import { cluster, groupList, overview } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
-import { Figure, Unknown } from "../parts/common/figure.tsx";
+import { Figure, RecordFigure } from "../parts/common/figure.tsx";
 
 const columns: readonly Column<GroupRow>[] = [
   {
@@ -61,12 +61,7 @@ const columns: readonly Column<GroupRow>[] = [
     width: "72px",
     isNumber: true,
     order: (group) => group.lag ?? -1,
-    cell: ({ lag, isNotAllowed }) =>
-      lag === undefined ? (
-        <Unknown isNotAllowed={isNotAllowed} />
-      ) : (
-        <span title={format.count(lag)}>{format.short(lag)}</span>
-      ),
+    cell: (group) => <RecordFigure row={group} name="lag" as={format.short} />,
   },
   {
     key: "behind",

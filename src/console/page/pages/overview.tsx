@@ -12,7 +12,7 @@ import { connection } from "../state/connection.ts";
 import { cluster, groupList, health, history, overview, topicList } from "../state/live.ts";
 import { linkTo } from "../state/router.ts";
 import { GroupBadge } from "../parts/groups/state-badge.tsx";
-import { Figure, Unknown } from "../parts/common/figure.tsx";
+import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
 
 /** Topics and groups in the lists of the overview. */
 const LIST_MAX = 6;
@@ -98,7 +98,9 @@ function Figures(): JSX.Element | null {
       <div class="tiles trends">
         <Trend
           name="In"
-          value={`${format.rate(now.inRecords)}/s`}
+          value={
+            <RecordFigure row={now} name="inRecords" as={(rate) => `${format.rate(rate)}/s`} />
+          }
           note={now.inBytes === undefined ? "records" : `${format.bytes(now.inBytes)}/s`}
           about="Records in"
           of={({ inRecords }) => inRecords}
@@ -116,7 +118,7 @@ function Figures(): JSX.Element | null {
             now.groups > 0 && now.unknownLags === now.groups ? (
               <Unknown />
             ) : (
-              format.short(now.totalLag)
+              <RecordFigure row={{ ...now, lag: now.totalLag }} name="lag" as={format.short} />
             )
           }
           note={`over ${format.plural(now.groups - now.unknownLags, "group")}${unknownLags}`}
@@ -208,12 +210,14 @@ function Busiest(): JSX.Element {
                   <td class="cell-name clip">
                     <NameLink href={linkTo(["topics", topic.name])} name={topic.name} />
                   </td>
-                  <td class="num">{format.rate(topic.inRecords)}</td>
                   <td class="num">
-                    <Figure of={topic.records} as={format.short} />
+                    <RecordFigure row={topic} name="inRecords" as={format.rate} />
                   </td>
                   <td class="num">
-                    <Figure of={topic.lag} as={format.short} />
+                    <RecordFigure row={topic} name="records" as={format.short} />
+                  </td>
+                  <td class="num">
+                    <RecordFigure row={topic} name="lag" as={format.short} />
                   </td>
                 </tr>
               ))}
@@ -257,7 +261,7 @@ function Busiest(): JSX.Element {
                       />
                     </td>
                     <td class="num">
-                      <Figure of={group.lag} as={format.short} isNotAllowed={group.isNotAllowed} />
+                      <RecordFigure row={group} name="lag" as={format.short} />
                     </td>
                     <td class="num time">
                       {format.behind(group.oldestMs, overview.value?.atMs ?? Date.now())}

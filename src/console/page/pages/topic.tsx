@@ -24,7 +24,7 @@ import { cluster, health, topics } from "../state/live.ts";
 import { wantedOf } from "../state/message-pages.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
 import { Messages } from "./messages.tsx";
-import { Figure, Unknown } from "../parts/common/figure.tsx";
+import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
 import { lossOf } from "../../shared/internal-topics.ts";
 import { LossNotice } from "../parts/topics/loss-notice.tsx";
 import { programOfTopic } from "../state/programs.ts";
@@ -231,14 +231,15 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
       facts={[
         {
           name: "In",
-          value: `${format.rate(topic.inRecords)}/s`,
+          value: (
+            <RecordFigure row={topic} name="inRecords" as={(rate) => `${format.rate(rate)}/s`} />
+          ),
           note: topic.inBytes === undefined ? undefined : `${format.bytes(topic.inBytes)}/s`,
         },
         {
           name: "Records",
-          value: <Figure of={topic.records} as={format.count} />,
-          // Brokers report offsets only.
-          ...(isCompacted ? { note: "before compaction" } : {}),
+          value: <RecordFigure row={topic} name="records" as={format.count} />,
+          ...(isCompacted ? { note: "compacted" } : {}),
         },
         {
           name: "On disk",
@@ -271,7 +272,7 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
         },
         {
           name: "Lag",
-          value: <Figure of={topic.lag} as={format.count} />,
+          value: <RecordFigure row={topic} name="lag" as={format.count} />,
           note: `in ${format.plural(topic.groups, "group")}${cluster.value?.isLimited === true ? " that you may see" : ""}`,
         },
       ]}
@@ -279,14 +280,10 @@ function TopicFacts({ topic }: { topic: TopicRow }): JSX.Element {
   );
 }
 
-function recordsIn({ startOffset = 0, endOffset }: PartitionRow): number | undefined {
-  return endOffset === undefined ? undefined : endOffset - startOffset;
-}
-
 function newestRecordOf(row: PartitionRow): ComponentChildren {
   if (row.endOffset === undefined) return <Unknown />;
   if (row.lastRecordMs !== undefined) return format.time(row.lastRecordMs);
-  if (row.tiering === undefined || recordsIn(row) === 0) return "–";
+  if (row.tiering === undefined || row.records === 0) return "–";
   return row.tiering.localRecords === 0 ? "in the bucket" : <Unknown />;
 }
 
@@ -299,7 +296,7 @@ function PartitionsTab({
 }): JSX.Element {
   const [isAdding, setAdding] = useState(false);
   const most = largest(
-    detail.partitionRows.map((row) => recordsIn(row) ?? 0),
+    detail.partitionRows.map((row) => row.records ?? 0),
     1,
   );
   return (
@@ -345,14 +342,16 @@ function PartitionsTab({
                   <Figure of={row.endOffset} as={format.count} />
                 </td>
                 <td class="num">
-                  <Figure of={recordsIn(row)} as={format.count} />
+                  <RecordFigure row={row} name="records" as={format.count} />
                 </td>
                 <td class="hide-narrow" style={{ minWidth: "90px" }}>
                   <div class="meter" aria-hidden="true">
-                    <span style={{ width: `${((recordsIn(row) ?? 0) / most) * 100}%` }} />
+                    <span style={{ width: `${((row.records ?? 0) / most) * 100}%` }} />
                   </div>
                 </td>
-                <td class="num">{format.rate(row.inRecords)}</td>
+                <td class="num">
+                  <RecordFigure row={row} name="inRecords" as={format.rate} />
+                </td>
                 <td class="num">
                   <Figure
                     of={row.sizeBytes}
@@ -472,7 +471,7 @@ function GroupsTab({ detail }: { detail: TopicDetail }): JSX.Element {
                     <StateBadge state={group.state} />
                   </td>
                   <td class="num">
-                    <Figure of={group.lag} as={format.count} />
+                    <RecordFigure row={group} name="lag" as={format.count} />
                   </td>
                 </tr>
               ))}

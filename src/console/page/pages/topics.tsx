@@ -19,7 +19,7 @@ import * as format from "../state/format.ts";
 import { connection } from "../state/connection.ts";
 import { topicList } from "../state/live.ts";
 import { go, linkTo, route, setQuery } from "../state/router.ts";
-import { Figure, Unknown } from "../parts/common/figure.tsx";
+import { Figure, RecordFigure } from "../parts/common/figure.tsx";
 
 /** Separators between the parts of a topic name. */
 const PREFIX_END = /[._-]/;
@@ -53,7 +53,7 @@ const columns: readonly Column<TopicRow>[] = [
     width: "64px",
     isNumber: true,
     order: (topic) => topic.inRecords,
-    cell: (topic) => format.rate(topic.inRecords),
+    cell: (topic) => <RecordFigure row={topic} name="inRecords" as={format.rate} />,
   },
   {
     key: "records",
@@ -62,11 +62,7 @@ const columns: readonly Column<TopicRow>[] = [
     isNumber: true,
     isOptional: true,
     order: (topic) => topic.records ?? -1,
-    cell: ({ records, cleanupPolicy = "" }) => {
-      if (records === undefined) return <Unknown />;
-      const note = cleanupPolicy.includes("compact") ? " before compaction" : "";
-      return <span title={`${format.count(records)}${note}`}>{format.short(records)}</span>;
-    },
+    cell: (topic) => <RecordFigure row={topic} name="records" as={format.short} />,
   },
   {
     key: "size",
@@ -120,8 +116,7 @@ const columns: readonly Column<TopicRow>[] = [
     width: "64px",
     isNumber: true,
     order: (topic) => topic.lag ?? -1,
-    cell: ({ lag }) =>
-      lag === undefined ? <Unknown /> : <span title={format.count(lag)}>{format.short(lag)}</span>,
+    cell: (topic) => <RecordFigure row={topic} name="lag" as={format.short} />,
   },
 ];
 
@@ -268,7 +263,7 @@ function BulkTopics({
       items={rows.map((row) => ({
         name: row.name,
         cells: [
-          <Figure key="records" of={row.records} as={format.count} />,
+          <RecordFigure key="records" row={row} name="records" as={format.count} />,
           <Size key="size" topic={row} />,
           row.groups === 0 ? "none" : format.count(row.groups),
         ],

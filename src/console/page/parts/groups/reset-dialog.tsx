@@ -211,7 +211,7 @@ function Plan({ plan }: { plan: OffsetsPlan }): JSX.Element {
             <th class="num">Old offset</th>
             <th class="num">New offset</th>
             <th class="num">Difference</th>
-            <th class="num">New lag</th>
+            <th class="num">Offsets left</th>
           </tr>
         </thead>
         <tbody>

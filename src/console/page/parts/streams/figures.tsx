@@ -6,7 +6,7 @@ import { Facts } from "../common/page.tsx";
 
 const shown = [
   { key: "rate", name: "Records/s", as: format.rate },
-  { key: "lag", name: "Lag", as: format.count },
+  { key: "lag", name: "Lag in offsets", as: format.count },
   { key: "stateBytes", name: "State size", as: format.bytes },
   { key: "late", name: "Late", as: format.count },
   { key: "skipped", name: "Skipped", as: format.count },

@@ -209,7 +209,7 @@ function Outcome({
                     <span class="badge good">
                       {deleted === undefined
                         ? "deleted"
-                        : `${format.plural(deleted, "record")} deleted`}
+                        : `up to ${format.plural(deleted, "record")} deleted`}
                     </span>
                   ) : (
                     <>

@@ -276,8 +276,9 @@ function DeletedByAge({
   if (value.older === 0) return <p class="muted">No record is older than that.</p>;
   return (
     <p class="notice warning" role="status">
-      {format.count(value.older)} of {format.plural(value.total, "record")} are older than that.
-      They are permanently deleted within a few minutes, unless the topic is only compacted.
+      {format.count(value.older)} of {format.plural(value.total, "offset")} are older than that.
+      Their records are permanently deleted within a few minutes, unless the topic is only
+      compacted.
     </p>
   );
 }

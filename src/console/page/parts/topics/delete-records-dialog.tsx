@@ -36,7 +36,7 @@ export function DeleteRecordsDialog({
     try {
       const path = apiPath(["topics", topic, "delete-records"]);
       const { deleted } = await call<RecordsDeleted>("POST", path, records);
-      showToast(`${format.plural(deleted, "record")} deleted`);
+      showToast(`Up to ${format.plural(deleted, "record")} deleted`);
       onDone();
     } catch (thrown) {
       showProblem(thrown);

@@ -15,7 +15,7 @@ const columns: readonly (readonly [title: string, field: keyof TieringRow, style
 export function TieringTable({ rows }: { rows: readonly PartitionRow[] }): JSX.Element | null {
   if (rows.every(({ tiering }) => tiering === undefined)) return null;
   return (
-    <Card title="Records in tiered storage" flush>
+    <Card title="Offsets in tiered storage" flush>
       <div class="table-wrap" tabIndex={0} role="region" aria-label="Tiered storage">
         <table>
           <thead>
