@@ -110,6 +110,15 @@ test("a topic is not copied to where its fields would be shown", async () => {
   assert.match(await response.text(), /which a copy in copy would show/);
 });
 
+test("a topic is not restored under a name that would show its fields", async () => {
+  const response = await console_.fetch(`/api/topics/orders/restore`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ as: "copy" }),
+  });
+  assert.match(await response.text(), /which a copy in copy would show/);
+});
+
 test("a broker does not start with a field that cannot be hidden", async () => {
   const { code, stderr } = await moldauHere(["start", "--port", "0", "--console-mask", "email"]);
   assert.equal(code, 2);

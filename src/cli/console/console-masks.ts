@@ -29,13 +29,13 @@ export function readMaskRules(
   prefix: "" | "console-" = "",
 ): MaskRules | undefined {
   const file = options["mask-file"];
-  const lines = file === undefined ? [] : readText(file).split("\n");
+  const lines = file === undefined ? [] : readText(file).split(/[\r\n]/);
   const written = lines.map((line) => line.replace(/#.*/, ""));
   const fields = [...(options.mask ?? []), ...written].flatMap(wordsOf);
   const users = (options["unmask-for"] ?? []).flatMap(wordsOf);
   if (fields.length > 0) return { fields, users };
   if (file !== undefined)
-    throw usageProblem(`${file} names no field`, "write one a line: value.email");
+    throw usageProblem(`${file} names no field`, "write one per line: value.email");
   if (users.length === 0) return undefined;
   throw usageProblem(`--${prefix}unmask-for needs --${prefix}mask`, "such as value.email");
 }

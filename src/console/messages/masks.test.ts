@@ -73,8 +73,85 @@ test("a search finds only what is shown", () => {
   assert.equal(finds("", "***"), false);
 });
 
-test("what is no field of records is refused", () => {
-  for (const text of ["email", "value..a", ":value", "value.", "value.*.a.*.b", ""]) {
+test("a rule hides its field, and only that, in each notation and format", () => {
+  const items = { items: [{ card: "PRIVATE", id: "public" }] };
+  const person = { email: "PRIVATE", id: "public" };
+  const cases: [rule: string, value: unknown][] = [
+    ["value.items[*].card", items],
+    ["value.items[].card", items],
+    ["value.items.0.card", items],
+    ["value.items[1]", { items: ["public", "PRIVATE"] }],
+    ["value.items[*].card", { items: { a: { card: "PRIVATE" }, b: "public" } }],
+    ["value[*].items[*].card", [items]],
+    ["value.items.card", { "items[0].card": "PRIVATE", "items[0].id": "public" }],
+    ["value.user", { "user.name": "PRIVATE", username: "public" }],
+    ["value.contact.email", { contact: { "com.shop.Person": person } }],
+    ["value.contact.Person.email", { contact: { "com.shop.Person": person } }],
+    ["value.contact.email", { contact: { array: [person] } }],
+    ["value.contact.email", { contact: { string: JSON.stringify(person) } }],
+    ["value.contact.email", { contact: "<email>PRIVATE</email>", id: "public" }],
+    ["value.email", { schema: {}, payload: person }],
+    ["value.email", { tags: ["public"] }],
+    ["value.email", { 1: "public", payload: { email: "public" } }],
+    ["value.*.email", { detail: { "@type": "public", value: "PRIVATE" } }],
+    ["value.*.email", { text: JSON.stringify(person), value: "public" }],
+    ["value.emailAddress", { email_address: "PRIVATE", "E-Mail Address": "PRIVATE", a: "public" }],
+    ["Orders:Value.email_address", { emailAddress: "PRIVATE", email: "public" }],
+    ["value.pre\u0301nom", { prénom: "PRIVATE", nom: "public" }],
+  ];
+  for (const [rule, value] of cases) {
+    const text = JSON.stringify(value);
+    const expected = text.replaceAll(/(<email>)?PRIVATE(<\/email>)?/g, "***");
+    assert.equal(shown(rule, text), expected, rule);
+    const decoded = new Masks([rule]).of(recordOf(""))?.json("value", value);
+    assert.equal(JSON.stringify(decoded), expected, rule);
+  }
+});
+
+test("a value without fields is hidden as a whole, also with a schema", () => {
+  const mask = new Masks(["value.*.card"]).of(recordOf(""));
+  for (const value of ["card=1", 4111]) assert.equal(mask?.json("value", value), "***");
+  assert.equal(mask?.json("key", 7), 7);
+  assert.equal(shown("value.card", "41111111111111111111"), "***");
+});
+
+test("hidden fields stay hidden in headers, dead letters, state and errors", () => {
+  const masks = new Masks(["orders:value.email", "orders:headers.user.email"]);
+  const order = '{"email":"PRIVATE","id":"public"}';
+  const cases: [topic: string, key: string, value: string, headers?: Record<string, string>][] = [
+    ["orders", "public", order, { user: order, trace: "public" }],
+    ["dead", "public", order, { "moldau.deadletter.topic": "orders", user: order }],
+    ["dead", "public", order, { "__dlq.errors.topic": "orders" }],
+    ["dead", "public", order, { "__connect.errors.topic": "orders" }],
+    ["dead", "public", "public", { "moldau.deadletter.topic": "clicks" }],
+    ["dead", "public", "public", { "moldau.deadletter.error": "PRIVATE" }],
+    ["dead", "public", "public", { "__connect.errors.exception.stacktrace": "PRIVATE" }],
+    ["dead", "PRIVATE", "public", { "moldau.deadletter.step": "public" }],
+    ["dead", "public", "PRIVATE", { "moldau.deadletter.stored": "true" }],
+    ["app-count-changelog", "PRIVATE", "PRIVATE"],
+    ["app-count-repartition", "PRIVATE", "PRIVATE", { user: "PRIVATE" }],
+    ["app-join-subscription-response-topic", "PRIVATE", "PRIVATE"],
+    ["app-changelog-readers", "public", "public"],
+    ["orders-status", "public", "public"],
+    ["connect-status", "status-task-sink-0", '{"state":"FAILED","trace":"PRIVATE"}'],
+    ["connect-status", "status-connector-sink", '{"trace":"PRIVATE"}'],
+  ];
+  for (const [topic, key, value, texts = {}] of cases) {
+    const headers = Object.entries(texts).map(([key, text]) => ({ key, value: Buffer.from(text) }));
+    const row = rowOf(Object.assign(recordOf(value, key, topic), { headers }), masks);
+    assert.deepEqual(
+      [row.key.text, row.value.text, ...row.headers.map((header) => header.value.text)],
+      [key, value, ...Object.values(texts)].map((text) => text.replace("PRIVATE", "***")),
+    );
+  }
+  assert.equal(masks.shownBy("app-count-changelog", "copy"), "key");
+  assert.equal(masks.shownBy("orders", "app-count-changelog"), undefined);
+});
+
+test("a rule that is not understood is refused", () => {
+  const rules = `email value..a :value value. value.*mail value.**.a value.a[-1] value.a[0:2]
+    value['a'] value."a" value.a;value.b value.a|b value.a?.b value.a\u200b ^orders$:value a|b:key`;
+  for (const text of ["", ...rules.split(/\s+/)]) {
     assert.throws(() => new Masks([text]), /is not a field of records/, text);
   }
 });

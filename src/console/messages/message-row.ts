@@ -32,7 +32,7 @@ export function rowOf(
   masks: Masks | undefined,
   bytesMax = LINE_BYTES_MAX,
 ): MessageRow {
-  const mask = masks?.of(record.topic);
+  const mask = masks?.of(record);
   const { key, value, headers } = mask?.contentOf(record) ?? record;
   const row: MessageRow = {
     partition: record.partition,

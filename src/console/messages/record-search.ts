@@ -3,7 +3,8 @@ import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { DecodedTexts } from "../schemas/decoded-texts.ts";
-import type { Masks, RecordContent } from "./masks.ts";
+import type { Masks } from "./masks.ts";
+import type { RecordContent } from "./record-copies.ts";
 import type { RawRecord } from "./message-row.ts";
 import { TextPattern } from "./text-pattern.ts";
 import { Turns } from "./turns.ts";
@@ -93,14 +94,14 @@ export class RecordSearch {
       const isKey = (json: string): boolean => json === wanted || json === JSON.stringify(wanted);
       return this.#testDecoded({ record, part: "key", bytes, schema }, isKey, () => false);
     }
-    const mask = this.#masks?.of(record.topic);
+    const mask = this.#masks?.of(record);
     return mask === undefined || mask.contentOf(record).key?.equals(key) === true;
   }
 
   #isInHeaders(record: RawRecord, pattern: TextPattern): boolean {
     if (record.headers.size === 0) return false;
     if (!hasHeader(record, pattern)) return false;
-    const mask = this.#masks?.of(record.topic);
+    const mask = this.#masks?.of(record);
     return mask === undefined || hasHeader(mask.contentOf(record), pattern);
   }
 
@@ -154,7 +155,7 @@ export class RecordSearch {
     pattern: TextPattern,
   ): boolean {
     if (!pattern.isIn(bytes.toString("utf8"))) return false;
-    const mask = this.#masks?.of(record.topic);
+    const mask = this.#masks?.of(record);
     if (mask === undefined) return true;
     const shown = mask.contentOf(record)[part];
     return shown !== null && pattern.isIn(shown.toString("utf8"));

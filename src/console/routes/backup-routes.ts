@@ -20,9 +20,10 @@ import type {
   RestoreRequest,
 } from "../shared/backup-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
+import { checkCopyStaysHidden } from "../messages/check-copy.ts";
 
 /** Nothing is kept, so the brokers check the user's permissions for each request. */
-export function backupRoutes(app: Hono, { kafka: { cluster } }: ConsoleState): void {
+export function backupRoutes(app: Hono, { kafka: { cluster }, masks }: ConsoleState): void {
   app.get("/api/backup", async (context) => {
     const { bucket, retentionMs, points } = await requestBackup(cluster, {
       action: BackupAction.DESCRIBE,
@@ -43,6 +44,7 @@ export function backupRoutes(app: Hono, { kafka: { cluster } }: ConsoleState): v
     const withGroups: unknown = body.groups ?? false;
     if (typeof withGroups !== "boolean") throw new BadRequest('"groups" must be true or false.');
     const target = text(body.as ?? topic, '"as"');
+    checkCopyStaysHidden(masks, { source: topic, target });
     const choice = {
       topic,
       target,

@@ -30,6 +30,7 @@ import { BadRequest, numberIn, readBody, text, wholeNumber } from "../http/reque
 import { isDryRun, planned } from "../http/dry-run.ts";
 import { continuing } from "../audit/change-outcome.ts";
 import { downloadMessages } from "../messages/download.ts";
+import { checkCopyStaysHidden } from "../messages/check-copy.ts";
 
 const LIMIT = 50;
 const LIMIT_MAX = 500;
@@ -150,13 +151,7 @@ function writingRoutes(app: Hono, state: ConsoleState): void {
   app.post("/api/topics/:name/replay", async (context) => {
     const request = await readBody<ReplayRequest>(context, "target", "from", "to");
     const target = text(request.target, "The target");
-    const hidden = state.masks?.shownBy(context.req.param("name"), target);
-    if (hidden !== undefined) {
-      throw new BadRequest(
-        `The console hides ${hidden}, which a copy in ${target} would show.`,
-        "Choose a target topic in which it is hidden too.",
-      );
-    }
+    checkCopyStaysHidden(state.masks, { source: context.req.param("name"), target });
     if (request.perSecond !== undefined) numberIn(request.perSecond, 1, 1_000_000, "The rate");
     const name = context.req.param("name");
     if (isDryRun(context)) return planned(context, await planReplay(state.kafka, name, request));

@@ -7,6 +7,8 @@ import {
   findPrograms,
   type FoundProgram,
 } from "../../client/admin/stream-programs/find-programs.ts";
+import type { StreamProgram } from "../../client/admin/stream-programs/program-types.ts";
+import { HIDDEN_ERROR } from "../messages/masks.ts";
 import { ifAllowed } from "../sessions/if-allowed.ts";
 import type { ProgramRow } from "../shared/streams-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
@@ -14,9 +16,15 @@ import type { ConsoleState } from "../state/console-state.ts";
 const CALL = { timeoutMs: 10_000 };
 
 /** Programs of `moldau/streams`. Nothing is kept, so the brokers check the user's rights for each request. */
-export function streamRoutes(app: Hono, { kafka: { cluster } }: ConsoleState): void {
+export function streamRoutes(app: Hono, { kafka: { cluster }, masks }: ConsoleState): void {
+  const hideError = (program: StreamProgram): StreamProgram =>
+    masks === undefined || program.failure === undefined
+      ? program
+      : { ...program, failure: { ...program.failure, message: HIDDEN_ERROR, remedy: undefined } };
   const rowOf = async (found: FoundProgram): Promise<ProgramRow> => {
-    const { name, state, figures, failure, instances } = await describeFound(cluster, found, CALL);
+    const { name, state, figures, failure, instances } = hideError(
+      await describeFound(cluster, found, CALL),
+    );
     return { name, state, figures, failure, instances: instances.length };
   };
 
@@ -28,7 +36,7 @@ export function streamRoutes(app: Hono, { kafka: { cluster } }: ConsoleState): v
   });
 
   app.get("/api/streams/:name", async (context) =>
-    context.json(await describeStreamProgram(cluster, context.req.param("name"), CALL)),
+    context.json(hideError(await describeStreamProgram(cluster, context.req.param("name"), CALL))),
   );
 }
 

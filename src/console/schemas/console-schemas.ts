@@ -4,7 +4,8 @@ import { isRegistryOutage, type RegistryClient } from "../../schemas/registry-cl
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
 import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { schemaHeaderOf } from "../../schemas/wire-format.ts";
-import { HIDDEN, type Masks } from "../messages/masks.ts";
+import { HIDDEN } from "../messages/field-paths.ts";
+import type { Masks } from "../messages/masks.ts";
 import { recordOf, type RawRecord } from "../messages/message-row.ts";
 import { beginningOf } from "../messages/payload.ts";
 import type { MessageRow, Payload } from "../shared/api.ts";
@@ -68,7 +69,7 @@ export class ConsoleSchemas {
   ): Promise<Payload> {
     const bytes = record[part];
     const header = record.headers.get(schemaHeaderOf(part));
-    const mask = this.#masks?.of(record.topic);
+    const mask = this.#masks?.of(record);
     // The bytes of a message with a schema are no JSON, so that they are hidden as a whole.
     const isHidden = mask !== undefined && payload.text === HIDDEN;
     const isBinary = payload.kind === "binary" || isHidden;
@@ -95,7 +96,9 @@ export class ConsoleSchemas {
       // Other binary formats have no schema id.
       const isUnnamed = thrown instanceof SchemaProblem && thrown.code === "NO_SCHEMA_ID";
       // The reason may quote the message.
-      return isUnnamed || isHidden ? payload : { ...payload, undecodable: messageOf(thrown) };
+      return isUnnamed || mask !== undefined
+        ? payload
+        : { ...payload, undecodable: messageOf(thrown) };
     }
   }
 

@@ -28,7 +28,7 @@ export class DecodedTexts {
     });
     const write = (decoded: unknown): string => {
       const json = jsonForm(decoded);
-      const mask = this.#masks?.of(record.topic);
+      const mask = this.#masks?.of(record);
       return JSON.stringify(mask === undefined ? json : mask.json(part, json));
     };
     return value instanceof Promise ? value.then(write) : write(value);

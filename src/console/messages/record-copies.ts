@@ -1,0 +1,67 @@
+/** Recognizes the records in which Kafka's own tools copy or quote the records of other topics. */
+import { parseMaskRule, type MaskRule } from "./mask-rule.ts";
+
+/** The parts of a record that users see. */
+export interface RecordContent {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+  readonly headers: Iterable<{ readonly key: string; readonly value: Buffer | null }>;
+}
+
+export const HIDE_EVERYTHING: readonly MaskRule[] = ["key", "value", "headers"].map(parseMaskRule);
+
+/** Importing the client's constant would load the producer at the start of every broker. */
+const DEAD_LETTER_PREFIX = "moldau.deadletter.";
+/** These headers name a dead letter's topic in Moldau, share groups, Connect, Streams and Spring. */
+const ORIGIN_HEADERS = new Set([
+  `${DEAD_LETTER_PREFIX}topic`,
+  "__dlq.errors.topic",
+  "__connect.errors.topic",
+  "__streams.errors.topic",
+  "kafka_dlt-original-topic",
+]);
+const ERROR_HEADERS = [
+  `${DEAD_LETTER_PREFIX}error`,
+  "__connect.errors.exception.message",
+  "__connect.errors.exception.stacktrace",
+  "__streams.errors.message",
+  "__streams.errors.stacktrace",
+  "kafka_dlt-exception-message",
+  "kafka_dlt-exception-stacktrace",
+];
+const RULES_BY_HEADER = new Map<string, readonly MaskRule[]>([
+  ...ERROR_HEADERS.map((name) => [name, [parseMaskRule(`headers.${name}`)]] as const),
+  // An earlier step of the stream program may have made a hidden field the key.
+  [`${DEAD_LETTER_PREFIX}step`, [parseMaskRule("key")]],
+  // The value comes from the program's state, so its fields may have other names.
+  [`${DEAD_LETTER_PREFIX}stored`, [parseMaskRule("value")]],
+]);
+const PROGRAM_ERROR = ["value.failure.message", "value.failure.remedy"].map(parseMaskRule);
+const CONNECTOR_ERROR = [parseMaskRule("value.trace")];
+
+/**
+ * Whether a topic has the state of a program of Moldau or Kafka Streams. Only the name decides,
+ * because a user may be allowed to read such a topic but not the manifest of its program.
+ */
+export function isStateTopic(topic: string): boolean {
+  return /-(?:changelog|repartition|subscription-(?:registration|response)(?:-\d+)?-topic)$/i.test(
+    topic,
+  );
+}
+
+/** The rules that a record needs besides those of its topic. They follow it into a replay. */
+export function rulesForCopy(
+  { key, value, headers }: RecordContent,
+  rulesForTopic: (topic: string) => readonly MaskRule[],
+): readonly MaskRule[] {
+  const rules = Array.from(headers, (header) =>
+    ORIGIN_HEADERS.has(header.key)
+      ? rulesForTopic(String(header.value))
+      : (RULES_BY_HEADER.get(header.key) ?? []),
+  );
+  if (value?.includes('"programTasks":') === true) rules.push(PROGRAM_ERROR);
+  if (key?.indexOf("status-task-") === 0 || key?.indexOf("status-connector-") === 0) {
+    rules.push(CONNECTOR_ERROR);
+  }
+  return [...new Set(rules.flat())];
+}
