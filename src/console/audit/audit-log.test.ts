@@ -75,11 +75,15 @@ test("secrets are not recorded", () => {
     }),
     { action: "change user", target: "ada", details: '{"set":["x"]}' },
   );
-  const config = { "db.password": "p1", "db.url": "jdbc:x://ada:p1@db?password=p1&a=1" };
-  const { details = "" } =
-    describeChange("PUT", "/api/connectors/orders%2F1/config", { config }) ?? {};
-  assert.doesNotMatch(details, /p1/);
-  assert.match(details, /a=1/);
+  const config = { topics: "orders", pin: 1234, extra: "p1", list: ["p1"] };
+  const details = '{"config":{"topics":"orders","pin":"***","extra":"***","list":["***"]}}';
+  assert.equal(describeChange("PUT", "/api/connectors/a%2F1/config", { config })?.details, details);
+  assert.equal(describeChange("POST", "/api/connectors", { config })?.details, details);
+  const url = "https://ada:p1@db?password=p1&a=1";
+  assert.equal(
+    describeChange("PATCH", "/api/brokers/1/config", { changes: { url } })?.details,
+    '{"changes":{"url":"https://***@db?password=***&a=1"}}',
+  );
   const changes = { "listener.name.tls.ssl.keystore.key": "p1", "ssl.key.password": "p1" };
   const changed = describeChange("PATCH", "/api/brokers/1/config", { changes });
   assert.match(changed?.details ?? "", /ssl\.keystore\.key":"\*\*\*"/);

@@ -1,4 +1,4 @@
-import { isSecretName } from "../connect/secrets.ts";
+import { isPublicSetting, isSecretName, redactLogins, SECRET } from "../connect/secrets.ts";
 
 const NAME_CHARS_MAX = 300;
 /** Enough for most lists of names. */
@@ -93,13 +93,15 @@ function limitDepth(value: unknown, depth: number): unknown {
   );
 }
 
-/** Replaces secrets by their names, and logins within URLs. */
+/** Hides the values of secret settings, and the logins in URLs. */
 function withoutSecrets(name: string, value: unknown): unknown {
   if (typeof value !== "string") return value;
-  if (isSecretName(name)) return "***";
-  return value
-    .replaceAll(/\/\/[^/@\s]+@/g, "//***@")
-    .replaceAll(/\b(password|secret|token)=[^&;\s]+/gi, "$1=***");
+  return isSecretName(name) ? SECRET : redactLogins(value);
+}
+
+/** Any setting of a connector's plugin may be a secret, so the log keeps only its name. */
+function withoutPluginValues(name: string, value: unknown): unknown {
+  return typeof value === "object" || isPublicSetting(name) ? value : SECRET;
 }
 
 export interface DescribedChange {
@@ -115,20 +117,20 @@ export function describeChange(
   body: Readonly<Record<string, unknown>>,
 ): DescribedChange | undefined {
   if (CHECKS.has(`${method} ${path}`)) return undefined;
-  for (const one of CHANGES) {
-    const match = one.method === method ? one.path.exec(path) : null;
+  for (const route of CHANGES) {
+    const match = route.method === method ? route.path.exec(path) : null;
     if (match === null) continue;
     const names = match.slice(1).map(decoded);
-    const named = one.nameIn === undefined ? names.join(" ") : body[one.nameIn];
-    const fields = one.fields.filter((field) => !isEmpty(body[field]));
+    const named = route.nameIn === undefined ? names.join(" ") : body[route.nameIn];
+    const fields = route.fields.filter((field) => !isEmpty(body[field]));
     const details = JSON.stringify(
       Object.fromEntries(
         fields.map((field) => [field, limitDepth(body[field], DETAILS_DEPTH_MAX)]),
       ),
-      withoutSecrets,
+      path.startsWith("/api/connectors") ? withoutPluginValues : withoutSecrets,
     );
     return {
-      action: one.action,
+      action: route.action,
       ...(typeof named === "string" && named !== ""
         ? { target: named.slice(0, NAME_CHARS_MAX) }
         : {}),

@@ -1,5 +1,6 @@
 import { pushAll } from "../../core/lists.ts";
 import type { ConnectorCheck, ConnectorSetting } from "../shared/connect-api.ts";
+import { redact } from "./secrets.ts";
 
 /** A setting in the response of `PUT /connector-plugins/:class/config/validate`. */
 interface ConfigInfo {
@@ -27,12 +28,10 @@ const HTML_TAGS = /<\/?(?:a|b|br|code|em|i|li|p|pre|ul)\b[^>]*>/g;
 /** Reads Connect's response. An error may quote a value, so the `secrets` are taken out. */
 export function checkOf(answer: unknown, secrets: readonly string[]): ConnectorCheck {
   const { configs } = answer as { readonly configs: readonly ConfigInfo[] };
-  const withoutSecrets = (error: string): string =>
-    secrets.reduce((text, secret) => text.replaceAll(secret, "***"), error);
   const settings: ConnectorSetting[] = [];
   const otherErrors: string[] = [];
   for (const { definition, value } of configs) {
-    const errors = value.errors.map(withoutSecrets);
+    const errors = value.errors.map((error) => redact(error, secrets));
     if (definition === null || (!value.visible && errors.length === 0)) {
       pushAll(
         otherErrors,

@@ -1,13 +1,12 @@
 import { MoldauError } from "../../core/errors.ts";
 import { BadRequest } from "../http/request.ts";
+import { HIDDEN_ERROR } from "../messages/masks.ts";
 import type { ConnectorDetail, ConnectorList, ConnectorRow, ConnectorTask } from "../shared/api.ts";
 import type { ConnectorCheck, ConnectorPlugin, NewConnector } from "../shared/connect-api.ts";
 import type { ConnectClient } from "./connect-client.ts";
 import { checkOf } from "./connector-check.ts";
-import { isSecretName } from "./secrets.ts";
-
-/** Stands for a secret in a configuration. */
-const SECRET = "***";
+import { fetchDeclaredPasswords } from "./declared-passwords.ts";
+import { hideSecrets, listSecrets, redact, redactLogins, restoreSecrets } from "./secrets.ts";
 
 interface Status {
   readonly name: string;
@@ -32,7 +31,7 @@ export class Connectors {
   async list(): Promise<ConnectorList> {
     const found = await this.#client.call("GET", ["connectors"], { query: "?expand=status" });
     const connectors = Object.values(found as Record<string, { readonly status: Status }>).map(
-      ({ status }) => withoutTraces(this.#rowOf(status)),
+      ({ status }) => withoutTraces(this.#rowOf(status, [])),
     );
     return {
       worker: this.#client.where,
@@ -44,15 +43,14 @@ export class Connectors {
     const [status, config, topics] = await Promise.all([
       this.#client.call("GET", ["connectors", name, "status"]),
       this.#config(name),
-      // Workers may be configured not to know them.
+      // Workers may be configured not to track the topics of connectors.
       this.#client.call("GET", ["connectors", name, "topics"]).catch(() => undefined),
     ]);
     const used = topics as Record<string, { readonly topics: readonly string[] }> | undefined;
+    const declared = await fetchDeclaredPasswords(this.#client, config);
     return {
-      ...this.#rowOf(status as Status),
-      config: Object.fromEntries(
-        Object.entries(config).map(([key, value]) => [key, isSecret(key, value) ? SECRET : value]),
-      ),
+      ...this.#rowOf(status as Status, listSecrets(config, declared)),
+      config: hideSecrets(config, declared),
       topics: used?.[name]?.topics.toSorted() ?? [],
     };
   }
@@ -69,13 +67,11 @@ export class Connectors {
     if (typeof plugin !== "string" || plugin === "") {
       throw new BadRequest("The configuration has no connector.class.");
     }
-    const secrets = isNew ? {} : secretsIn(await this.#config(name));
-    const answer = await this.#client.call(
-      "PUT",
-      ["connector-plugins", plugin, "config", "validate"],
-      { body: withSecrets({ ...config, name }, secrets) },
-    );
-    return checkOf(answer, Object.values(secrets));
+    const body = restoreSecrets({ ...config, name }, isNew ? {} : await this.#config(name));
+    const answer = await this.#client
+      .call("PUT", ["connector-plugins", plugin, "config", "validate"], { body })
+      .catch((error: unknown) => this.#throwRedacted(error, body));
+    return checkOf(answer, await this.#secrets(body));
   }
 
   /** The dry run of {@link create} and {@link configure}. */
@@ -86,15 +82,31 @@ export class Connectors {
 
   async create({ name, config }: NewConnector): Promise<void> {
     this.#checkMayConfigure();
-    const body = { name, config: { ...config, name } };
-    await this.#client.call("POST", ["connectors"], { body });
+    const body = { name, config: restoreSecrets({ ...config, name }, {}) };
+    await this.#client
+      .call("POST", ["connectors"], { body })
+      .catch((error: unknown) => this.#throwRedacted(error, body.config));
   }
 
   /** Replaces the configuration. Secrets that are still hidden keep their values. */
   async configure({ name, config }: NewConnector): Promise<void> {
     this.#checkMayConfigure();
-    const body = withSecrets(config, secretsIn(await this.#config(name)));
-    await this.#client.call("PUT", ["connectors", name, "config"], { body });
+    const body = restoreSecrets(config, await this.#config(name));
+    await this.#client
+      .call("PUT", ["connectors", name, "config"], { body })
+      .catch((error: unknown) => this.#throwRedacted(error, body));
+  }
+
+  async #secrets(config: Config): Promise<readonly string[]> {
+    return listSecrets(config, await fetchDeclaredPasswords(this.#client, config));
+  }
+
+  /** When Connect refuses a configuration, it quotes the invalid values. */
+  async #throwRedacted(error: unknown, config: Config): Promise<never> {
+    if (error instanceof MoldauError && error.code === "CONNECT_REFUSED") {
+      error.message = redactLogins(redact(error.message, await this.#secrets(config)));
+    }
+    throw error;
   }
 
   #checkMayConfigure(): void {
@@ -123,7 +135,10 @@ export class Connectors {
     return (await this.#client.call("GET", ["connectors", name, "config"])) as Config;
   }
 
-  #rowOf({ name, type = "unknown", connector, tasks }: Status): ConnectorRow {
+  #rowOf(
+    { name, type = "unknown", connector, tasks }: Status,
+    secrets: readonly string[],
+  ): ConnectorRow {
     const shown = <T extends Status["connector"]>({
       worker_id: worker = "",
       trace,
@@ -133,7 +148,7 @@ export class Connectors {
       worker,
       ...(trace === undefined || trace === ""
         ? {}
-        : { trace: this.#hidesTraces ? "Hidden, since errors quote records." : trace }),
+        : { trace: this.#hidesTraces ? HIDDEN_ERROR : redactLogins(redact(trace, secrets)) }),
     });
     return { name, type, ...shown(connector), tasks: tasks.map(shown) };
   }
@@ -142,29 +157,4 @@ export class Connectors {
 /** Traces are long, and a list may have hundreds of connectors. */
 function withoutTraces({ trace: _trace, tasks, ...row }: ConnectorRow): ConnectorRow {
   return { ...row, tasks: tasks.map(({ trace: _ofTask, ...task }) => task) };
-}
-
-function secretsIn(config: Config): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    Object.entries(config).flatMap(([key, value]) =>
-      value !== null && isSecret(key, value) ? [[key, value]] : [],
-    ),
-  );
-}
-
-/** Puts secrets back where they are still hidden. */
-function withSecrets(config: Config, secrets: Readonly<Record<string, string>>): Config {
-  return Object.fromEntries(
-    Object.entries(config).map(([key, value]) => [
-      key,
-      value === SECRET ? (secrets[key] ?? value) : value,
-    ]),
-  );
-}
-
-/** References such as `${file:…}` are no secrets. */
-function isSecret(name: string, value: string | null | undefined): boolean {
-  return (
-    isSecretName(name) && typeof value === "string" && value !== "" && !/^\$\{.*\}$/.test(value)
-  );
 }

@@ -6,6 +6,7 @@ import type {
   ConnectorRow,
   ConnectorTask,
 } from "../../shared/api.ts";
+import { overallState } from "../../shared/connector-state.ts";
 import { Code } from "../parts/code/code.tsx";
 import { ConnectorConfigDialog } from "../parts/connectors/connector-config-dialog.tsx";
 import { DeleteConnectorDialog } from "../parts/connectors/connector-dialogs.tsx";
@@ -106,7 +107,7 @@ function ConnectorTable({ rows }: { rows: readonly ConnectorRow[] }): JSX.Elemen
                 <NameLink href={linkTo(["connectors", name])} name={name} />
               </td>
               <td>
-                <State of={state} />
+                <State of={overallState({ state, tasks })} />
               </td>
               <td>
                 <TaskStates tasks={tasks} />
@@ -123,6 +124,7 @@ function ConnectorTable({ rows }: { rows: readonly ConnectorRow[] }): JSX.Elemen
 const colors: Readonly<Record<string, string>> = {
   RUNNING: "good",
   FAILED: "bad",
+  DEGRADED: "warn",
   PAUSED: "warn",
   STOPPED: "warn",
 };
@@ -180,7 +182,7 @@ export function Connector({ name }: { name: string }): JSX.Element {
     <Page
       title={name}
       crumbs={<a href={linkTo(["connectors"])}>Connectors</a>}
-      badge={value === undefined ? null : <State of={value.state} />}
+      badge={value === undefined ? null : <State of={overallState(value)} />}
       actions={
         value === undefined ? null : (
           <>
