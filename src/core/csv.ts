@@ -3,3 +3,15 @@ export function csvField(value: string | number | boolean | null | undefined): s
   const text = value === null || value === undefined ? "" : String(value);
   return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
+
+/** Spreadsheets read a file that begins with this mark as UTF-8. */
+export const BYTE_ORDER_MARK = "\uFEFF";
+
+/** Puts an apostrophe before text that a spreadsheet would take for a formula. */
+export function escapeFormula(text: string): string {
+  return /^ *[=+\-@\t\r\n]/.test(text) ? `'${text}` : text;
+}
+
+/** A field of a CSV file in which text never becomes a formula. Numbers stay numbers. */
+export const spreadsheetField: typeof csvField = (value) =>
+  csvField(typeof value === "string" ? escapeFormula(value) : value);

@@ -22,6 +22,8 @@ export interface CommandOptions {
   readonly platform?: HostPlatform;
   /** Whether stderr is a terminal, in commands that run in this process. */
   readonly showsProgress?: boolean;
+  /** Whether stdout is a terminal. */
+  readonly printsToTerminal?: boolean;
   /** Whether stdin is a terminal too, so that `input` answers a question. */
   readonly isInteractive?: boolean;
 }
@@ -39,7 +41,7 @@ export async function moldauHere(
   args: readonly string[],
   options: CommandOptions = {},
 ): Promise<CommandOutcome> {
-  const stdout = new Collector();
+  const stdout = Object.assign(new Collector(), { isTTY: options.printsToTerminal === true });
   const stderr = Object.assign(new Collector(), { isTTY: options.showsProgress === true });
   const stdin = Readable.from(options.input === undefined ? [] : [Buffer.from(options.input)]);
   if (options.isInteractive === true)

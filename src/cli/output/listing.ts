@@ -1,8 +1,10 @@
+import { BYTE_ORDER_MARK, spreadsheetField } from "../../core/csv.ts";
 import { bytesText } from "../../core/quantity-text.ts";
 import type { OutputOptions } from "../specs/common.ts";
 import type { OUTPUT_FORMATS } from "../parsing/choices.ts";
 import { renderCsv, renderTable, type Column } from "./table.ts";
-import { write, type Terminal } from "../terminal/terminal.ts";
+import { write, writeUnescaped, type Terminal } from "../terminal/terminal.ts";
+import { escapeData, escapeMessage } from "../terminal/control-characters.ts";
 
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
@@ -52,7 +54,7 @@ export async function printItems<T>(
   if (inWords === undefined || !isForPeople(format)) {
     return printListing(terminal, format, listing);
   }
-  return write(terminal.stdout, inWords(format === "wide"));
+  return write(terminal.stdout, escapeMessage(inWords(format === "wide")));
 }
 
 async function printTemplate(
@@ -64,9 +66,11 @@ async function printTemplate(
   const parts = parseTemplate(template);
   for (const item of items) {
     const texts = parts.map((part) =>
-      part.kind === "bytes" ? part.bytes : Buffer.from(textAt(item, part.name) ?? ""),
+      part.kind === "bytes"
+        ? part.bytes
+        : escapeData(terminal.stdout, Buffer.from(textAt(item, part.name) ?? "")),
     );
-    await write(terminal.stdout, Buffer.concat(texts));
+    await writeUnescaped(terminal.stdout, Buffer.concat(texts));
   }
 }
 
@@ -98,10 +102,16 @@ export async function printListing<T>(
       await write(terminal.stdout, (await import("./yaml.ts")).stringifyYaml(whole));
       return;
     case "csv":
-      await write(terminal.stdout, renderCsv(listing));
+      await write(terminal.stdout, Buffer.from(renderCsv(listing)));
+      return;
+    case "spreadsheet":
+      await write(
+        terminal.stdout,
+        Buffer.from(BYTE_ORDER_MARK + renderCsv(listing, spreadsheetField)),
+      );
       return;
     case "id":
-      for (const item of items) await write(terminal.stdout, `${listing.id(item)}\n`);
+      for (const item of items) await write(terminal.stdout, Buffer.from(`${listing.id(item)}\n`));
   }
 }
 

@@ -121,15 +121,18 @@ export function displayWidth(text: string): number {
   return width;
 }
 
-/** Renders CSV (RFC 4180). */
-export function renderCsv<T>(listing: {
-  readonly items: readonly T[];
-  readonly columns: readonly Column<T>[];
-}): string {
+/** Renders CSV (RFC 4180). `formatCell` quotes and escapes each value. */
+export function renderCsv<T>(
+  listing: {
+    readonly items: readonly T[];
+    readonly columns: readonly Column<T>[];
+  },
+  formatCell: typeof csvField = csvField,
+): string {
   const columns = listing.columns.filter((column) => column.peopleOnly !== true);
   const lines = [
     columns.map(({ title, field }) => csvField(field ?? title)),
-    ...listing.items.map((item) => columns.map((column) => csvField(column.of(item)))),
+    ...listing.items.map((item) => columns.map((column) => formatCell(column.of(item)))),
   ];
   return lines.map((line) => `${line.join(",")}\r\n`).join("");
 }

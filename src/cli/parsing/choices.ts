@@ -2,7 +2,21 @@
 
 export const DEFAULT_BOOTSTRAP = "localhost:9092";
 
-export const OUTPUT_FORMATS = ["table", "wide", "json", "ndjson", "yaml", "csv", "id"] as const;
+export const OUTPUT_FORMATS = [
+  "table",
+  "wide",
+  "json",
+  "ndjson",
+  "yaml",
+  "csv",
+  "spreadsheet",
+  "id",
+] as const;
+
+/** Both formats have the same rows and columns. */
+export function isCsvFormat(format: string | undefined): boolean {
+  return format === "csv" || format === "spreadsheet";
+}
 
 /** Formats for records: `raw` prints only their values. */
 export const RECORD_FORMATS = [...OUTPUT_FORMATS, "raw"] as const;

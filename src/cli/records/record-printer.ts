@@ -1,7 +1,7 @@
 import { messageOf } from "../../core/errors.ts";
 import { stringifyJson } from "../output/listing.ts";
 import type { RECORD_FORMATS } from "../parsing/choices.ts";
-import { csvField } from "../../core/csv.ts";
+import { BYTE_ORDER_MARK, csvField, spreadsheetField } from "../../core/csv.ts";
 import { paintFor, type Terminal } from "../terminal/terminal.ts";
 import { headerText, type PrintableRecord } from "./printable.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
@@ -21,6 +21,8 @@ export interface RecordPrinter {
   /** The text of one record; `index` counts from 0. */
   readonly text: (record: PrintableRecord, index: number) => string | Buffer;
   readonly end: string;
+  /** The text has escape sequences of its own, and those of the records are already escaped. */
+  readonly isEscaped?: true;
 }
 
 /** Options of a printer. */
@@ -34,6 +36,7 @@ export interface PrinterOptions {
   readonly highlight?: RegExp | undefined;
 }
 
+const CSV_HEADER = "topic,partition,offset,timestamp,key,value,headers\r\n";
 const NEWLINE = Buffer.from("\n");
 
 export async function makePrinter(
@@ -42,11 +45,13 @@ export async function makePrinter(
 ): Promise<RecordPrinter> {
   const { format, template, decoders = NO_DECODERS } = options;
   const plain = (text: RecordPrinter["text"]): RecordPrinter => ({ begin: "", text, end: "" });
-  if (template !== undefined) return plain(compileTemplate(template, decoders));
+  if (template !== undefined) {
+    return { ...plain(compileTemplate(template, decoders, terminal.stdout)), isEscaped: true };
+  }
   switch (format) {
     case "table":
     case "wide":
-      return plain(makeLine(terminal, options));
+      return { ...plain(makeLine(terminal, options)), isEscaped: true };
     case "json":
       return {
         begin: "[",
@@ -61,9 +66,11 @@ export async function makePrinter(
       return plain((record) => stringifyYaml([recordToJson(record, decoders)]));
     }
     case "csv":
+      return { ...plain((record) => csvLine(record, decoders, csvField)), begin: CSV_HEADER };
+    case "spreadsheet":
       return {
-        ...plain((record) => csvLine(record, decoders)),
-        begin: "topic,partition,offset,timestamp,key,value,headers\r\n",
+        ...plain((record) => csvLine(record, decoders, spreadsheetField)),
+        begin: BYTE_ORDER_MARK + CSV_HEADER,
       };
     case "id":
       return plain(({ topic, partition, offset }) => `${topic}-${partition}@${offset}\n`);
@@ -113,8 +120,8 @@ function makeLine(
     const time = timeText(timestamp, isWide, terminal.platform.clock.nowMs());
     const keyText = key === null ? "" : `${cyan(content(key, decoders.key))} ${dim("→")} `;
     const valueText = value === null ? dim("(no value)") : content(value, decoders.value);
-    const tail = Array.from(headers, ({ key: name, value: of }) => {
-      return `${name}=${of === null ? "" : shown(Buffer.from(of), undefined)}`;
+    const tail = Array.from(headers, ({ key: name, value: bytes }) => {
+      return `${printable(name)}=${bytes === null ? "" : shown(Buffer.from(bytes), undefined)}`;
     }).join(" ");
     const headerText = tail === "" ? "" : `  ${dim(`[${tail}]`)}`;
     return `${dim(`${place.padEnd(placeWidth)}  ${time}`)}  ${keyText}${valueText}${headerText}\n`;
@@ -154,7 +161,7 @@ function hexOf(bytes: Buffer): string {
 
 const SHOWN_BYTES_MAX = 64;
 
-function csvLine(record: PrintableRecord, decoders: Decoders): string {
+function csvLine(record: PrintableRecord, decoders: Decoders, formatCell: typeof csvField): string {
   const { topic, partition, offset, timestamp, key, value, headers } = record;
   const text = (bytes: Buffer | null, decoder: Decoder | undefined): string | null => {
     if (bytes === null) return null;
@@ -171,5 +178,5 @@ function csvLine(record: PrintableRecord, decoders: Decoders): string {
     text(value, decoders.value),
     tail,
   ];
-  return `${cells.map(csvField).join(",")}\r\n`;
+  return `${cells.map(formatCell).join(",")}\r\n`;
 }

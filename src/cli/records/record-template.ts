@@ -5,6 +5,7 @@ import { headerText, type PrintableRecord } from "./printable.ts";
 import { NO_DECODERS, utf8Text, type Decoders } from "./record-json.ts";
 import { shortLabel } from "../../console/shared/schema-label.ts";
 import { schemaOf } from "./types.ts";
+import { escapeData } from "../terminal/control-characters.ts";
 
 type Take = (record: PrintableRecord) => Buffer;
 
@@ -25,9 +26,19 @@ const LETTERS: Readonly<Record<string, string>> = {
   R: "valueLength32",
 };
 
-/** Compiles a template for records; throws a usage problem for an unknown field. */
-export function compileTemplate(template: string, decoders: Decoders = NO_DECODERS): Take {
-  const parts = parseTemplate(template, LETTERS).map((part) => takeOf(part, decoders));
+/**
+ * Compiles a template for records; throws a usage problem for an unknown field. For a terminal it
+ * escapes the fields, but not the template's own characters.
+ */
+export function compileTemplate(
+  template: string,
+  decoders: Decoders = NO_DECODERS,
+  output: { readonly isTTY?: boolean } = {},
+): Take {
+  const parts = parseTemplate(template, LETTERS).map((part): Take => {
+    const take = takeOf(part, decoders);
+    return part.kind === "bytes" ? take : (record) => escapeData(output, take(record));
+  });
   const [only] = parts;
   if (parts.length === 1 && only !== undefined) return only;
   return (record) => Buffer.concat(parts.map((part) => part(record)));

@@ -11,6 +11,7 @@ import type { PrintableRecord } from "./printable.ts";
 import { utf8Text } from "./record-json.ts";
 import type { Decoded, Decoder } from "./types.ts";
 import { subjectName } from "../../schemas/subject-names.ts";
+import { escapeMessage } from "../terminal/control-characters.ts";
 
 /**
  * Decodes keys and values with a schema registry. Printers decode without waiting, so `prepare` decodes records
@@ -34,7 +35,9 @@ export class SchemaDecoder {
     this.#result(bytes, ({ message }) => {
       if (this.#hasWarned) return;
       this.#hasWarned = true;
-      this.#terminal.stderr.write(`warning: records are shown as bytes, because ${message}\n`);
+      this.#terminal.stderr.write(
+        `warning: records are shown as bytes, because ${escapeMessage(message)}\n`,
+      );
     });
 
   /** For filters, and for output that has only the text. Without the registry they would be wrong, so the command ends. */

@@ -71,7 +71,9 @@ export const clusterApiVersions = command({
     broker: whole({ takes: "id", min: 0, about: "only this broker", completes: "brokers" }),
     ...common,
   },
-  examples: [["moldau cluster api-versions --broker 1 -o csv", "one broker, for a spreadsheet"]],
+  examples: [
+    ["moldau cluster api-versions --broker 1 -o spreadsheet", "one broker, for a spreadsheet"],
+  ],
   shape: async () => (await shapes()).apiVersionsShape,
 });
 

@@ -19,7 +19,7 @@ const recordOutput = {
     takes: "format",
     of: RECORD_FORMATS,
     about:
-      "table, wide, json, ndjson, yaml, csv, id or raw: values alone (default: table; ndjson in a pipe)",
+      "table, wide, json, ndjson, yaml, csv, spreadsheet, id or raw: values alone (default: table; ndjson in a pipe)",
     section: "output",
   }),
   template: text({
@@ -157,7 +157,7 @@ export const produce = command({
     ...outputOptions,
     output: {
       ...outputOptions.output,
-      about: "print the offset of each record: table, json, ndjson, yaml, csv or id",
+      about: "print the offset of each record: table, json, ndjson, yaml, csv, spreadsheet or id",
     },
     ...connectionOptionsBesideKey,
     ...shownRegistry,

@@ -1,6 +1,7 @@
 import { MoldauError, messageOf } from "../../core/errors.ts";
 import { ExitCode } from "./exit-code.ts";
 import { paintFor, type Terminal } from "./terminal.ts";
+import { escapeMessage } from "./control-characters.ts";
 
 /**
  * Why a command failed: a sentence with the cause, a remedy, and a code to search for.
@@ -281,10 +282,10 @@ export function printProblem(terminal: Terminal, problem: Problem, asJson: boole
   const { code } = problem;
   for (const { message, remedy } of [problem, ...problem.others]) {
     if (asJson) {
-      terminal.stderr.write(`${JSON.stringify({ error: message, code, remedy })}\n`);
+      terminal.stderr.write(`${escapeMessage(JSON.stringify({ error: message, code, remedy }))}\n`);
       continue;
     }
     const fix = remedy === undefined ? "" : `\n  ${paint.dim("fix:")} ${afterColon(remedy)}`;
-    terminal.stderr.write(`${paint.red(code)} ${message}${fix}\n`);
+    terminal.stderr.write(escapeMessage(`${paint.red(code)} ${message}${fix}\n`));
   }
 }

@@ -1,6 +1,7 @@
 import { createInterface } from "node:readline/promises";
 import { usageProblem } from "./problem.ts";
 import type { Terminal } from "./terminal.ts";
+import { escapeMessage } from "./control-characters.ts";
 
 /** Whether questions can be asked: stdin and stderr are a terminal. */
 export function canAsk(terminal: Terminal): boolean {
@@ -14,7 +15,7 @@ export async function confirm(terminal: Terminal, question: string): Promise<boo
   }
   const lines = createInterface({ input: terminal.stdin, output: terminal.stderr });
   try {
-    const answer = await lines.question(`${question} [y/N] `);
+    const answer = await lines.question(`${escapeMessage(question)} [y/N] `);
     return /^y(es)?$/i.test(answer.trim());
   } finally {
     lines.close();

@@ -1,6 +1,7 @@
 import { fstatSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
 import type { HostPlatform } from "../../platform/host-platform.ts";
+import { escapeData, escapeMessage } from "./control-characters.ts";
 
 /** Everything that a command has of the outside world. */
 export interface Terminal extends Streams {
@@ -43,8 +44,19 @@ export function widthOf({ stdout }: Streams, otherwise: number): number {
   return stdout.columns === undefined || stdout.columns <= 0 ? otherwise : stdout.columns;
 }
 
-/** Writes a text; resolves when the stream can take more. */
-export function write(stream: Writable, text: string | Uint8Array): Promise<void> {
+/**
+ * Writes a message or bytes, and resolves when the stream can take more. A terminal gets control
+ * characters in escaped form, so no command can pass on the escape sequences of other users.
+ */
+export function write(stream: Streams["stderr"], text: string | Uint8Array): Promise<void> {
+  if (stream.isTTY !== true) return writeUnescaped(stream, text);
+  const escaped =
+    typeof text === "string" ? escapeMessage(text) : escapeData(stream, Buffer.from(text));
+  return writeUnescaped(stream, escaped);
+}
+
+/** Like {@link write}, for callers that have escaped the text of other users themselves. */
+export function writeUnescaped(stream: Writable, text: string | Uint8Array): Promise<void> {
   if (stream.write(text)) return Promise.resolve();
   return new Promise((resolve) => {
     const done = (): void => {

@@ -1,9 +1,7 @@
-import { csvField } from "../../core/csv.ts";
+import { BYTE_ORDER_MARK, csvField, escapeFormula } from "../../core/csv.ts";
 import type { MessageRow, Payload } from "./api.ts";
 import { fieldsOf, fieldText, type ParseJson } from "./message-fields.ts";
 
-/** Spreadsheets read a file with this mark as UTF-8. */
-const BYTE_ORDER_MARK = "\uFEFF";
 const HEADS = [
   "topic",
   "partition",
@@ -17,7 +15,7 @@ const HEADS = [
 
 /** The first line of a download for spreadsheets. */
 export function csvHead(columns: readonly string[]): string {
-  return `${BYTE_ORDER_MARK}${[...HEADS, ...columns.map(asText)].map(csvField).join(",")}\r\n`;
+  return `${BYTE_ORDER_MARK}${[...HEADS, ...columns.map(escapeFormula)].map(csvField).join(",")}\r\n`;
 }
 
 /** A message as a line of CSV, with the chosen fields as columns. Bytes that are not text are Base64. */
@@ -29,25 +27,20 @@ export function csvLine(
 ): string {
   const { partition, offset, timestamp, key, value, headers } = message;
   const cells = [
-    asText(topic),
+    escapeFormula(topic),
     partition,
     offset,
     timestamp,
     timestamp < 0 ? "" : new Date(timestamp).toISOString().replace("T", " ").slice(0, -1),
-    asText(textOf(key)),
-    asText(textOf(value)),
-    asText(headers.map((header) => `${header.key}=${textOf(header.value)}`).join("&")),
+    escapeFormula(textOf(key)),
+    escapeFormula(textOf(value)),
+    escapeFormula(headers.map((header) => `${header.key}=${textOf(header.value)}`).join("&")),
     ...fieldsOf(message, columns, parse).map((field) => {
       const text = fieldText(field);
-      return typeof field === "string" ? asText(text) : text;
+      return typeof field === "string" ? escapeFormula(text) : text;
     }),
   ];
   return `${cells.map(csvField).join(",")}\r\n`;
-}
-
-/** Spreadsheets take text that begins with one of these for a formula. An apostrophe keeps it as text. */
-function asText(text: string): string {
-  return /^[=+\-@\t\r\n]/.test(text) ? `'${text}` : text;
 }
 
 function textOf({ kind, text, decoded }: Payload): string {

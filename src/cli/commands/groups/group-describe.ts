@@ -18,6 +18,7 @@ import { type Column, renderTable } from "../../output/table.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { programText } from "./program-text.ts";
 import { lagBound, lagNote } from "../../resources/group-lag.ts";
+import { isCsvFormat } from "../../parsing/choices.ts";
 
 type Member = GroupDescriptionItem["members"][number];
 type Subtopology = NonNullable<GroupDescriptionItem["subtopologies"]>[number];
@@ -34,7 +35,7 @@ export function run(
     const items = await describe(cluster, args, options, wanted);
     if (options.state) {
       await printItems(terminal, options, stateListing(items));
-    } else if (options.output === "csv") {
+    } else if (isCsvFormat(options.output)) {
       await printCsv(terminal, options, items);
     } else {
       const listing = { ...stateListing(items), items };

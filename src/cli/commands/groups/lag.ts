@@ -16,7 +16,6 @@ import { missingGroup, totalLag } from "../../resources/groups.ts";
 import type { LagRow } from "../../shapes/group.ts";
 import { renderTable, type Column } from "../../output/table.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
-import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import {
   lagBound,
   lagNote,
@@ -25,6 +24,8 @@ import {
   type CountedPartitionLag,
 } from "../../resources/group-lag.ts";
 import { RecordCounter } from "../../../client/admin/counting/record-counter.ts";
+import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { escapeMessage } from "../../terminal/control-characters.ts";
 
 const DEFAULT_EVERY_MS = 2_000;
 /** Lines below the table, including an empty one. */
@@ -279,13 +280,13 @@ class Screen {
 
   show(text: string, { stdout }: Terminal): void {
     const up = this.#lines === 0 ? "" : `\u001b[${this.#lines}A`;
-    const lines = text.split("\n");
+    const lines = escapeMessage(text).split("\n");
     this.#lines = lines.length - 1;
     stdout.write(`${up}${lines.join(`${CLEAR_LINE}\n`)}${CLEAR_BELOW}`);
   }
 
   close(): void {
-    void write(this.#terminal.stdout, SHOW_CURSOR);
+    this.#terminal.stdout.write(SHOW_CURSOR);
   }
 }
 

@@ -24,7 +24,7 @@ import { decoderOf, typesOf } from "../../records/types.ts";
 import type { SchemaDecoder } from "../../records/schema-decoder.ts";
 import { readerGone } from "../../records/pipe-reader.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
-import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
+import { paintFor, write, writeUnescaped, type Terminal } from "../../terminal/terminal.ts";
 import {
   allTopicNames,
   matchingTopics,
@@ -33,6 +33,7 @@ import {
 } from "../../resources/topics.ts";
 import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
 import { findTopicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
+import { isCsvFormat } from "../../parsing/choices.ts";
 
 /** Output is written in pieces of this size. */
 const WRITE_BYTES = 64 * 1024;
@@ -172,7 +173,7 @@ async function printerOf(
 ): Promise<RecordPrinter> {
   const format = options.output ?? (terminal.stdout.isTTY === true ? "table" : "ndjson");
   const template = options.template ?? options.format;
-  const hasOnlyText = template !== undefined || format === "raw" || format === "csv";
+  const hasOnlyText = template !== undefined || format === "raw" || isCsvFormat(format);
   const bySchema = hasOnlyText ? schemas?.strictDecoder : schemas?.decoder;
   const types = typesOf([...options.decode, ...options.serdes], decoderOf);
   const { key = bySchema, value = bySchema } = types;
@@ -462,6 +463,7 @@ class RecordOutput {
 
   async print(received: readonly PrintableRecord[]): Promise<void> {
     const records = (await this.#printer.prepare?.(received)) ?? received;
+    const writeChunks = this.#printer.isEscaped === true ? writeUnescaped : write;
     let chunks: Buffer[] = [];
     let size = 0;
     for (const record of records) {
@@ -470,11 +472,11 @@ class RecordOutput {
       chunks.push(chunk);
       size += chunk.length;
       if (size < WRITE_BYTES) continue;
-      await write(this.#terminal.stdout, Buffer.concat(chunks));
+      await writeChunks(this.#terminal.stdout, Buffer.concat(chunks));
       chunks = [];
       size = 0;
     }
-    if (size > 0) await write(this.#terminal.stdout, Buffer.concat(chunks));
+    if (size > 0) await writeChunks(this.#terminal.stdout, Buffer.concat(chunks));
   }
 }
 

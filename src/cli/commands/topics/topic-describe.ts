@@ -21,6 +21,7 @@ import { paintFor, type Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { isInternalTopic } from "../../../console/shared/internal-topics.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
+import { isCsvFormat } from "../../parsing/choices.ts";
 
 /** `moldau topic describe`. */
 export function run(
@@ -39,7 +40,7 @@ export function run(
       }
       items.push(await itemOf(cluster, valueOf(outcome), owners.get(outcome.name)));
     }
-    if (options.output === "csv") {
+    if (isCsvFormat(options.output)) {
       await printItems(terminal, options, csvListing(items));
       return ExitCode.ok;
     }

@@ -16,6 +16,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { paintFor, write, type Terminal } from "../../terminal/terminal.ts";
 import { carryOut, difference } from "../change-plan.ts";
+import { escapeMessage } from "../../terminal/control-characters.ts";
 
 const BAR_WIDTH = 24;
 const CLEAR_LINE = "\r\u001b[K";
@@ -94,7 +95,7 @@ async function showProgress(
 ): Promise<void> {
   const { stderr } = terminal;
   const draw = (text: string): void => {
-    if (stderr.isTTY === true) stderr.write(`${CLEAR_LINE}${text}`);
+    if (stderr.isTTY === true) stderr.write(`${CLEAR_LINE}${escapeMessage(text)}`);
   };
   const shownFailures = new Set([""]);
   draw("The brokers finish the restore even if you stop this command.\n");
@@ -123,5 +124,7 @@ function progressBar({ restoredBytes, sizeBytes }: RunningRestore): string {
 }
 
 function warn(terminal: Terminal, text: string): void {
-  terminal.stderr.write(`${paintFor(terminal, terminal.stderr).yellow("warning:")} ${text}\n`);
+  terminal.stderr.write(
+    `${paintFor(terminal, terminal.stderr).yellow("warning:")} ${escapeMessage(text)}\n`,
+  );
 }
