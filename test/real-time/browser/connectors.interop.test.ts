@@ -225,9 +225,11 @@ test("a connector is created and changed, with errors at their fields", async ()
   assert.match(await dialog.getByLabel(/^Settings as JSON/).inputValue(), /database.password/);
   await dialog.getByRole("button", { name: "Save" }).click();
   await dialog.waitFor({ state: "detached" });
-  const { config } = await detail("created");
-  assert.equal("errors.tolerance" in config, false);
-  assert.equal(config["database.password"], "***");
+  const { config: shown } = await detail("created");
+  assert.equal("errors.tolerance" in shown, false);
+  assert.equal(shown["database.password"], "***");
+  await assert.rejects(api("POST", "", { name: "copy", config: shown }), /no stored value/);
+  const config = { ...shown, "database.password": "secret" };
   const again = { name: "created", config };
   await assert.rejects(api("POST", "", again), /already exists/);
   await assert.rejects(api("POST", "", again, masked), /hides fields/);
