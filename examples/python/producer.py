@@ -29,4 +29,6 @@ order = {
 }
 producer.produce("orders", value=json.dumps(order).encode("utf-8"), on_delivery=delivered)
 left = producer.flush(30)
-sys.exit(1 if failures or left > 0 else 0)
+if left > 0:
+    sys.exit(f"not delivered within 30 seconds; is a broker running at {bootstrap}?")
+sys.exit(1 if failures else 0)

@@ -11,6 +11,8 @@ import { TIER } from "./tiering/tier-setting.ts";
 export interface NodeFlags {
   /** Port of the first listener for clients; 0 for any free port. */
   readonly port?: number;
+  /** The controller takes any free port, unless a setting names its address. */
+  readonly anyControllerPort?: boolean;
   /** Directory of the logs. */
   readonly data?: string;
   /** `host`, `host:port`, or whole listeners with names. */
@@ -75,7 +77,7 @@ function loadWithDefaults(
   const flags = inputs.flags ?? {};
   const wholeNode = merged([...operators, set]).has("process.roles");
   const given = wholeNode ? operators : [...presetLayers(inputs.preset), ...operators];
-  const implied = impliedLayer([...given, set], inputs.dataDirectory, wholeNode, flags.port);
+  const implied = impliedLayer([...given, set], inputs.dataDirectory, wholeNode, flags);
   const base = [implied, ...given, set];
   const layers = [...base.slice(0, -1), flagLayer(flags, merged(base), operators), set];
   return loadBrokerConfig(
@@ -108,7 +110,7 @@ function impliedLayer(
   given: readonly ConfigLayer[],
   dataDirectory: string,
   wholeNode: boolean,
-  portFlag: number | undefined,
+  { port: portFlag, anyControllerPort = false }: NodeFlags,
 ): ConfigLayer {
   const said = merged(given);
   const texts = new Map([["log.dir", dataDirectory]]);
@@ -123,8 +125,9 @@ function impliedLayer(
   const clients = `PLAINTEXT://${isReached ? "" : LOCAL}:${clientPort}`;
   const listeners = said.get("listeners") ?? clients;
   const controller = firstOf(said.get("controller.listener.names") ?? "CONTROLLER");
+  const isAnyPort = portFlag !== undefined || (anyControllerPort && own === undefined);
   // No other node connects to the only controller, and two such nodes on one machine must not collide.
-  const ownPort = portFlag === undefined ? freeControllerPort(listeners) : 0;
+  const ownPort = isAnyPort ? 0 : freeControllerPort(listeners);
   const port = quorum.length > 1 && own !== undefined ? own.port : ownPort;
   texts.set("process.roles", "broker,controller");
   texts.set("node.id", nodeId);

@@ -112,6 +112,8 @@ export interface NodeOptions {
   readonly beforeLogins?: ((node: RunningNode) => Promise<void>) | undefined;
   /** Without it the node refuses to start with less protection than its data had. */
   readonly protectionOverride?: ProtectionOverride | undefined;
+  /** Groups remove a member soon after its connections close, as under `moldau dev`. */
+  readonly removesDisconnected?: boolean;
   /** Aborts the start. Has no effect once the node runs. */
   readonly signal?: AbortSignal;
   /** Replaces handlers, so that a test kit can answer with errors. */
@@ -617,6 +619,7 @@ class Node implements RunningNode {
             hasMetadataOf: (timeMs) => quorum.driver.isCurrentSince(timeMs),
           }),
           settings: groupCoordinatorSettingsOf(config),
+          removesDisconnected: this.#options.removesDisconnected,
           shareState: broker.shareState,
         }),
       makeTransactionCoordinator: (broker) =>

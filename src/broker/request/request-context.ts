@@ -54,10 +54,11 @@ export function groupContext(context: RequestContext): {
   readonly apiVersion: number;
   readonly clientId: string;
   readonly clientHost: string;
+  readonly connection: ClientLink;
   readonly mayDescribe?: (topic: string) => boolean;
 } {
-  const { apiVersion, clientId, clientAddress, access } = context;
-  const client = { apiVersion, clientId, clientHost: clientAddress };
+  const { apiVersion, clientId, clientAddress, connection, access } = context;
+  const client = { apiVersion, clientId, clientHost: clientAddress, connection };
   if (access === undefined) return client;
   const mayDescribe = (topic: string): boolean =>
     access.toTopic(AclOperation.DESCRIBE, topic, OPTIONAL);

@@ -110,6 +110,7 @@ export const start = command({
   ],
   options: {
     data: text({ short: "d", takes: "folder", about: "data folder (default: ./moldau-data)" }),
+    development: flag({ about: "marks a node that moldau dev has started", hidden: true }),
     ...nodeOptions,
   },
   examples: [

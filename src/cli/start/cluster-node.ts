@@ -42,6 +42,7 @@ export async function runClusterNode(
     signal: ending.abort,
     secured: namedFolder(options),
     protectionOverride: protectionOverrideOf(terminal, options),
+    removesDisconnected: options.development,
   };
   const { monitor } = options;
   const started = await startOwnNode(terminal, { ...own, monitor }).catch((thrown: unknown) => {

@@ -42,7 +42,10 @@ export function readNodeConfiguration(
   terminal: Terminal,
   given: string | SettingsFile | undefined,
   options: Partial<
-    Pick<Options<typeof start>, "data" | "port" | "advertised" | "tier" | "set" | "secure-folder">
+    Pick<
+      Options<typeof start>,
+      "data" | "port" | "advertised" | "tier" | "set" | "secure-folder" | "development"
+    >
   >,
   dataFolder = options.data,
 ): NodeConfiguration {
@@ -65,6 +68,7 @@ export function readNodeConfiguration(
       ...(file === undefined ? {} : { file }),
       flags: {
         set,
+        anyControllerPort: options.development === true,
         ...(tier === undefined ? {} : { tier }),
         ...(port === undefined ? {} : { port }),
         ...(dataFolder === undefined ? {} : { data: resolve(dataFolder) }),

@@ -19,6 +19,8 @@ export interface OwnNodeOptions {
   /** The files of `moldau secure`, if the node has its settings from there. */
   readonly secured: SecureFolder | undefined;
   readonly protectionOverride: ProtectionOverride | undefined;
+  /** Groups remove a member soon after its connections close, as under `moldau dev`. */
+  readonly removesDisconnected: boolean;
 }
 
 export interface OwnNode {
@@ -51,7 +53,14 @@ export async function startOwnNode(
 
 async function startWithUsers(
   platform: Terminal["platform"],
-  { configuration, logger, signal, secured, protectionOverride }: OwnNodeOptions,
+  {
+    configuration,
+    logger,
+    signal,
+    secured,
+    protectionOverride,
+    removesDisconnected,
+  }: OwnNodeOptions,
   onOpen: (node: RunningNode) => void,
 ): Promise<HostedNode | undefined> {
   const { config } = configuration.loaded;
@@ -65,7 +74,7 @@ async function startWithUsers(
   const beforeLogins =
     secured && (await import("../secure/store-new-users.ts")).prepareUsers(platform, secured);
   const options = { platform, config, logger, signal, onOpen, beforeLogins, protectionOverride };
-  return hostNode({ ...options, ...ofCluster }).catch((thrown: unknown) => {
+  return hostNode({ ...options, ...ofCluster, removesDisconnected }).catch((thrown: unknown) => {
     if (signal.aborted) return undefined;
     throw startProblem(thrown, config, platform);
   });

@@ -18,3 +18,13 @@ for (const code of ["EAI_AGAIN", "ENOTFOUND"]) {
     assert.match(problem.remedy ?? "", /advertised\.listeners/);
   });
 }
+
+test("the message about a port that is in use says if the controller needs it", () => {
+  const { config } = loadNodeConfig({ dataDirectory: "/data", flags: {} });
+  const { platform } = new SimWorld({ seed: 1 }).host("n1").start();
+  for (const port of [9092, 9093]) {
+    const error = new NetworkError(`cannot listen on n1:${port}`, { code: "EADDRINUSE" });
+    const { message } = startProblem(error, config, platform);
+    assert.equal(message.endsWith("for its controller"), port === 9093);
+  }
+});

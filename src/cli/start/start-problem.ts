@@ -49,7 +49,9 @@ function portProblem(thrown: MoldauError, config: BrokerConfig): Problem {
   const port = Number(known ?? nodeListeners(config).brokers[0]?.port ?? 0);
   const owner = ownerOfPort(port);
   const by = owner === undefined ? "" : ` by ${ownerText(owner)}`;
-  return new Problem("MLD1003", `port ${port} is in use${by}`, {
+  const isController = nodeListeners(config).controllers.some((listener) => listener.port === port);
+  const purpose = isController ? "; the node needs it for its controller" : "";
+  return new Problem("MLD1003", `port ${port} is in use${by}${purpose}`, {
     remedy: "use --port 0 for any free port, or stop the other process",
     cause: thrown,
   });

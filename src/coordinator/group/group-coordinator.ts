@@ -96,6 +96,8 @@ import { failedJoin, failedSync } from "./classic/classic-rebalance.ts";
 import { ENDLESS_LEASE, type CoordinatorLease } from "./coordinator-lease.ts";
 import { decideDeleteGroups, type DeletedGroup } from "./delete-groups.ts";
 import { describeGroup, undescribedGroup, type DescribedGroup } from "./describe-groups.ts";
+import { MemberConnections, type MemberName } from "./member-connections.ts";
+import { decideDisconnected } from "./remove-member.ts";
 import { membersWaitedFor } from "./members-waited-for.ts";
 import { groupLifecycle } from "./group-lifecycle.ts";
 import { GroupMachine, type GroupInputs, type ShareStateWriter } from "./group-machine.ts";
@@ -145,6 +147,8 @@ export interface GroupCoordinatorOptions {
   readonly lease?: CoordinatorLease;
   readonly settings: GroupCoordinatorSettings;
   readonly shareState: ShareStateWriter;
+  /** Removes a member soon after its connections close, instead of when its session ends. */
+  readonly removesDisconnected?: boolean | undefined;
 }
 
 /** The first version in which SyncGroup names the expected protocol (KIP-559). */
@@ -166,6 +170,7 @@ export class GroupCoordinator {
   readonly #patterns: TopicPatterns;
   readonly #shareState: ShareStateWriter;
   readonly #lease: CoordinatorLease;
+  readonly #connections: MemberConnections | undefined;
 
   constructor(options: GroupCoordinatorOptions) {
     const { clock, random, logger, log, settings, shareState, lease = ENDLESS_LEASE } = options;
@@ -188,6 +193,22 @@ export class GroupCoordinator {
       settings: settings.shards,
       createMachine: (context) => new GroupMachine(context, inputs, groupLifecycle),
     });
+    if (options.removesDisconnected === true) {
+      this.#connections = new MemberConnections(clock, (member) =>
+        this.#removeDisconnected(member),
+      );
+    }
+  }
+
+  /** If the write fails, the member is removed when its session ends. */
+  #removeDisconnected(member: MemberName): void {
+    const partition = this.partitionFor(member.groupId);
+    if (partition === undefined) return;
+    this.#runtime.write(partition, {
+      decide: (machine) => decideDisconnected(machine, member),
+      succeed: () => undefined,
+      fail: () => undefined,
+    });
   }
 
   /**
@@ -201,6 +222,7 @@ export class GroupCoordinator {
   /** Closes all shards. Waiting requests are answered NOT_COORDINATOR. */
   close(): void {
     this.#runtime.close();
+    this.#connections?.forgetGroups(() => true);
   }
 
   /** The partition of `__consumer_offsets` that a group belongs to; `undefined` before {@link start}. */
@@ -219,6 +241,7 @@ export class GroupCoordinator {
    */
   onResigned(partition: number, leaderEpoch: number | undefined): void {
     this.#runtime.onResigned(partition, leaderEpoch);
+    this.#connections?.forgetGroups((groupId) => this.partitionFor(groupId) === partition);
   }
 
   /** The metadata of the cluster changed. Called in order, after the leadership changes of `delta`. */
@@ -259,6 +282,7 @@ export class GroupCoordinator {
       fail(ErrorCode.COORDINATOR_NOT_AVAILABLE);
       return;
     }
+    const noteResponse = this.#connections?.watch(context, request);
     this.#patterns.resolve(this.#patternsOf(partition, request), (topics) => {
       if ("errorCode" in topics) {
         fail(topics.errorCode, topics.errorMessage);
@@ -266,7 +290,10 @@ export class GroupCoordinator {
       }
       this.#writeHeartbeat(partition, {
         decide: (machine) => decideConsumerGroupHeartbeat(machine, context, request, topics),
-        succeed: respond,
+        succeed: (response) => {
+          noteResponse?.(response);
+          respond(response);
+        },
         fail: (error) => fail(error),
       });
     });
@@ -315,13 +342,15 @@ export class GroupCoordinator {
     respond: Respond<JoinGroupResponseInput>,
   ): void {
     const { apiVersion } = context;
-    const reply = new Reply<JoinGroupResponseInput>((response) =>
+    const noteResponse = this.#connections?.watch(context, request);
+    const reply = new Reply<JoinGroupResponseInput>((response) => {
+      noteResponse?.(response);
       respond(
         apiVersion < NULL_PROTOCOL_NAME_VERSION && response.protocolName === null
           ? { ...response, protocolName: "" }
           : response,
-      ),
-    );
+      );
+    });
     const { groupId, memberId, sessionTimeoutMs } = request;
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = this.#settings.groups;
     const partition = this.partitionFor(groupId);
@@ -349,6 +378,7 @@ export class GroupCoordinator {
     request: SyncGroupRequest,
     respond: Respond<SyncGroupResponseInput>,
   ): void {
+    this.#connections?.watch(context, request);
     const reply = new Reply<SyncGroupResponseInput>(respond);
     const saysProtocol = request.protocolType !== null && request.protocolName !== null;
     const partition = this.partitionFor(request.groupId);
@@ -368,10 +398,11 @@ export class GroupCoordinator {
   }
 
   heartbeat(
-    _context: GroupRequestContext,
+    context: GroupRequestContext,
     request: HeartbeatRequest,
     respond: Respond<HeartbeatResponseInput>,
   ): void {
+    this.#connections?.watch(context, request);
     const partition = this.partitionFor(request.groupId);
     if (partition === undefined) {
       respond({ errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE });
@@ -498,9 +529,13 @@ export class GroupCoordinator {
     else if (refusal !== undefined) fail(refusal.errorCode, refusal.errorMessage);
     else if (partition === undefined) fail(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     else {
+      const noteResponse = this.#connections?.watch(context, request);
       this.#writeHeartbeat(partition, {
         decide: (machine) => decideShareGroupHeartbeat(machine, context, request),
-        succeed: respond,
+        succeed: (response) => {
+          noteResponse?.(response);
+          respond(response);
+        },
         fail: (error) => fail(error),
       });
     }
@@ -554,9 +589,13 @@ export class GroupCoordinator {
     else if (refusal !== undefined) fail(refusal.errorCode, refusal.errorMessage);
     else if (partition === undefined) fail(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     else {
+      const noteResponse = this.#connections?.watch(context, request);
       this.#writeHeartbeat(partition, {
         decide: (machine) => decideStreamsGroupHeartbeat(machine, context, request),
-        succeed: respond,
+        succeed: (reply) => {
+          noteResponse?.(reply.response);
+          respond(reply);
+        },
         fail: (error) => fail(error),
       });
     }

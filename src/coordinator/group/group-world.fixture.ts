@@ -178,6 +178,7 @@ export interface WorldOptions {
   readonly partitionCount?: number;
   readonly clock?: TestClock;
   readonly seed?: number;
+  readonly removesDisconnected?: boolean;
   /** By default the coordinator leads all partitions and has loaded them. */
   readonly electNone?: boolean;
 }
@@ -230,6 +231,8 @@ export class World {
   image = MetadataImage.empty;
   /** Rights of the clients to topics. */
   mayDescribe: GroupRequestContext["mayDescribe"];
+  /** The connection that the next requests arrive on. */
+  connection: GroupRequestContext["connection"];
 
   constructor(options: WorldOptions = {}) {
     this.clock = options.clock ?? new TestClock();
@@ -241,6 +244,7 @@ export class World {
       logger: silentLogger,
       log: this.log,
       shareState: noShareState,
+      removesDisconnected: options.removesDisconnected,
       settings: {
         groups: { ...defaultGroupCoordinatorSettings.groups, ...options.settings },
         shards: { ...defaultGroupCoordinatorSettings.shards, ...options.shards },
@@ -260,8 +264,8 @@ export class World {
   }
 
   context(version: number, clientId = "client"): GroupRequestContext {
-    const { mayDescribe } = this;
-    return { apiVersion: version, clientId, clientHost: "127.0.0.1", mayDescribe };
+    const { mayDescribe, connection } = this;
+    return { apiVersion: version, clientId, clientHost: "127.0.0.1", mayDescribe, connection };
   }
 
   join(options: JoinOptions = {}): Call<typeof joinGroupResponse> {

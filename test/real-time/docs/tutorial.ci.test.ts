@@ -18,8 +18,13 @@ const QUICK_HEARTBEATS = [
   "group.consumer.min.heartbeat.interval.ms=100",
   "group.consumer.heartbeat.interval.ms=100",
 ];
+/** Only its closed connection can remove the crashed member. */
+const ENDLESS_SESSIONS = [
+  "group.consumer.max.session.timeout.ms=3600000",
+  "group.consumer.session.timeout.ms=3600000",
+];
 const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
-const blocks = new Blocks(QUICK_HEARTBEATS);
+const blocks = new Blocks([...QUICK_HEARTBEATS, ...ENDLESS_SESSIONS]);
 const folder = scratchFolder();
 after(() => folder.remove());
 
@@ -45,7 +50,7 @@ function start(t: TestContext, ...args: string[]) {
     ended,
     lines,
     printed: (count: number) => until(`${args[0]} prints`, () => lines().length >= count),
-    interrupt: () => (child.kill("SIGINT"), ended),
+    interrupt: (signal: NodeJS.Signals = "SIGINT") => (child.kill(signal), ended),
   };
 }
 
@@ -92,6 +97,8 @@ test("the orders outlast a stop, a rebalance and a crash, and can be read again"
     return idsIn(payments.lines());
   };
 
+  // The Python example and other pages use this topic, with records of another form.
+  await blocks.run("sh", ["-ec", "moldau produce orders pizza --create"]);
   const first = await shop();
   const places = (await shell("look")).match(/^\d\/\d \w+/gm)!.toSorted();
   assert.deepEqual(places, ["0/0 bob", "0/1 bob", "1/0 ada", "1/1 ada"]);
@@ -112,14 +119,12 @@ test("the orders outlast a stop, a rebalance and a crash, and can be read again"
     await member.printed(2);
     assert.match(member.lines().join(), /^charged (\w+) .*,charged \1 /);
   }
-  await Promise.all(members.map((member) => member.interrupt()));
+  for (const member of members) assert.equal((await member.interrupt("SIGTERM")).code, 0);
 
   const last = await shop();
   const crashing = start(t, "payments.mjs", "--crash");
   await crashing.ended;
   assert.equal(crashing.lines().length, 1);
-  // The broker does this when the member's session ends, after 45 seconds.
-  await kafka.admin.removeMembers("payments", "all");
   assert.deepEqual(await chargeAll(), last);
 
   const revenue = async (): Promise<string> => (await start(t, "revenue.mjs").ended).stdout;

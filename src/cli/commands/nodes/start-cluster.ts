@@ -199,6 +199,7 @@ function plansOf(
       ...(secureFolder === undefined ? [] : [`--secure-folder=${secureFolder}`]),
       ...(options.unprotected ? ["--unprotected"] : []),
       ...(options["reset-protection"] ? ["--reset-protection"] : []),
+      ...(options.development ? ["--development"] : []),
       "--monitor",
       monitorFlagOfNode(monitor, index),
       "--log-format",

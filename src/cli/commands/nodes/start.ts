@@ -19,6 +19,8 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { announce, writeReadyFile } from "../../start/announcement.ts";
 import { banner, type NodeFacts } from "../../start/banner.ts";
+import { withDevSettings } from "../../start/dev-settings.ts";
+import { givenSettings } from "../../start/node-configuration.ts";
 import { Ending, endSoon } from "../../start/ending.ts";
 import { startOwnNode } from "../../start/own-node.ts";
 import { factsOf } from "../../start/node-facts.ts";
@@ -43,16 +45,14 @@ export async function runDev(
   const remove = (): void => fs.rmSync(folder, { recursive: true, force: true });
   process.on("exit", remove);
   try {
-    const set = [...DEV_SETTINGS, ...options.set];
-    return await startAndServe(terminal, undefined, { ...options, set, data: folder }, folder);
+    const set = withDevSettings(options.set, givenSettings(terminal, undefined));
+    const devOptions = { ...options, set, data: folder, development: true };
+    return await startAndServe(terminal, undefined, devOptions, folder);
   } finally {
     remove();
     process.off("exit", remove);
   }
 }
-
-/** As in Kafka's example configuration: the first member of a group does not wait for others. */
-const DEV_SETTINGS = ["group.initial.rebalance.delay.ms=0"];
 
 async function startAndServe(
   terminal: Terminal,
@@ -84,6 +84,7 @@ async function startAndServe(
     signal,
     secured,
     protectionOverride: protectionOverrideOf(terminal, options),
+    removesDisconnected: options.development,
   });
   if (own === undefined) {
     logger.info("stopped before it was ready");

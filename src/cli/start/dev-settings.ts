@@ -1,0 +1,23 @@
+/** A member learns of its new partitions with its next heartbeat. */
+const HEARTBEAT_MS = 500;
+
+/** The values of `--set`, preceded by the defaults of `moldau dev`. */
+export function withDevSettings(
+  set: readonly string[],
+  environment: ReadonlyMap<string, string>,
+): string[] {
+  const given = [...set, ...environment.keys()];
+  const heartbeats = ["consumer", "share", "streams"].flatMap((type) => {
+    // The interval and its limits must agree, so a user who sets any of them decides all of them.
+    const isSet = given.some(
+      (name) => name.includes(`group.${type}.`) && name.includes(".heartbeat."),
+    );
+    if (isSet) return [];
+    return [
+      `group.${type}.min.heartbeat.interval.ms=${HEARTBEAT_MS}`,
+      `group.${type}.heartbeat.interval.ms=${HEARTBEAT_MS}`,
+    ];
+  });
+  // As in Kafka's example configuration, the first member of a group does not wait for others.
+  return ["group.initial.rebalance.delay.ms=0", ...heartbeats, ...set];
+}
