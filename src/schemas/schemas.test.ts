@@ -258,3 +258,13 @@ test("a message has its schema id in its first bytes or in a header", () => {
   assert.throws(() => readFrame(Buffer.from("plain"), undefined), { code: "NO_SCHEMA_ID" });
   assert.throws(() => readMessageIndexes(Buffer.of(0xff, 0xff)), /it ends too early/);
 });
+
+test("a number that is too large for a float never becomes Infinity", async () => {
+  const float = await parseSchema("AVRO", '"float"');
+  for (const value of [1e60, -3.5e38]) assert.throws(() => float.encode(value), /range of a float/);
+  assert.equal(float.decode(float.encode(Infinity)), Infinity);
+  const either = await parseSchema("AVRO", '["float","double"]');
+  assert.deepEqual(either.decode(either.encode(1e60)), { double: 1e60 });
+  const message = await parseSchema("PROTOBUF", 'syntax = "proto3"; message M { float f = 1; }');
+  assert.throws(() => message.encode({ f: 1e60 }), /out of range/);
+});

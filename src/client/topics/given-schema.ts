@@ -15,6 +15,14 @@ type StandardProps = Partial<StandardSchemaV1.Props & StandardJSONSchemaV1.Props
 /** The draft that all registries and clients know. */
 const DRAFT = "draft-07";
 
+/** The keywords that show an object to be a JSON Schema. */
+const KEYWORD = new RegExp(
+  "^(?:\\$.+|type|enum|const|format|pattern|required|not|if|definitions|(?:all|any|one|multiple)Of|" +
+    "properties|propertyNames|items|contains|dependencies|dependent(?:Required|Schemas)|" +
+    "(?:min|max|additional|unevaluated|pattern|prefix|unique)(?:Length|Items|Properties)|" +
+    "(?:m|exclusiveM)(?:in|ax)imum)$",
+);
+
 /** How the schemas of a library become convertible, if they are not by themselves. */
 const CONVERSIONS: Readonly<Record<string, string>> = {
   valibot: "Wrap it in toStandardJsonSchema() of @valibot/to-json-schema.",
@@ -38,7 +46,40 @@ export function givenSchema(schemaType: SchemaType, schema: unknown): GivenSchem
       'Give the text of the schema, as from readFileSync(path, "utf8"), or its parsed JSON.',
     );
   }
-  return { text: JSON.stringify(schema) };
+  const text = JSON.stringify(schema, refuseNestedValidator);
+  if (schemaType === "JSON") refuseWithoutKeywords(JSON.parse(text));
+  return { text };
+}
+
+/** A replacer for `JSON.stringify`. It reads from `this` to see a value before its `toJSON`. */
+function refuseNestedValidator(
+  this: Readonly<Record<string, unknown>>,
+  key: string,
+  json: unknown,
+): unknown {
+  const value = this[key];
+  const standard = standardOf(value);
+  if (standard === undefined) return json;
+  // A library may attach a hidden validator to a plain JSON Schema.
+  const isPlain = Object.getPrototypeOf(value) === Object.prototype;
+  if (isPlain && !Object.prototype.propertyIsEnumerable.call(value, "~standard")) return json;
+  throw refused(
+    `the option schema is a plain object with a schema of ${standard.vendor ?? "a library"} in "${key}"`,
+    "Give one schema for the whole value, such as z.object({ id: z.string() }).",
+  );
+}
+
+/** JSON Schema ignores unknown keywords, so a wrapper or a list of fields would allow any value. */
+function refuseWithoutKeywords(schema: unknown): void {
+  if (typeof schema !== "object" || schema === null) return;
+  const keys = Object.keys(schema);
+  if (keys.some((key) => KEYWORD.test(key))) return;
+  const stray = keys.find((key) => key !== "title" && key !== "description");
+  if (stray === undefined) return;
+  throw refused(
+    `the option schema has "${stray}" but no keyword such as "type", so it would allow any value`,
+    'Give the schema itself, such as { type: "object", properties: … }, or the default export of an imported file.',
+  );
 }
 
 function standardOf(schema: unknown): StandardProps | undefined {

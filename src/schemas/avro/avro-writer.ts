@@ -55,6 +55,10 @@ class AvroWriter {
       case "double": {
         const number = NOT_FINITE.has(value) ? Number(value) : plainNumber(value);
         if (typeof number !== "number") this.#wrong("a number", value);
+        const stored = type.kind === "float" ? Math.fround(number) : number;
+        if (Number.isFinite(number) && !Number.isFinite(stored)) {
+          this.#wrong("a number within the range of a float", value);
+        }
         return output.floating(type.kind, number);
       }
       case "string":

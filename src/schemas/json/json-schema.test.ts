@@ -172,3 +172,24 @@ test("the canonical text keeps the order of names and the digits of numbers, and
     plain?.identity,
   );
 });
+
+test("the common formats of strings are checked, and other formats are annotations", async () => {
+  const rows = [
+    ["uuid", "123e4567-e89b-12d3-a456-426614174000", "x"],
+    ["date", "2024-02-29", "2026-02-29", "2026-13-01", "2026"],
+    ["time", "23:59:60.5+01:00", "24:00:00"],
+    ["date-time", "2026-01-31T12:00:00", "2026-01-31", "2026-01-32T12:00Z", "2026-01-31x12:00Z"],
+    ["email", "ada@example.com", "ada"],
+    ["uri", "urn:isbn:1", "/path"],
+    ["ipv4", "10.0.0.255", "10.0.0.256", "10.0.0"],
+    ["ipv6", "::1", "1::2::3"],
+    ["constructor", "anything"],
+  ] as const;
+  const properties = Object.fromEntries(rows.map(([format]) => [format, { ...text, format }]));
+  const schema = await parseSchema("JSON", JSON.stringify({ properties }));
+  for (const [format, valid, ...invalid] of rows) {
+    assert.deepEqual(schema.decode(schema.encode({ [format]: valid })), { [format]: valid });
+    for (const value of invalid)
+      assert.throws(() => schema.encode({ [format]: value }), /must match format/, value);
+  }
+});

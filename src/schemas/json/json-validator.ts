@@ -4,6 +4,7 @@ import { messageOf } from "../../core/errors.ts";
 import { javaPattern } from "./java-pattern.ts";
 import { ANYTHING, keywordsOf, type JsonNode } from "./json-node.ts";
 import { checkResolved, invalidJson, type JsonDocument } from "./json-parser.ts";
+import { STRING_FORMATS } from "./string-formats.ts";
 
 /** To stop at the first error, the library nests the code for each property in that of the one before. */
 const NESTED_PROPERTIES_MAX = 500;
@@ -19,15 +20,21 @@ const regExp = Object.assign(
 );
 
 /**
- * Compiles the check of values. The library gets the parsed schema written out anew, so that it meets one draft, no
- * annotations, and each target of a `$ref` once. Formats are annotations.
+ * Compiles the check of values. The library gets the parsed schema written out again, so that it meets one draft, no
+ * annotations, and each target of a `$ref` once.
  */
 export function compileValidator(document: JsonDocument): ValidateFunction {
   checkResolved(document);
   const { root, nodes } = document;
+  const keywords = (node: JsonNode): unknown => {
+    const rules = keywordsOf(node, inner);
+    const { format } = node.source;
+    const isChecked = typeof format === "string" && Object.hasOwn(STRING_FORMATS, format);
+    return rules !== false && isChecked ? { ...rules, format } : rules;
+  };
   const inner = (node: JsonNode): unknown => {
     if (node === ANYTHING) return true;
-    return node.name === undefined ? keywordsOf(node, inner) : { $ref: `#/$defs/n${node.id}` };
+    return node.name === undefined ? keywords(node) : { $ref: `#/$defs/n${node.id}` };
   };
   const targets = nodes.filter(({ name }) => name !== undefined);
   const ajv = new Ajv2020({
@@ -38,12 +45,11 @@ export function compileValidator(document: JsonDocument): ValidateFunction {
     inlineRefs: false,
     ownProperties: true,
     allErrors: nodes.some(({ properties }) => (properties?.size ?? 0) > NESTED_PROPERTIES_MAX),
+    formats: STRING_FORMATS,
     code: { regExp },
   });
   try {
-    const $defs = Object.fromEntries(
-      targets.map((node) => [`n${node.id}`, keywordsOf(node, inner)]),
-    );
+    const $defs = Object.fromEntries(targets.map((node) => [`n${node.id}`, keywords(node)]));
     return ajv.compile({ allOf: [inner(root)], $defs });
   } catch (thrown) {
     throw invalidJson(messageOf(thrown));

@@ -85,7 +85,7 @@ function typeName(text: string): string {
   const name = text.replace(/(?:^|[^A-Za-z0-9]+)([A-Za-z0-9]?)/g, (_all, letter: string) =>
     letter.toUpperCase(),
   );
-  return /^[A-Za-z]/.test(name) ? name : `Type${name}`;
+  return /^[A-Za-z]/.test(name) ? name : `Type${name.replace(/[^\p{ID_Continue}$]/gu, "")}`;
 }
 
 export interface TypedField {

@@ -86,3 +86,17 @@ test("JSON Schema: tuples, intersections and types that contain themselves", asy
     );
   }
 });
+
+test("a name with any first character becomes an identifier", async () => {
+  for (const [name, identifier] of [
+    ["*order", "TypeOrder"],
+    [" order", "TypeOrder"],
+    ["-", "Type"],
+    ["😀order", "TypeOrder"],
+    ["1 order", "Type1Order"],
+    ["_order", "Type_order"],
+  ] as const) {
+    const [declaration = ""] = await typesOf("AVRO", { type: "record", name, fields: [] });
+    assert.equal(declaration.toLowerCase(), `interface ${identifier.toLowerCase()} { }`);
+  }
+});
