@@ -1,5 +1,6 @@
 import { withoutComments } from "./json-text.ts";
 import { SchemaProblem } from "./schema-problem.ts";
+import type { ValueOutline } from "./value-outline.ts";
 
 /** The formats of Confluent's registry, by its names. */
 export const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"] as const;
@@ -45,6 +46,8 @@ export interface MessageSchema {
   addsWord(word: string): boolean;
   /** Encodes a value of that form, or throws a `SchemaProblem` with the place that does not fit. */
   encode(value: unknown, messageIndexes?: readonly number[]): Buffer;
+  /** The types of a value and of its fields. */
+  outline(messageIndexes?: readonly number[]): ValueOutline;
   /** The path to a message type of Protobuf by its name; by default the first message. */
   indexesOf?(messageName: string | undefined): readonly number[];
 }

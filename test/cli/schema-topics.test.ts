@@ -132,3 +132,28 @@ test("patterns take internal topics only if asked, and changes say what they des
   }
   await ok("config set topic _schemas max.message.bytes=2000000");
 });
+
+test("CSV is checked before it is written with the topic's schema, and an import can continue", async () => {
+  await using features = await Features.start({ schemas: true });
+  await features.register("orders-value", ORDER);
+  const { run, ok } = commandsOf(features, { schemas: true });
+  const command = "produce orders -f csv --key-column user";
+  const broken = "user;id\n007;1\nbob;two\n";
+  const file = join(features.cluster.folder, "orders.csv");
+  writeFileSync(file, broken);
+  for (const [line, message] of [
+    [`${command} -l ${file}`, /line 3 .*nothing was written/],
+    [`${command} ${file}`, /-l FILE/],
+    [`${command} -K ,`, /--key-column NAME/],
+    [`${command} -D ,`, /give --separator/],
+    [`${command} --separator tab`, /one character/],
+    ["produce orders --key-column user", /needs --format csv/],
+    [`produce orders -l ${file}`, /warning: .*-f csv/],
+  ] as const) {
+    assert.match((await run(line)).stderr, message);
+  }
+  assert.match((await run(command, broken)).stderr, /--from-line 3/);
+  await ok(`${command} --from-line 3`, broken.replace("two", "9007199254740993"));
+  const records = (await ok("consume orders -e -t %k=%v")).trim().split("\n");
+  assert.deepEqual(records.toSorted(), ['007={"id":1}', 'bob={"id":9007199254740993}']);
+});

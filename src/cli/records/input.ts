@@ -67,6 +67,11 @@ async function* runsOf(
     yield [new RecordMaker(options).value(value)];
     return;
   }
+  if (options.format === "csv") {
+    const { csvRecordRuns } = await import("./csv/csv-records.ts");
+    yield* csvRecordRuns(utf8Chunks(bytes, name), name, options, position);
+    return;
+  }
   const reader = new LineReader(name, options, position);
   for await (const chunk of utf8Chunks(bytes, name, { marksOnly: reader.hasZeros })) {
     yield reader.push(chunk);
@@ -163,26 +168,21 @@ export async function checkFiles(
     position.files = files.slice(index);
     const own = index === 0 ? options : { ...options, fromLine: undefined };
     position.isFile = true;
-    const reader = new LineReader(file, own, position);
-    const passes = (records: Iterable<RawRecord>): void => {
-      for (const record of records) {
+    const source = fs.createReadStream(file);
+    for await (const run of runsOf(source, file, own, position)) {
+      for (const record of run) {
         limits.check(record, position);
         if (--left <= 0) return;
       }
-    };
-    const source = fs.createReadStream(file);
-    for await (const chunk of utf8Chunks(source, file, { marksOnly: reader.hasZeros })) {
-      passes(reader.push(chunk));
-      bytes += chunk.length;
-      if (left <= 0 || bytes >= CHECKED_BYTES_MAX) return;
+      if (bytes + source.bytesRead - source.readableLength >= CHECKED_BYTES_MAX) return;
     }
-    passes(reader.end());
+    bytes += source.bytesRead;
   }
 }
 
 /** Whether a line can be invalid; as a plain value, any line is valid. */
 function canFail({ format, keySeparator, headers, encodeValue }: InputOptions): boolean {
-  if (format !== "lines") return format === "ndjson";
+  if (format !== "lines") return format !== "whole";
   return keySeparator !== undefined || headers !== undefined || encodeValue !== undefined;
 }
 

@@ -3,6 +3,7 @@ import type { HeaderValue } from "../../client/topics/headers.ts";
 import { messageOf } from "../../core/errors.ts";
 import { unescapeText } from "../parsing/escapes.ts";
 import { usageProblem } from "../terminal/problem.ts";
+import type { CsvOptions } from "./csv/csv-options.ts";
 import { parseRecordJson } from "./parse-record-json.ts";
 import { utf8Text } from "./record-json.ts";
 import { checkMilliseconds } from "./timestamps.ts";
@@ -10,7 +11,8 @@ import type { Encoder } from "./types.ts";
 
 /** How to turn input into records. */
 export interface InputOptions {
-  readonly format: "lines" | "ndjson" | "whole";
+  readonly format: "lines" | "ndjson" | "csv" | "whole";
+  readonly csv?: CsvOptions;
   /** The text after each record; undefined for a new line. */
   readonly delimiter: string | undefined;
   readonly keySeparator: string | undefined;
@@ -109,6 +111,11 @@ export class RecordMaker {
     const key = at < 0 ? fixed.key : this.#part(rest.subarray(0, at), encodeKey, where);
     const value = at < 0 ? rest : rest.subarray(at + this.#separator.length);
     return this.#record(key ?? null, this.#part(value, encodeValue, where), headers);
+  }
+
+  /** A record with a key and a value that are already encoded. */
+  encoded({ key, value }: { readonly key: Buffer | null; readonly value: Buffer }): RawRecord {
+    return this.#record(key, value, []);
   }
 
   /** A record from a line of ndjson. */

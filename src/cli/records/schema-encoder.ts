@@ -1,7 +1,7 @@
 import { isRegistryOutage } from "../../schemas/registry-client.ts";
 import { encodeJson, newestSchemaOf } from "../../console/schemas/topic-schema.ts";
 import { jsonForm } from "../../schemas/json-form.ts";
-import { readFrame, readMessageIndexes } from "../../schemas/wire-format.ts";
+import { readFrame, readMessageIndexes, writeFrame } from "../../schemas/wire-format.ts";
 import { SchemaSerde, type WritingSchema } from "../../schemas/schema-serde.ts";
 import { subjectName } from "../../schemas/subject-names.ts";
 import { registryOf } from "../connection/registry.ts";
@@ -60,9 +60,21 @@ export async function withSchemas(
     const kept = isCopy ? await versionsOf(serde, subject) : [schema];
     return Object.assign((text: string) => encodeJson(schema, text, choice), {
       keeps: (bytes: Buffer, json: string) => decodedWith(kept, bytes) === json,
+      ...(options.format === "csv" ? { schema: typedEncoder(schema, message) } : {}),
     });
   };
   return { key: await encoderOf("key"), value: await encoderOf("value") };
+}
+
+function typedEncoder(
+  { id, schema }: WritingSchema,
+  message: string | undefined,
+): NonNullable<Encoder["schema"]> {
+  const indexes = schema.indexesOf?.(message);
+  return {
+    outline: () => schema.outline(indexes),
+    encode: (value) => writeFrame(id, schema.encode(value, indexes), indexes),
+  };
 }
 
 /** The newest schema of a topic's keys or values; `undefined` if they have none. */

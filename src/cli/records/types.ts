@@ -1,3 +1,4 @@
+import type { ValueOutline } from "../../schemas/value-outline.ts";
 import { parseExactJson } from "../../core/exact-json.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../parsing/nearest-word.ts";
@@ -33,6 +34,8 @@ export interface Encoder {
   (text: string): Buffer;
   /** Only for a schema: whether bytes from elsewhere can stay as they are, because they mean this JSON here too. */
   readonly keeps?: (bytes: Buffer, json: string) => boolean;
+  /** Only for a schema: its types, and the encoder for a value that has them. */
+  readonly schema?: { outline(): ValueOutline; encode(value: unknown): Buffer };
 }
 
 interface NumberType {

@@ -68,7 +68,7 @@ const { idle: _idle, "until-end": _untilEnd, ...readingToEnd } = reading;
 
 export const produce = command({
   name: "produce",
-  about: "Send records: arguments, lines of stdin, files, or the ndjson that consume prints",
+  about: "Send records: arguments, lines of stdin, files, CSV, or the ndjson that consume prints",
   args: [
     { name: "<topic>", about: "topic to write to", completes: "topics" },
     { name: "[value...]", about: "values (default: one for each line of stdin)" },
@@ -99,14 +99,29 @@ export const produce = command({
     format: choice({
       short: "f",
       takes: "format",
-      of: ["lines", "ndjson", "whole"],
-      about: "lines (default), ndjson, or whole: all of stdin is one value",
+      of: ["lines", "ndjson", "csv", "whole"],
+      about: "lines (default), ndjson, csv with a header, or whole: all of stdin is one value",
     }),
     file: texts({
       short: "l",
       takes: "file",
       about: "read this file instead of stdin; with -f whole, each file is one value",
       completes: "files",
+    }),
+    "key-column": text({ takes: "name", about: "CSV: the column with the keys" }),
+    separator: text({
+      takes: "character",
+      about: "CSV: the character between cells (default: detect comma, semicolon, \\t or |)",
+    }),
+    "header-line": whole({
+      takes: "number",
+      min: 1,
+      about: "CSV: the line with the names of the columns, if a title is above it",
+    }),
+    decimal: choice({
+      takes: "mark",
+      of: ["point", "comma"],
+      about: "CSV: point or comma, for the numbers of a schema",
     }),
     "from-line": whole({
       takes: "number",
@@ -166,6 +181,7 @@ export const produce = command({
     ["echo hello | moldau produce greetings", "one line, one record"],
     ['moldau produce users -k 42 \'{"name":"Ada"}\'', "with a key"],
     ["moldau produce users -K : -z zstd < users.txt", "lines such as 42:Ada, compressed"],
+    ["moldau produce users -f csv -l users.csv --key-column id", "one record for each row"],
     ["moldau consume a -e -o ndjson | moldau produce b -f ndjson", "copy a topic"],
     ["moldau produce users -k 42 --tombstone", "delete a key from a compacted topic"],
     ["moldau produce orders --transactional-id import-1 < orders.txt", "all lines or none"],

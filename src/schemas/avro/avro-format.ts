@@ -1,6 +1,7 @@
 import { addedWords } from "../added-words.ts";
 import { readerIn, type MessageSchema, type ReferencedSchema } from "../schema-format.ts";
 import type { AvroNode } from "./avro-node.ts";
+import { avroOutline } from "./avro-outline.ts";
 import { avroNode } from "./avro-parser.ts";
 import { AvroReader } from "./avro-reader.ts";
 import { writeAvro } from "./avro-writer.ts";
@@ -17,6 +18,7 @@ export function parseAvro(text: string, references: readonly ReferencedSchema[])
       return new AvroReader(bytes, reading?.dates === true).whole(node, reader);
     },
     addsWord: addedWords([text, ...references.map((reference) => reference.schema)]),
+    outline: () => avroOutline(node),
     encode: (value) => writeAvro(node, value),
   };
   nodes.set(schema, node);

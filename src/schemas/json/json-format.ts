@@ -3,6 +3,7 @@ import { parseExactJson } from "../../core/exact-json.ts";
 import { readerIn, type MessageSchema, type ReferencedSchema } from "../schema-format.ts";
 import { mismatch, SchemaProblem } from "../schema-problem.ts";
 import { JsonDefaults } from "./json-defaults.ts";
+import { jsonOutline } from "./json-outline.ts";
 import { jsonDocument } from "./json-parser.ts";
 import { compileValidator } from "./json-validator.ts";
 
@@ -26,6 +27,7 @@ export function parseJsonSchema(
     },
     // The bytes are the JSON.
     addsWord: () => false,
+    outline: () => jsonOutline(document.root),
     encode(value) {
       const json = JSON.stringify(value, (_key, inner: unknown) =>
         typeof inner === "bigint" ? JSON.rawJSON(String(inner)) : inner,

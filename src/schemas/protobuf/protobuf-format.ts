@@ -8,6 +8,7 @@ import { protobufFiles, wholeDescriptor, type ProtoFiles } from "./proto-files.t
 import type { ProtoScope } from "./proto-scope.ts";
 import type { ProtoBlock } from "./proto-syntax.ts";
 import { ProtoValues } from "./proto-values.ts";
+import { protobufOutline } from "./protobuf-outline.ts";
 import { checkForms } from "./wire-forms.ts";
 
 interface Parsed {
@@ -41,6 +42,7 @@ export function parseProtobuf(
         throw new SchemaProblem("SCHEMA_MISMATCH", reason, { cause: thrown });
       }
     },
+    outline: (indexes = [0]) => protobufOutline(messageAt(files, indexes)),
     indexesOf: (name) => (name === undefined ? [0] : indexesOf(files, name)),
   };
   parsedSchemas.set(schema, own);

@@ -12,6 +12,7 @@ import { hasRegistry } from "../../connection/settings.ts";
 import { timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
 import { isForPeople, outputFormat, printListing, stringifyJson } from "../../output/listing.ts";
+import { unescapeText } from "../../parsing/escapes.ts";
 import { countText } from "../../../core/quantity-text.ts";
 import { printProblem, Problem, usageProblem } from "../../terminal/problem.ts";
 import {
@@ -83,6 +84,14 @@ export async function run(
   const count = options.count ?? Infinity;
   const given = givenRecords(values, options, input);
   const files = options.file;
+  if (options.format === undefined && files.some((file) => /\.[ct]sv$/i.test(file))) {
+    const warning =
+      "each line becomes a record, also a header; give -f csv to read columns, or -f lines";
+    await write(
+      terminal.stderr,
+      `${paintFor(terminal, terminal.stderr).yellow("warning:")} ${warning}\n`,
+    );
+  }
   return produce(terminal, topic, options, {
     runs: given ?? recordRunsIn(terminal, files, input, position),
     position,
@@ -106,6 +115,26 @@ function refuseUseless(
   };
   if (format === "ndjson") refuse(["key-separator"], "--format ndjson");
   if (format === "whole") refuse(["key-separator", "delimiter", "from-line"], "--format whole");
+  if (format === "csv") {
+    if (options["key-separator"] !== undefined) {
+      throw usageProblem(
+        "--key-separator has no effect with --format csv",
+        "give --key-column NAME",
+      );
+    }
+    if (options.delimiter !== undefined) {
+      throw usageProblem("--delimiter has no effect with --format csv", "give --separator");
+    }
+    if (hasValues || options.tombstone) {
+      throw usageProblem(
+        "--format csv takes no values and no --tombstone",
+        "name the file with -l FILE",
+      );
+    }
+  } else {
+    const [flag] = givenOf(options, ["key-column", "separator", "header-line", "decimal"]);
+    if (flag !== undefined) throw usageProblem(`--${flag} needs --format csv`);
+  }
   if (hasValues) refuse(["file", "delimiter", "from-line"], "values on the command line");
 }
 
@@ -320,6 +349,12 @@ function* recordsOf(values: readonly string[], input: InputOptions): Generator<R
 function inputOptions(options: Options<typeof produceCommand>, encoders: Encoders): InputOptions {
   return {
     format: options.format ?? "lines",
+    csv: {
+      keyColumn: options["key-column"],
+      separator: csvSeparator(options.separator),
+      headerLine: options["header-line"],
+      decimal: options.decimal,
+    },
     delimiter: options.delimiter,
     keySeparator: options["key-separator"],
     headers: undefined,
@@ -331,6 +366,12 @@ function inputOptions(options: Options<typeof produceCommand>, encoders: Encoder
     lenient: false,
     fromLine: options["from-line"],
   };
+}
+
+function csvSeparator(flag: string | undefined): string | undefined {
+  const separator = flag === undefined ? undefined : unescapeText(flag);
+  if (separator === undefined || /^[^"\r\n]$/u.test(separator)) return separator;
+  throw usageProblem(`--separator takes one character such as ';' or '\\t', not "${flag}"`);
 }
 
 function fixedParts(
