@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { ClusterInfo } from "../../src/console/shared/api.ts";
 import { StandardAuthorizer } from "../../src/security/authorizer/standard-authorizer.ts";
 import { pause } from "../../src/simulator/eventually.fixture.ts";
 import { jsonRequest } from "./console-client.fixture.ts";
@@ -47,4 +48,17 @@ test("a session does not keep asking for what its user is denied, but notices a 
   await pause(cluster.clock, 50_000);
   const rows = await api.events("/api/live", "topics", () => true, { headers: { cookie } });
   assert.match(JSON.stringify(rows), /604800000/, "the retention must be known now");
+  await admin.createAcls([
+    {
+      resourceType: "cluster",
+      resourceName: "kafka-cluster",
+      principal: "User:bob",
+      operation: "describe",
+    },
+  ]);
+  const reload = async () => (await api.fetch("/api/cluster", { headers: { cookie } })).text();
+  assert.match(await reload(), /"isLimited":true/);
+  await pause(cluster.clock, 30_000);
+  const { product, isLimited } = JSON.parse(await reload()) as ClusterInfo;
+  assert.deepEqual([product, isLimited], ["moldau", undefined]);
 });

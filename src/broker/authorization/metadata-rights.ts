@@ -68,7 +68,6 @@ export class MetadataRights {
 /** The operations on the cluster that responses list: none for a client that may not describe it. */
 export function clusterOperationsFor(access: Access | undefined): number {
   if (access === undefined) return CLUSTER_OPERATIONS;
-  // The request is not refused, so this check is no denial for the audit log.
-  if (!access.toCluster(AclOperation.DESCRIBE, OPTIONAL)) return 0;
+  if (!access.toCluster(AclOperation.DESCRIBE)) return 0;
   return access.operations(ResourceType.CLUSTER, CLUSTER_NAME);
 }

@@ -121,7 +121,7 @@ function refuseOrigin(context: Context): Response {
 }
 
 /** `localhost` of `localhost:8080`, `::1` of `[::1]:8080`. */
-export function hostnameOf(host: string): string {
+function hostnameOf(host: string): string {
   const match = /^(?:\[([^\]]+)\]|([^:]*))(?::\d+)?$/.exec(host);
   return (match?.[1] ?? match?.[2] ?? "").toLowerCase();
 }

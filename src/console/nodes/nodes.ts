@@ -15,6 +15,7 @@ import {
 } from "../../client/admin/placement/replication-throttle.ts";
 import type { QuorumReplica } from "../../client/admin/quorum.ts";
 import type { Kafka } from "../../client/kafka.ts";
+import { DENIAL_KEPT_MS } from "../sessions/user-rights.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { LogDirRow, MovePlan, MoveRow, NodeRow, NodesInfo } from "../shared/api.ts";
 import { healthInfoOf } from "../state/warnings.ts";
@@ -38,6 +39,8 @@ export class Nodes {
   #known: { readonly untilMs: number; readonly value: Promise<NodesInfo> } | undefined;
   /** Topics whose moves this console has limited. */
   readonly #throttled = new Set<string>();
+  /** When the brokers were last asked whether the user may describe the cluster. */
+  #checkedMs = -Infinity;
   #facts: ClusterFacts | undefined;
   #timer: Timer | undefined;
 
@@ -47,10 +50,13 @@ export class Nodes {
 
   /** Asks all nodes for their state. */
   async facts(): Promise<ClusterFacts> {
+    const nowMs = this.#kafka.cluster.platform.clock.monotonicMs();
+    const wasLimited = this.#facts?.isLimited === true && nowMs - this.#checkedMs < DENIAL_KEPT_MS;
+    if (!wasLimited) this.#checkedMs = nowMs;
     this.#facts = await clusterFacts(this.#kafka.cluster, {
       withReplicas: true,
       before: this.#facts,
-      wasLimited: this.#facts?.isLimited === true,
+      wasLimited,
     });
     return this.#facts;
   }

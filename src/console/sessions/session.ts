@@ -4,7 +4,7 @@ import type { Kafka } from "../../client/kafka.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { ConsoleState } from "../state/console-state.ts";
-import { rightsOf, type UserRights } from "./user-rights.ts";
+import { DENIAL_KEPT_MS, rightsOf, type UserRights } from "./user-rights.ts";
 import { isWrongLogin } from "./wrong-login.ts";
 
 /** The longest time without a request, and the longest time since the login. */
@@ -39,7 +39,7 @@ export interface SessionOptions {
   readonly access: UserAccess;
 }
 
-/** The login of one user. Within a minute it follows a changed password, a deleted user and changed rights. */
+/** The login of one user. Within a minute it follows a changed password, a deleted user and revoked permissions. */
 export class Session {
   readonly token: string;
   readonly user: string;
@@ -48,6 +48,8 @@ export class Session {
   readonly #beganMs: number;
   #usedMs: number;
   #confirmedMs = -Infinity;
+  /** When the permissions on the cluster are checked again, if the user has none. */
+  #clusterCheckMs = -Infinity;
   #confirming: Promise<void> | undefined;
   #console: UserConsole | undefined;
   #rights: UserRights | undefined;
@@ -81,6 +83,8 @@ export class Session {
   /** Answers a request of the user. @throws MoldauError `LOGIN_FAILED`, `LOGIN_UNCONFIRMED` */
   async fetch(request: Request, environment: unknown): Promise<Response> {
     this.#usedMs = this.#clock.monotonicMs();
+    // A user who reloads the page may have been given new permissions.
+    if (request.url.endsWith("/api/cluster")) this.#clusterCheckMs = -Infinity;
     try {
       if (this.#usedMs - this.#confirmedMs > CONFIRMED_MAX_MS) await this.confirm();
     } catch (cause) {
@@ -126,7 +130,10 @@ export class Session {
     let loggedIn: UserClient | undefined;
     try {
       loggedIn = await this.#access();
-      const rights = await rightsOf(loggedIn.kafka, this.#rights);
+      const hasAny = this.#rights?.mayDescribe === true || this.#rights?.mayAlter === true;
+      const checksCluster = hasAny || beganMs >= this.#clusterCheckMs;
+      if (checksCluster) this.#clusterCheckMs = beganMs + DENIAL_KEPT_MS;
+      const rights = await rightsOf(loggedIn.kafka, this.#rights, checksCluster);
       if (!this.#isClosed && !isDeepStrictEqual(rights, this.#rights)) {
         // A new console has none of the decisions and data of the old rights. Open pages connect again.
         void this.#replaceConsole(loggedIn.consoleWith(rights));

@@ -5,7 +5,10 @@ import type { Kafka } from "../../client/kafka.ts";
 import { SCHEMAS_TOPIC } from "../shared/internal-topics.ts";
 import { NOTES_TOPIC } from "../shared/topic-note.ts";
 
-/** The rights on which the console decides itself, without a request that a broker could refuse. */
+/** Brokers log each denial, so the console repeats a denied check only after this time. */
+export const DENIAL_KEPT_MS = 10 * 60_000;
+
+/** The permissions on which the console decides itself, without a request that a broker could refuse. */
 export interface UserRights {
   /** Whether the user may describe the cluster. */
   readonly mayDescribe: boolean;
@@ -17,10 +20,17 @@ export interface UserRights {
   readonly unreadable: readonly string[];
 }
 
-/** Asks the brokers for the rights of a client's user. This needs no controller. */
-export async function rightsOf({ cluster }: Kafka, before?: UserRights): Promise<UserRights> {
+/**
+ * Asks the brokers for the permissions of a client's user. This needs no controller. Without
+ * `checksCluster`, the user gets no permission on the cluster.
+ */
+export async function rightsOf(
+  { cluster }: Kafka,
+  before?: UserRights,
+  checksCluster = true,
+): Promise<UserRights> {
   const [{ authorizedOperations }, unreadable] = await Promise.all([
-    describeBrokers(cluster, { includeAuthorizedOperations: true }),
+    describeBrokers(cluster, { includeAuthorizedOperations: checksCluster }),
     unreadableKeptTopics(cluster, before?.unreadable ?? []),
   ]);
   return {

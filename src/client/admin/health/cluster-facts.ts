@@ -56,8 +56,8 @@ export interface ClusterFactsOptions {
   /** The result of the last call. A new controller does not know when a node was last seen. */
   readonly before?: ClusterFacts | undefined;
   /**
-   * The user could not describe the cluster at the last call. Brokers log each denied request, so
-   * log directories are left out, and the quorum is requested only if a node does not answer.
+   * The user is known to lack `describe` on the cluster. Brokers log each denial, so permissions
+   * and log directories are not requested, and the quorum only if a node does not answer.
    */
   readonly wasLimited?: boolean;
 }
@@ -80,7 +80,7 @@ export async function clusterFacts(
   const source = await (sourceId === undefined
     ? cluster.anyConnection(cluster.deadline(soon(cluster)))
     : cluster.connectionTo(sourceId, deadline, NODE_CHANNEL));
-  const wanted = { includeFencedBrokers: true, includeAuthorizedOperations: true };
+  const wanted = { includeFencedBrokers: true, includeAuthorizedOperations: !wasLimited };
   const [{ brokers, authorizedOperations }, topics] = await Promise.all([
     describeBrokersAt(cluster, source, cluster.deadline(soon(cluster)), wanted),
     isOfControllers ? [] : listTopicsAt(source, cluster.bounds(deadline)),
@@ -97,8 +97,7 @@ export async function clusterFacts(
     const seenMs = lastSeenMs ?? lastFetchMs(quorum, broker.id) ?? earlierMs;
     return { ...broker, failure, logDirs, bucket, lastSeenMs: seenMs };
   });
-  const isLimited = authorizedOperations?.includes("describe") === false;
-  if (wasLimited && !isLimited) return clusterFacts(cluster, { withReplicas, before });
+  const isLimited = wasLimited || authorizedOperations?.includes("describe") === false;
   return {
     isOfControllers,
     isLimited,
