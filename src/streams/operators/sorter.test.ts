@@ -97,6 +97,30 @@ for (const [name, program] of Object.entries(programs)) {
   });
 }
 
+for (const seed of [0, 1, 2]) {
+  test(`a join sees each version of a row whose changes lie in two partitions (seed ${seed})`, async () => {
+    const app = streams("app");
+    const versions = app.table(a, { historyMs: 1_000, repartition: true });
+    app
+      .stream(c)
+      .lookup(versions.leftJoin("j", app.table(b)))
+      .map(([, row]) => row?.[0] ?? "none")
+      .to(out);
+    const run = testStreams(app, { partitions: 2, seed });
+    const values = Array.from({ length: 12 }, (_, index) => `v${index}`);
+    await run.backlog(async () => {
+      for (const [index, value] of values.entries()) {
+        await run.send(a, { key: "k", value, timestamp: 10 * index, partition: index % 2 });
+        await run.send(c, { key: "k", value: "x", timestamp: 10 * index + 5 });
+      }
+    });
+    assert.deepEqual(
+      (await run.read(out)).map(({ value }) => value),
+      values,
+    );
+  });
+}
+
 test("open windows in a quiet partition do not keep closed ones from a fold", async () => {
   const app = streams("app");
   const windows = hopping({ sizeMs: 20, everyMs: 10, graceMs: 0 });

@@ -62,6 +62,8 @@ export class SourceSteps {
       stores: [{ slotBytes: 0 }, HISTORY_STORE],
       format: { value: codec.name, versioned: true },
       settings: { historyMs },
+      // A version that arrives after a newer one is not passed on to the tables derived from it.
+      needsOrder: { affects: "updates", codecs: [codec] },
       create: (place) =>
         new VersionedTable(place, { codec, historyMs, hasTimeInValues: time !== undefined }),
     });
