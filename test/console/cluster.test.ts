@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type {
   ClusterInfo,
-  FlowSample,
   GroupDetail,
   OverviewSample,
   RequestFigures,
 } from "../../src/console/shared/api.ts";
+import type { FlowSample } from "../../src/console/shared/flow-api.ts";
 import { ClusterInsight } from "../../src/host/console/insight/cluster-insight.ts";
 import { FiguresSource } from "../../src/host/console/insight/figures-source.ts";
 import type { RunningNode } from "../../src/server/node.ts";

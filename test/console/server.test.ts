@@ -2,10 +2,11 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { OpenStreams } from "../../src/console/http/event-stream.ts";
+import { MessageReader } from "../../src/console/messages/message-reader.ts";
+import { timelineOf } from "../../src/console/messages/timeline.ts";
 import type {
   ClusterInfo,
   ConfigRow,
-  FlowSample,
   GroupDetail,
   MessageDetail,
   MessagePage,
@@ -16,6 +17,7 @@ import type {
   Timeline,
   TopicDetail,
 } from "../../src/console/shared/api.ts";
+import type { FlowSample } from "../../src/console/shared/flow-api.ts";
 import { eventually } from "../../src/simulator/eventually.fixture.ts";
 import { SIM_PROCESS_USAGE } from "../../src/simulator/sim-host-platform.ts";
 import { StreamsMember } from "../client/streams-member.ts";
@@ -131,6 +133,19 @@ test("the timeline counts every record once", async () => {
     120,
   );
   assert.ok(Math.max(...value.counts) <= 12);
+});
+
+test("a timeline does not fill the connection with its lookups", async (context) => {
+  const { kafka } = cluster;
+  const listOffsets = kafka.admin.listOffsets.bind(kafka.admin);
+  let [pending, most] = [0, 0];
+  const counted: typeof listOffsets = (queries, options) => {
+    most = Math.max(most, ++pending);
+    return listOffsets(queries, options).finally(() => pending--);
+  };
+  context.mock.method(kafka.admin, "listOffsets", counted);
+  const { counts } = await timelineOf(kafka, new MessageReader(kafka), "orders", 14);
+  assert.deepEqual([counts.length, most], [14, 4]);
 });
 
 test("topics can be created, described, configured, extended and deleted", async () => {

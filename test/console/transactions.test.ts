@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { FlowSample, GroupDetail, TopicDetail } from "../../src/console/shared/api.ts";
+import type { GroupDetail, TopicDetail } from "../../src/console/shared/api.ts";
+import type { FlowSample } from "../../src/console/shared/flow-api.ts";
 import { pause } from "../../src/simulator/eventually.fixture.ts";
 import { Features, groupRow, jobs, metric } from "./pairs/features.fixture.ts";
 

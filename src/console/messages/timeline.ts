@@ -7,6 +7,8 @@ import type { Bounds, MessageReader } from "./message-reader.ts";
 const CALL_MAX_MS = 10_000;
 /** Partitions that a timeline reads. If a topic has more, every n-th. */
 const TIMELINE_PARTITIONS_MAX = 24;
+/** A broker answers in order, so the list of messages waits behind the lookups that were sent. */
+const LOOKUPS_AT_ONCE = 4;
 
 /** Counts the records of a topic in periods of equal length. */
 export async function timelineOf(
@@ -35,7 +37,13 @@ export async function timelineOf(
   const edges = Array.from({ length: buckets - 1 }, (_, index) =>
     Math.round(fromMs + ((index + 1) * (toMs - fromMs)) / buckets),
   );
-  const sums = await Promise.all(edges.map((edge) => offsetsAt(admin, topic, chosen, edge)));
+  let sums: number[] = [];
+  while (sums.length < edges.length) {
+    const next = edges.slice(sums.length, sums.length + LOOKUPS_AT_ONCE);
+    sums = sums.concat(
+      await Promise.all(next.map((edge) => offsetsAt(admin, topic, chosen, edge))),
+    );
+  }
   const first = chosen.reduce((sum, [, { start }]) => sum + start, 0);
   const last = chosen.reduce((sum, [, { end }]) => sum + end, 0);
   const marks = [first, ...sums, last];

@@ -22,11 +22,18 @@ export interface TopicSample {
   readonly partitions: readonly PartitionSample[];
 }
 
+export interface ClientAddress {
+  readonly clientId: string;
+  readonly host: string;
+}
+
 export interface GroupSample {
   readonly name: string;
   readonly type: GroupRow["type"];
   readonly state: string;
   readonly members: number;
+  /** The client of each member. Missing until the group was described. */
+  readonly clients?: readonly ClientAddress[];
   /** How often members were seen to join it while it was empty. */
   readonly starts: number;
   /** Partitions assigned to its members, by topic. The group may not have committed an offset there yet. */

@@ -16,7 +16,7 @@ const ROUND_MS = 10_000;
 const CALL_MAX_MS = 5000;
 
 /** Members of a group and their assignment, from its last description. */
-type Membership = Pick<GroupSample, "members" | "reads" | "assignmentHash">;
+type Membership = Pick<GroupSample, "members" | "clients" | "reads" | "assignmentHash">;
 
 const NO_MEMBERS: Membership = { members: 0, reads: new Map(), assignmentHash: "" };
 const NO_OFFSETS: GroupSample["committed"] = new Map();
@@ -198,7 +198,8 @@ function membersOf({ members }: AnyGroupDescription): Membership {
     assignments.push(`${memberId} ${assigned.sort().join(" ")}`);
   }
   const text = Buffer.from(assignments.sort().join("\n"));
-  return { members: members.length, reads, assignmentHash: crc32c(text).toString(16) };
+  const clients = members.map(({ clientId, host }) => ({ clientId, host }));
+  return { members: members.length, clients, reads, assignmentHash: crc32c(text).toString(16) };
 }
 
 function learnPositions(

@@ -7,6 +7,7 @@
  * `Origin` is not the console's own is refused (403). Errors have {@link Problem} as their body.
  */
 
+import type { FlowSample } from "./flow-api.ts";
 import type { HealthInfo, Warning } from "./health-api.ts";
 import type { SchemaChoice, SchemaLabel } from "./schema-api.ts";
 import type { NoteRevision } from "./topic-note.ts";
@@ -298,52 +299,6 @@ export interface OverviewSample extends Counted {
     readonly requests: number;
     readonly connections: number;
   };
-}
-
-/** The flow page: producers → topics → groups. */
-export interface FlowSample {
-  readonly atMs: number;
-  /** Counts of all. The lists below have only the busiest. */
-  readonly totals: {
-    readonly producers: number;
-    readonly topics: number;
-    readonly groups: number;
-  };
-  readonly producers: readonly FlowClient[];
-  readonly topics: readonly FlowTopic[];
-  readonly groups: readonly FlowGroup[];
-  /** From a producer to a topic, or from a topic to a group. `records` and `bytes` are per second. */
-  readonly edges: readonly {
-    readonly from: string;
-    readonly to: string;
-    readonly records: number;
-    readonly bytes?: number;
-    readonly lag?: number;
-  }[];
-}
-export interface FlowClient {
-  /** `producer:<client id>@<host>`. */
-  readonly id: string;
-  readonly clientId: string;
-  readonly host: string;
-  /** Name and version of the client library (KIP-511). */
-  readonly software?: string;
-}
-export interface FlowTopic {
-  /** `topic:<name>`. */
-  readonly id: string;
-  readonly name: string;
-  readonly inRecords: number;
-  /** Rate of the busiest partition divided by the mean rate; 1 if all are equal, or records are too few to tell. */
-  readonly skew: number;
-}
-export interface FlowGroup {
-  /** `group:<name>`. */
-  readonly id: string;
-  readonly name: string;
-  readonly state: string;
-  readonly members?: number;
-  readonly lag?: number;
 }
 
 export interface TopicRow extends NoteRevision, Counted {

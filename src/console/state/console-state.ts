@@ -1,13 +1,8 @@
 import type { Kafka } from "../../client/kafka.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { moldauVersion } from "../../core/version.ts";
-import type {
-  BrokerInfo,
-  ClientLogin,
-  ClusterInfo,
-  FlowSample,
-  OverviewSample,
-} from "../shared/api.ts";
+import type { BrokerInfo, ClientLogin, ClusterInfo, OverviewSample } from "../shared/api.ts";
+import type { FlowSample } from "../shared/flow-api.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { Audit } from "../audit/audit-log.ts";
 import { ClusterView } from "./cluster-view.ts";

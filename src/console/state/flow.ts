@@ -1,13 +1,16 @@
-import type { FlowClient, FlowGroup, FlowSample, FlowTopic } from "../shared/api.ts";
+import type { FlowClient, FlowGroup, FlowSample, FlowTopic } from "../shared/flow-api.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { CounterRate } from "./counter-rate.ts";
+import { ProducerGroups } from "./producer-groups.ts";
 import type { BrokerInsight, Observations } from "../sampling/broker-insight.ts";
 import type { RecordCounts } from "../../client/admin/counting/record-counts.ts";
 import { averageRecordBytes } from "./topic-row.ts";
 
 /** Producers, topics and groups in a sample: the busiest of each. */
 const BOXES_MAX = 40;
+/** A box replaces another only if it is this many times as busy, so that the picture stays calm. */
+const REPLACEMENT_FACTOR = 2;
 /** A producer that has sent nothing for this long is left out. */
 const QUIET_MS = 60_000;
 /** Period over which rates are calculated. */
@@ -60,6 +63,8 @@ class EdgeRates {
 /** Calculates the samples of the flow page. */
 export class Flow {
   readonly #rates = new EdgeRates();
+  readonly #producerGroups = new ProducerGroups();
+  #shown: ReadonlySet<string> = new Set();
 
   next(
     view: ClusterView,
@@ -78,7 +83,8 @@ export class Flow {
       rates.set(from, (rates.get(from) ?? 0) + records);
       rates.set(to, (rates.get(to) ?? 0) + records);
     }
-    const rateOf = ({ id }: { readonly id: string }): number => rates.get(id) ?? 0;
+    const rateOf = ({ id }: { readonly id: string }): number =>
+      (rates.get(id) ?? 0) * (this.#shown.has(id) ? REPLACEMENT_FACTOR : 1);
     const busiest = <T extends { readonly id: string; readonly name: string }>(
       boxes: readonly T[],
     ): T[] =>
@@ -97,10 +103,14 @@ export class Flow {
     const topics = busiest(allTopics);
     const groups = busiest(allGroups);
     const shown = new Set([...producers, ...topics, ...groups].map(({ id }) => id));
+    this.#shown = shown;
     return {
       atMs: sample.atMs,
       totals: { producers: clients.size, topics: allTopics.length, groups: allGroups.length },
-      producers: producers.map(({ name: _name, ...box }) => box),
+      producers: this.#producerGroups.assign(
+        producers.map(({ name: _name, ...box }) => box),
+        sample.groups,
+      ),
       topics: topics.map((box) => ({ ...box, skew: skewOf(view, box.name) })),
       groups,
       edges: edges.filter(({ from, to }) => shown.has(from) && shown.has(to)),

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type {
   ClusterInfo,
-  FlowSample,
   GroupDetail,
   GroupPartition,
   MessagePage,
@@ -13,6 +12,7 @@ import type {
   ReplayProgress,
   TopicDetail,
 } from "../../../src/console/shared/api.ts";
+import type { FlowSample } from "../../../src/console/shared/flow-api.ts";
 import type { SubjectList } from "../../../src/console/shared/schema-api.ts";
 import { jsonRequest, type ConsoleClient } from "../console-client.fixture.ts";
 import { allOf, Features, groupRow, jobs, metric, ORDER, ORDER_2 } from "./features.fixture.ts";

@@ -462,12 +462,12 @@ test("a stuck group shows the reason, and its offsets are reset after a preview"
 
 test("the flow page shows producers and groups, and a click highlights their connections", async () => {
   await cluster.kafka.admin.createTopic({ name: "unread", partitions: 1 });
-  const producer = cluster.kafka.producer();
+  const producer = (await cluster.connect("till")).producer();
   await open("#/flow?idle=1");
   await page.getByRole("button", { name: /^group billing/ }).waitFor();
   // The broker counts producers once the console is open.
   for (const topic of ["orders", "unread"]) await producer.send(topic, { value: "x" });
-  await page.getByRole("button", { name: /^producer shop/ }).waitFor();
+  await page.getByRole("button", { name: /^producer till/ }).waitFor();
   await page.getByRole("button", { name: /^group billing/ }).click();
   await page.locator(".node.dimmed", { hasText: "unread" }).waitFor();
   await page.getByRole("button", { name: "Clear selection" }).click();

@@ -96,8 +96,8 @@ function ConnectorTable({ rows }: { rows: readonly ConnectorRow[] }): JSX.Elemen
           <tr>
             <th>Connector</th>
             <th>State</th>
-            <th>Tasks</th>
-            <th>Type</th>
+            <th class="hide-narrow">Tasks</th>
+            <th class="hide-narrow">Type</th>
           </tr>
         </thead>
         <tbody>
@@ -109,10 +109,10 @@ function ConnectorTable({ rows }: { rows: readonly ConnectorRow[] }): JSX.Elemen
               <td>
                 <State of={overallState({ state, tasks })} />
               </td>
-              <td>
+              <td class="hide-narrow">
                 <TaskStates tasks={tasks} />
               </td>
-              <td>{type}</td>
+              <td class="hide-narrow">{type}</td>
             </tr>
           ))}
         </tbody>

@@ -89,7 +89,7 @@ export function Group({ name }: { name: string }): JSX.Element {
               {
                 name: "Members",
                 value: format.count(value.memberRows.length),
-                note: value.assignor === "" ? undefined : `assigned by ${value.assignor}`,
+                note: value.assignor === "" ? undefined : `${value.assignor} assignor`,
               },
               { name: "Topics", value: format.count(value.topics.length) },
               { name: "Coordinator", value: `broker ${value.coordinator}` },
@@ -249,10 +249,10 @@ function Members({ detail }: { detail: GroupDetail }): JSX.Element {
             <thead>
               <tr>
                 <th>Client</th>
-                <th>Host</th>
+                <th class="hide-narrow">Host</th>
                 <th class="hide-narrow">Software</th>
                 <th class="num">Partitions</th>
-                <th>Reads</th>
+                <th class="hide-narrow">Reads</th>
               </tr>
             </thead>
             <tbody>
@@ -264,10 +264,10 @@ function Members({ detail }: { detail: GroupDetail }): JSX.Element {
                       {member.instanceId ?? member.memberId.slice(0, 36)}
                     </div>
                   </td>
-                  <td>{member.host}</td>
+                  <td class="hide-narrow">{member.host}</td>
                   <td class="hide-narrow">{member.software ?? ""}</td>
                   <td class="num">{member.assignment.length}</td>
-                  <td>{assignmentText(member.assignment)}</td>
+                  <td class="hide-narrow">{assignmentText(member.assignment)}</td>
                 </tr>
               ))}
             </tbody>
@@ -329,11 +329,11 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
           <thead>
             <tr>
               <th>Partition</th>
-              <th class="num">{isShare ? "Start" : "Committed"}</th>
+              <th class="num hide-narrow">{isShare ? "Start" : "Committed"}</th>
               {hasFetches ? <th class="num hide-narrow">Fetched</th> : null}
-              <th class="num">End</th>
+              <th class="num hide-narrow">End</th>
               <th class="num">Lag</th>
-              <th class="num">Behind</th>
+              <th class="num hide-narrow">Behind</th>
               <th class="hide-narrow">Read by</th>
               {isShare ? null : <th class="hide-narrow">Last commit</th>}
               <th>Verdict</th>
@@ -353,7 +353,7 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
                     {row.topic}-{row.partition}
                   </a>
                 </td>
-                <td class="num">
+                <td class="num hide-narrow">
                   {row.committed === undefined ? "–" : format.count(row.committed)}
                 </td>
                 {hasFetches ? (
@@ -361,13 +361,13 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
                     {row.fetchOffset === undefined ? "–" : format.count(row.fetchOffset)}
                   </td>
                 ) : null}
-                <td class="num">
+                <td class="num hide-narrow">
                   <Figure of={row.endOffset} as={format.count} />
                 </td>
                 <td class="num">
                   <RecordFigure row={row} name="lag" as={format.count} />
                 </td>
-                <td class="num time">
+                <td class="num time hide-narrow">
                   {row.lag === 0 ? "–" : format.behind(row.nextRecordMs, nowMs)}
                 </td>
                 <td class="hide-narrow reader" title={row.clientId}>

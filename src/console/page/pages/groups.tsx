@@ -6,9 +6,10 @@ import { SelectionBar, useSelection } from "../parts/common/selection.tsx";
 import { AsCode, Code, WithAddress } from "../parts/code/code.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { LongList, ordered, type Column, type Order } from "../parts/common/long-list.tsx";
-import { Card, Page } from "../parts/common/page.tsx";
+import { Card, Page, Waiting } from "../parts/common/page.tsx";
 import { addressFlag, bootstrap, groupsSnippets } from "../parts/code/snippets.ts";
-import { GroupBadge } from "../parts/groups/state-badge.tsx";
+import { GroupBadge, UnusualStateBadge } from "../parts/groups/state-badge.tsx";
+import { connection } from "../state/connection.ts";
 import * as format from "../state/format.ts";
 import { cluster, groupList, overview } from "../state/live.ts";
 import { linkTo, route, setQuery } from "../state/router.ts";
@@ -20,12 +21,18 @@ const columns: readonly Column<GroupRow>[] = [
     title: "Group",
     width: "minmax(72px, 3fr)",
     order: (group) => group.name,
-    cell: (group) => <NameLink href={linkTo(["groups", group.name])} name={group.name} />,
+    cell: (group, shown) => (
+      <>
+        <NameLink href={linkTo(["groups", group.name])} name={group.name} />{" "}
+        {shown.some(({ key }) => key === "state") ? null : <UnusualStateBadge group={group} />}
+      </>
+    ),
   },
   {
     key: "state",
     title: "State",
     width: "minmax(104px, 1fr)",
+    isOptional: true,
     order: (group) => (group.isStuck ? "" : group.state),
     cell: (group) => <GroupBadge group={group} />,
   },
@@ -120,7 +127,9 @@ export function Groups(): JSX.Element {
       about="The consumers of a group share the partitions of its topics. Each group reads all records."
       actions={<AsCode of={groupsSnippets()} />}
     >
-      {all.length === 0 ? (
+      {all.length === 0 && connection.value === "connecting" ? (
+        <Waiting what="the groups" />
+      ) : all.length === 0 ? (
         <Card
           title={cluster.value?.isLimited === true ? "No groups that you may see" : "No groups yet"}
         >
@@ -157,7 +166,7 @@ export function Groups(): JSX.Element {
               />
               Without members
             </label>
-            <span class="muted">{format.plural(found.length, "group")}</span>
+            <span class="list-count">{format.plural(found.length, "group")}</span>
           </div>
           <SelectionBar selection={selection} noun="group">
             <button type="button" class="button danger" onClick={() => setDeleting(true)}>

@@ -64,7 +64,6 @@ export function Messages({
   return (
     <>
       <MessageControls partitions={partitions} wanted={wanted} onReload={paged.reload} />
-      {wanted.isTail ? null : <TimeSlider topic={topic} times={written + paged.times} />}
       {trouble === undefined ? null : (
         <div class="notice warning" role="status">
           <strong>Messages with a schema are shown as bytes.</strong>
@@ -72,10 +71,11 @@ export function Messages({
         </div>
       )}
       <Card flush>
-        <div class="card-head">
+        <div class="card-head message-tools">
           <p class="muted small" role="status">
             {wanted.isTail ? tail.status : statusOf(paged.shown, paged.isBusy, wanted)}
           </p>
+          {wanted.isTail ? null : <TimeSlider topic={topic} times={written + paged.times} />}
           <ListActions
             topic={topic}
             rows={rows}

@@ -10,8 +10,9 @@ import { Warnings } from "../parts/common/warnings.tsx";
 import * as format from "../state/format.ts";
 import { connection } from "../state/connection.ts";
 import { cluster, groupList, health, history, overview, topicList } from "../state/live.ts";
+import { isNarrow } from "../state/narrow.ts";
 import { linkTo } from "../state/router.ts";
-import { GroupBadge } from "../parts/groups/state-badge.tsx";
+import { GroupBadge, UnusualStateBadge } from "../parts/groups/state-badge.tsx";
 import { Figure, RecordFigure, Unknown } from "../parts/common/figure.tsx";
 
 /** Topics and groups in the lists of the overview. */
@@ -200,7 +201,7 @@ function Busiest(): JSX.Element {
               <tr>
                 <th>Topic</th>
                 <th class="num">In/s</th>
-                <th class="num">Records</th>
+                <th class="num hide-narrow">Records</th>
                 <th class="num">Lag</th>
               </tr>
             </thead>
@@ -213,7 +214,7 @@ function Busiest(): JSX.Element {
                   <td class="num">
                     <RecordFigure row={topic} name="inRecords" as={format.rate} />
                   </td>
-                  <td class="num">
+                  <td class="num hide-narrow">
                     <RecordFigure row={topic} name="records" as={format.short} />
                   </td>
                   <td class="num">
@@ -238,22 +239,23 @@ function Busiest(): JSX.Element {
               <thead>
                 <tr>
                   <th>Group</th>
-                  <th>State</th>
-                  <th class="num">Members</th>
+                  <th class="hide-narrow">State</th>
+                  <th class="num hide-narrow">Members</th>
                   <th class="num">Lag</th>
-                  <th class="num">Behind</th>
+                  <th class="num hide-narrow">Behind</th>
                 </tr>
               </thead>
               <tbody>
                 {groups.map((group) => (
                   <tr key={group.name} class="link-row">
                     <td class="cell-name clip">
-                      <NameLink href={linkTo(["groups", group.name])} name={group.name} />
+                      <NameLink href={linkTo(["groups", group.name])} name={group.name} />{" "}
+                      {isNarrow.value ? <UnusualStateBadge group={group} /> : null}
                     </td>
-                    <td>
+                    <td class="hide-narrow">
                       <GroupBadge group={group} />
                     </td>
-                    <td class="num">
+                    <td class="num hide-narrow">
                       <Figure
                         of={group.members}
                         as={format.count}
@@ -263,7 +265,7 @@ function Busiest(): JSX.Element {
                     <td class="num">
                       <RecordFigure row={group} name="lag" as={format.short} />
                     </td>
-                    <td class="num time">
+                    <td class="num time hide-narrow">
                       {format.behind(group.oldestMs, overview.value?.atMs ?? Date.now())}
                     </td>
                   </tr>

@@ -109,7 +109,7 @@ function Subjects({ subjects }: { subjects: SubjectList["subjects"] }): JSX.Elem
   if (subjects.length === 0)
     return (
       <p class="muted" style={{ padding: "0 16px 10px" }}>
-        There are no such subjects.
+        No subjects found.
       </p>
     );
   return (
@@ -119,8 +119,8 @@ function Subjects({ subjects }: { subjects: SubjectList["subjects"] }): JSX.Elem
           <tr>
             <th>Subject</th>
             <th>Format</th>
-            <th class="num">Version</th>
-            <th class="num">Id</th>
+            <th class="num hide-narrow">Version</th>
+            <th class="num hide-narrow">Id</th>
           </tr>
         </thead>
         <tbody>
@@ -130,8 +130,8 @@ function Subjects({ subjects }: { subjects: SubjectList["subjects"] }): JSX.Elem
                 <NameLink href={linkTo(["schemas", name])} name={name} />
               </td>
               <td>{type ?? "–"}</td>
-              <td class="num">{version ?? "–"}</td>
-              <td class="num">{id ?? "–"}</td>
+              <td class="num hide-narrow">{version ?? "–"}</td>
+              <td class="num hide-narrow">{id ?? "–"}</td>
             </tr>
           ))}
         </tbody>

@@ -45,7 +45,7 @@ interface List<T> {
 const acls: List<AclInfo> = {
   noun: "ACL",
   path: "api/acls",
-  about: "What users may do. A denial counts before every permission, and super users need no ACL.",
+  about: "What users may do. A denial overrides any permission, and super users need no ACL.",
   add: "Create ACLs",
   nothing: "There are no ACLs. Only super users can use the cluster.",
   keyOf: (acl) => JSON.stringify(acl),

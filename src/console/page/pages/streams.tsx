@@ -68,7 +68,7 @@ export function Programs(): JSX.Element {
   return (
     <Page
       title="Streams"
-      about="Programs that process streams with moldau/streams. Those of Kafka Streams are among the groups."
+      about="Programs that process streams with moldau/streams. Kafka Streams programs are listed under Groups."
       actions={<AsCode of={programsSnippets()} />}
     >
       {problem === undefined ? null : <ProblemNotice problem={problem} />}
@@ -116,7 +116,7 @@ export function Program({ name }: { name: string }): JSX.Element {
 }
 
 function Details({
-  of: { state, figures, steps, instances, failure },
+  of: { name, state, figures, steps, instances, failure },
 }: {
   of: StreamProgram;
 }): JSX.Element {
@@ -144,7 +144,7 @@ function Details({
         {steps.length === 0 ? (
           <p class="muted">No instance has reported its topology lately.</p>
         ) : (
-          <TopologyPicture steps={steps} />
+          <TopologyPicture program={name} steps={steps} />
         )}
       </Card>
       <StreamTimes instances={instances} />

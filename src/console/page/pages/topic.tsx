@@ -45,6 +45,8 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
   const isListed = tab === "partitions" || tab === "groups";
   useEffect(() => {
     if (!isListed) return undefined;
+    // The details are as old as the page if another tab was open until now.
+    if (value !== undefined) reload();
     const timer = setInterval(() => {
       if (!document.hidden) reload();
     }, REFRESH_MS);
@@ -105,8 +107,12 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
       }
     >
       {isGone ? <ProblemNotice problem={problem} /> : null}
-      {live === undefined ? null : <TopicNote key={name} topic={live} />}
-      {live === undefined ? null : <TopicFacts topic={live} />}
+      {live === undefined ? null : (
+        <div class="topic-summary">
+          <TopicFacts topic={live} />
+          <TopicNote key={name} topic={live} />
+        </div>
+      )}
       {isGone ? null : (
         <nav class="tabs" aria-label="Parts of the topic">
           {tabs.map(([key, title]) => (
@@ -318,11 +324,11 @@ function PartitionsTab({
               <th class="num hide-narrow">End</th>
               <th class="num">Records</th>
               <th class="hide-narrow">Share</th>
-              <th class="num">In/s</th>
-              <th class="num">Size</th>
-              <th>Leader</th>
+              <th class="num hide-narrow">In/s</th>
+              <th class="num hide-narrow">Size</th>
+              <th class="hide-narrow">Leader</th>
               <th>In sync</th>
-              <th>Newest record</th>
+              <th class="hide-narrow">Newest record</th>
             </tr>
           </thead>
           <tbody>
@@ -349,17 +355,19 @@ function PartitionsTab({
                     <span style={{ width: `${((row.records ?? 0) / most) * 100}%` }} />
                   </div>
                 </td>
-                <td class="num">
+                <td class="num hide-narrow">
                   <RecordFigure row={row} name="inRecords" as={format.rate} />
                 </td>
-                <td class="num">
+                <td class="num hide-narrow">
                   <Figure
                     of={row.sizeBytes}
                     as={format.bytes}
                     isNotAllowed={detail.notAllowed.includes("size")}
                   />
                 </td>
-                <td>{row.leader < 0 ? <span class="badge bad">none</span> : row.leader}</td>
+                <td class="hide-narrow">
+                  {row.leader < 0 ? <span class="badge bad">none</span> : row.leader}
+                </td>
                 <td>
                   {row.isr.length < row.replicas.length ? (
                     <span class="badge bad">
@@ -370,7 +378,7 @@ function PartitionsTab({
                     row.isr.join(", ")
                   )}
                 </td>
-                <td class="time">{newestRecordOf(row)}</td>
+                <td class="time hide-narrow">{newestRecordOf(row)}</td>
               </tr>
             ))}
           </tbody>

@@ -10,7 +10,7 @@ import { Icon } from "../parts/common/icons.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { LongList, ordered, type Column, type Order } from "../parts/common/long-list.tsx";
 import { TopicSelect } from "../parts/common/topic-select.tsx";
-import { Card, Page } from "../parts/common/page.tsx";
+import { Card, Page, Waiting } from "../parts/common/page.tsx";
 import { createTopicSnippets } from "../parts/code/change-snippets.ts";
 import { topicsSnippets } from "../parts/code/snippets.ts";
 import { refusedBy, showToast, showProblem } from "../parts/common/toast.tsx";
@@ -52,6 +52,7 @@ const columns: readonly Column<TopicRow>[] = [
     title: "In/s",
     width: "64px",
     isNumber: true,
+    isOptional: true,
     order: (topic) => topic.inRecords,
     cell: (topic) => <RecordFigure row={topic} name="inRecords" as={format.rate} />,
   },
@@ -145,6 +146,13 @@ export function Topics(): JSX.Element {
       name.startsWith(prefix) &&
       (label === "" || labels.includes(label)),
   );
+  if (all.length === 0 && connection.value === "connecting") {
+    return (
+      <Page title="Topics">
+        <Waiting what="the topics" />
+      </Page>
+    );
+  }
   if (all.length === 0 && connection.value === "live" && !isCreating && bulk === undefined) {
     return (
       <Page title="Topics" actions={<Create onClick={() => create(true)} />}>
@@ -179,7 +187,7 @@ export function Topics(): JSX.Element {
           />
           Internal topics
         </label>
-        <span class="muted">{format.plural(found.length, "topic")}</span>
+        <span class="list-count">{format.plural(found.length, "topic")}</span>
       </div>
       <Prefixes names={all.map(({ name }) => name)} prefix={prefix} />
       <Labels topics={all} chosen={label} />

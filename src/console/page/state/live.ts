@@ -1,7 +1,6 @@
 import { computed, effect, signal } from "@preact/signals";
 import type {
   ClusterInfo,
-  FlowSample,
   GroupRow,
   GroupRows,
   LiveEvents,
@@ -10,6 +9,7 @@ import type {
   TopicRow,
   TopicRows,
 } from "../../shared/api.ts";
+import type { FlowSample } from "../../shared/flow-api.ts";
 import type { HealthInfo } from "../../shared/health-api.ts";
 import { ApiError, call } from "./api.ts";
 import { learnSession } from "./session.ts";

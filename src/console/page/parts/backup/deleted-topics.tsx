@@ -19,7 +19,7 @@ export function DeletedTopics({
           <thead>
             <tr>
               <th>Topic</th>
-              <th>Saved at</th>
+              <th class="hide-narrow">Saved at</th>
               <th>Kept for</th>
               <th data-changes>Undo</th>
             </tr>
@@ -30,7 +30,7 @@ export function DeletedTopics({
                 <td class="cell-name">
                   {topic.name} {topic.isNameTaken ? <span class="badge">name in use</span> : null}
                 </td>
-                <td>{format.dateAndTime(topic.timeMs)}</td>
+                <td class="hide-narrow">{format.dateAndTime(topic.timeMs)}</td>
                 <td>
                   {topic.remainingMs === 0 ? "a few minutes" : format.duration(topic.remainingMs)}
                 </td>

@@ -45,8 +45,8 @@ export function RecoveryPoints({
               <th>Point</th>
               <th>Time</th>
               <th>State</th>
-              <th>What happened next</th>
-              <th>Holds</th>
+              <th class="hide-narrow">What happened next</th>
+              <th class="hide-narrow">Holds</th>
             </tr>
           </thead>
           <tbody>
@@ -57,8 +57,8 @@ export function RecoveryPoints({
                 <td>
                   <span class={`badge ${TONES[point.state]}`}>{point.state}</span>
                 </td>
-                <td>{eventsText(point)}</td>
-                <td>{point.holds.join(", ")}</td>
+                <td class="hide-narrow">{eventsText(point)}</td>
+                <td class="hide-narrow">{point.holds.join(", ")}</td>
               </tr>
             ))}
           </tbody>

@@ -4,10 +4,12 @@ import {
   observeElementRect,
   Virtualizer,
 } from "@tanstack/virtual-core";
-import type { ComponentChildren, JSX } from "preact";
+import type { ComponentChildren, JSX, RefObject } from "preact";
 import { useLayoutEffect, useMemo, useReducer, useRef } from "preact/hooks";
 import { isNarrow } from "../../state/narrow.ts";
 import { session } from "../../state/session.ts";
+import { useWidth } from "../../state/width.ts";
+import { fittingColumns } from "./fitting-columns.ts";
 import type { Selection } from "./selection.tsx";
 
 export interface Column<T> {
@@ -16,9 +18,9 @@ export interface Column<T> {
   /** Width in a CSS grid, such as `2fr` or `90px`. */
   readonly width: string;
   readonly isNumber?: boolean;
-  /** Hidden on narrow screens. */
+  /** Dropped if the names in the first column need the room. */
   readonly isOptional?: boolean;
-  readonly cell: (row: T) => ComponentChildren;
+  readonly cell: (row: T, shown: readonly Column<T>[]) => ComponentChildren;
   /** Makes the column sortable. */
   readonly order?: (row: T) => number | string;
 }
@@ -30,6 +32,8 @@ export interface Order {
 
 const ROW_PX = 42;
 const SELECT_WIDTH = "18px";
+/** The padding of a row and its checkbox. */
+const MARGINS_PX = 62;
 const OVERSCAN = 8;
 
 /** A table of any length that renders only the visible rows. */
@@ -52,31 +56,20 @@ export function LongList<T>({
   selection?: Selection;
 }): JSX.Element {
   const scroller = useRef<HTMLDivElement>(null);
-  const [, redraw] = useReducer<number, undefined>((times) => times + 1, 0);
-  const virtualizer = useMemo(
-    () =>
-      new Virtualizer<HTMLDivElement, HTMLDivElement>({
-        count: rows.length,
-        getScrollElement: () => scroller.current,
-        estimateSize: () => ROW_PX,
-        overscan: OVERSCAN,
-        scrollToFn: elementScroll,
-        observeElementRect,
-        observeElementOffset,
-        onChange: () => redraw(undefined),
-      }),
-    [],
-  );
-  virtualizer.setOptions({ ...virtualizer.options, count: rows.length });
-  useLayoutEffect(() => virtualizer._didMount(), []);
-  useLayoutEffect(() => virtualizer._willUpdate());
-
-  const shown = columns.filter((column) => !isNarrow.value || column.isOptional !== true);
+  const virtualizer = useVirtualizer(scroller, rows.length);
+  const [frame, frameWidth] = useWidth();
+  const shown = fittingColumns(columns, frameWidth - MARGINS_PX);
   const canSelect = selection !== undefined && session.value?.isReadOnly !== true;
   const widths = [...(canSelect ? [SELECT_WIDTH] : []), ...shown.map(({ width }) => width)];
   const template = { "grid-template-columns": widths.join(" ") };
   return (
-    <div class="long-list" role="table" aria-label={label} aria-rowcount={rows.length + 1}>
+    <div
+      ref={frame}
+      class="long-list"
+      role="table"
+      aria-label={label}
+      aria-rowcount={rows.length + 1}
+    >
       <div role="row" class="list-head" style={template}>
         {canSelect ? <SelectAll names={rows.map(keyOf)} selection={selection} /> : null}
         {shown.map((column) => (
@@ -89,7 +82,7 @@ export function LongList<T>({
         role="rowgroup"
         tabIndex={0}
         aria-label={`${label}, rows`}
-        style={{ height: `${Math.min(rows.length * ROW_PX, 1200)}px` }}
+        style={{ height: `${Math.min(virtualizer.getTotalSize(), 1200)}px` }}
       >
         <div style={{ height: `${virtualizer.getTotalSize()}px` }}>
           {virtualizer.getVirtualItems().map((item) => {
@@ -97,16 +90,19 @@ export function LongList<T>({
             if (row === undefined) return null;
             return (
               <div
-                key={keyOf(row)}
+                // Names wrap on a narrow screen, so a row is measured at each new position.
+                key={isNarrow.value ? `${item.index} ${keyOf(row)}` : keyOf(row)}
+                ref={isNarrow.value ? virtualizer.measureElement : null}
+                data-index={item.index}
                 role="row"
                 aria-rowindex={item.index + 2}
                 class="list-row"
-                style={{ ...template, top: `${item.start}px`, height: `${ROW_PX}px` }}
+                style={{ ...template, top: `${item.start}px`, minHeight: `${ROW_PX}px` }}
               >
                 {canSelect ? <SelectOne name={keyOf(row)} selection={selection} /> : null}
                 {shown.map((column) => (
                   <span key={column.key} role="cell" class={column.isNumber === true ? "num" : ""}>
-                    {column.cell(row)}
+                    {column.cell(row, shown)}
                   </span>
                 ))}
               </div>
@@ -116,6 +112,32 @@ export function LongList<T>({
       </div>
     </div>
   );
+}
+
+function useVirtualizer(
+  scroller: RefObject<HTMLDivElement | null>,
+  count: number,
+): Virtualizer<HTMLDivElement, HTMLDivElement> {
+  const [, redraw] = useReducer<number, undefined>((times) => times + 1, 0);
+  const virtualizer = useMemo(
+    () =>
+      new Virtualizer<HTMLDivElement, HTMLDivElement>({
+        count,
+        getScrollElement: () => scroller.current,
+        estimateSize: () => ROW_PX,
+        overscan: OVERSCAN,
+        scrollToFn: elementScroll,
+        observeElementRect,
+        observeElementOffset,
+        onChange: () => redraw(undefined),
+      }),
+    [],
+  );
+  virtualizer.setOptions({ ...virtualizer.options, count });
+  useLayoutEffect(() => virtualizer._didMount(), []);
+  useLayoutEffect(() => virtualizer._willUpdate());
+  useLayoutEffect(() => virtualizer.measure(), [isNarrow.value]);
+  return virtualizer;
 }
 
 function ColumnHead<T>({

@@ -1,12 +1,13 @@
 import type { JSX } from "preact";
+import { isNarrow } from "../../state/narrow.ts";
 
 /** If space is short, longer names are cut in the middle, because similar names often differ at their end. */
 const WHOLE_MAX = 24;
 const END_LENGTH = 12;
 
-/** A link to a topic or a group, in one line. */
+/** A link to a topic or a group, in one line. On a narrow screen the whole name wraps instead. */
 export function NameLink({ href, name }: { href: string; name: string }): JSX.Element {
-  if (name.length <= WHOLE_MAX) {
+  if (isNarrow.value || name.length <= WHOLE_MAX) {
     return (
       <a class="cell-name" href={href} title={name}>
         {name}

@@ -31,3 +31,9 @@ export function GroupBadge({
     <span class="badge bad">stuck</span>
   );
 }
+
+/** Follows the name of a group in a list that has no room for a column of states. */
+export function UnusualStateBadge({ group }: { group: GroupRow }): JSX.Element | null {
+  const isHealthy = group.state === "Stable" && !group.isStuck && !group.isLate;
+  return isHealthy ? null : <GroupBadge group={group} />;
+}

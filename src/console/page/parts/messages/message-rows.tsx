@@ -108,10 +108,9 @@ export function MessageRows({
                 </div>
               </td>
               {hasHeaders ? (
-                <td class="hide-narrow">
-                  <span class="message-value muted" title={headersText(row)}>
-                    {headersText(row)}
-                  </span>
+                <td class="hide-narrow muted" title={headersText(row)}>
+                  <span class="header-count">{row.headers.length || "–"}</span>
+                  <span class="message-value header-text">{headersText(row)}</span>
                 </td>
               ) : null}
             </tr>

@@ -4,6 +4,7 @@ import type { Payload } from "../../../shared/api.ts";
 import * as format from "../../state/format.ts";
 import { parseJson } from "../../state/json.ts";
 import { copy } from "../code/code.tsx";
+import { JsonLine } from "./json-line.tsx";
 import { JsonTree } from "./json-tree.tsx";
 import { exactText } from "../../../shared/message-line.ts";
 import { longLabel, shortLabel } from "../../../shared/schema-label.ts";
@@ -11,6 +12,8 @@ import { linkTo } from "../../state/router.ts";
 
 /** Bytes per row in the hex view. */
 const HEX_ROW = 16;
+/** Characters of a key or value in the list. */
+const LINE_MAX = 400;
 
 /** A key or a value in one line. */
 export function PayloadLine({
@@ -27,7 +30,7 @@ export function PayloadLine({
     const { text } = payload.decoded;
     return (
       <span class="message-value" title={text.slice(0, 600)}>
-        {text.slice(0, 400)}
+        <JsonLine text={text.slice(0, LINE_MAX)} />
       </span>
     );
   }
@@ -38,9 +41,10 @@ export function PayloadLine({
       </span>
     );
   }
+  const line = visible(payload.text.slice(0, LINE_MAX));
   return (
     <span class="message-value" title={payload.text.slice(0, 600)}>
-      {payload.text === "" ? "(empty)" : visible(payload.text.slice(0, 400))}
+      {payload.kind === "json" ? <JsonLine text={line} /> : line || "(empty)"}
     </span>
   );
 }

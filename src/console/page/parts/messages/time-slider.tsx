@@ -64,11 +64,11 @@ export function TimeSlider({
         }}
       />
       <div class="row spread muted small">
-        <span>{format.time(fromMs)}</span>
+        <span class="limit">{format.time(fromMs)}</span>
         <strong>
           {from === "newest" && moving === undefined ? "newest" : `from ${format.time(shownMs)}`}
         </strong>
-        <span>{format.time(toMs)}</span>
+        <span class="limit">{format.time(toMs)}</span>
       </div>
     </div>
   );

@@ -37,7 +37,7 @@ export function Requests(): JSX.Element | null {
               <th class="num hide-narrow">Bytes</th>
               <th class="num hide-narrow">Mean</th>
               <th class="num hide-narrow">p50</th>
-              <th class="num">p99</th>
+              <th class="num hide-narrow">p99</th>
             </tr>
           </thead>
           <tbody>
@@ -55,7 +55,7 @@ export function Requests(): JSX.Element | null {
                 <td class="num hide-narrow">
                   {latency === undefined ? "–" : `≤ ${format.milliseconds(latency.p50Ms)}`}
                 </td>
-                <td class="num">
+                <td class="num hide-narrow">
                   {latency === undefined ? "–" : `≤ ${format.milliseconds(latency.p99Ms)}`}
                 </td>
               </tr>

@@ -54,8 +54,8 @@ export function FigureTable({
             {heads.map((head) => (
               <th key={head}>{head}</th>
             ))}
-            {shown.map(({ name }) => (
-              <th key={name} class="num">
+            {shown.map(({ key, name }) => (
+              <th key={key} class={`num ${key}`}>
                 {name}
               </th>
             ))}
@@ -66,7 +66,7 @@ export function FigureTable({
             <tr key={row.key}>
               {row.cells}
               {shown.map(({ key, as }) => (
-                <td key={key} class="num">
+                <td key={key} class={`num ${key}`}>
                   <Figure of={row.figures[key]} as={as} isNotAllowed={row.isNotAllowed} />
                 </td>
               ))}

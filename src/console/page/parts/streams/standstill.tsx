@@ -37,17 +37,12 @@ export function StreamTimes({
   if (tasks.length === 0) return null;
   return (
     <Card title="Stream time" flush>
-      <div
-        class="table-wrap figure-table"
-        tabIndex={0}
-        role="region"
-        aria-label="Stream time of each stage"
-      >
+      <div class="table-wrap" tabIndex={0} role="region" aria-label="Stream time of each stage">
         <table>
           <thead>
             <tr>
               <th>Stage</th>
-              <th>Slowest task</th>
+              <th class="hide-narrow">Slowest task</th>
               <th>Stream time</th>
               <th>Held back by</th>
             </tr>
@@ -56,7 +51,7 @@ export function StreamTimes({
             {tasks.map(({ stage, partition, streamTime, heldBackBy }) => (
               <tr key={stage}>
                 <td>{stage}</td>
-                <td>{partition}</td>
+                <td class="hide-narrow">{partition}</td>
                 <td>{formatStreamTime(streamTime)}</td>
                 <td>
                   {heldBackBy === undefined ? null : (

@@ -1,17 +1,8 @@
 import { Graph, layout } from "@dagrejs/dagre";
 import type { StreamStep } from "../../../../client/admin/stream-programs/program-types.ts";
+import { curveThrough, type Point, type Size } from "../common/curve.ts";
 
-const BOX_PX = { width: 208, narrowWidth: 156, line: 17, padding: 14 } as const;
-
-interface Point {
-  readonly x: number;
-  readonly y: number;
-}
-
-interface Size {
-  readonly width: number;
-  readonly height: number;
-}
+const BOX_PX = { width: 208, narrowWidth: 152, line: 17, padding: 14 } as const;
 
 export interface TopologyLayout extends Size {
   /** The middle and the size of each step, by its index. */
@@ -39,7 +30,7 @@ export function layoutOf(steps: readonly StreamStep[], isNarrow: boolean): Topol
     }),
   );
   for (const route of routes) graph.setEdge(`step ${route.from}`, `step ${route.to}`, route);
-  // It writes the places into the boxes and routes.
+  // dagre writes the positions into the boxes and routes.
   layout(graph);
   const edges = routes.map(({ from, to, points }) => {
     const [above, below] = [boxes[from]!, boxes[to]!];
@@ -49,7 +40,7 @@ export function layoutOf(steps: readonly StreamStep[], isNarrow: boolean): Topol
     return {
       from,
       to,
-      path: curveThrough([start, ...(points.length > 3 ? points.slice(1, -1) : []), end]),
+      path: curveThrough([start, ...(points.length > 3 ? points.slice(1, -1) : []), end], "TB"),
     };
   });
   const { width = 0, height = 0 }: Partial<Size> = graph.graph();
@@ -59,14 +50,4 @@ export function layoutOf(steps: readonly StreamStep[], isNarrow: boolean): Topol
 /** Steps such as `filter` take one line. */
 export function isPlain({ name, topic, hasState }: StreamStep): boolean {
   return name === undefined && topic === undefined && !hasState;
-}
-
-function curveThrough(points: readonly Point[]): string {
-  const parts = points.map(({ x, y }, index) => {
-    const before = points[index - 1];
-    if (before === undefined) return `M${x} ${y}`;
-    const middle = (before.y + y) / 2;
-    return `C${before.x} ${middle} ${x} ${middle} ${x} ${y}`;
-  });
-  return parts.join("");
 }

@@ -8,7 +8,13 @@ import { setQuery } from "../../state/router.ts";
 import { isPlain, layoutOf, type TopologyLayout } from "./topology-layout.ts";
 
 /** The steps of a program, with the records that move between them. */
-export function TopologyPicture({ steps }: { steps: readonly StreamStep[] }): JSX.Element {
+export function TopologyPicture({
+  program,
+  steps,
+}: {
+  program: string;
+  steps: readonly StreamStep[];
+}): JSX.Element {
   const shape = JSON.stringify(steps.map((step) => [step.id, step.inputs, isPlain(step)]));
   const placed = useMemo(() => layoutOf(steps, isNarrow.value), [shape, isNarrow.value]);
   const { width, height, boxes, edges } = placed;
@@ -42,7 +48,7 @@ export function TopologyPicture({ steps }: { steps: readonly StreamStep[] }): JS
           })}
         </svg>
         {steps.map((step, index) => (
-          <StepBox key={step.id} step={step} box={boxes[index]!} />
+          <StepBox key={step.id} program={program} step={step} box={boxes[index]!} />
         ))}
       </div>
     </div>
@@ -59,9 +65,11 @@ export function titleOf({ name, topic, kind }: StreamStep): string {
 }
 
 function StepBox({
+  program,
   step,
   box,
 }: {
+  program: string;
   step: StreamStep;
   box: TopologyLayout["boxes"][number];
 }): JSX.Element {
@@ -73,6 +81,8 @@ function StepBox({
       : step.reads || step.kind === "sink"
         ? "topic"
         : "";
+  // Every repartition topic begins with the name of the program, which would fill the box.
+  const title = step.kind === "receive" ? titleOf(step).replace(`${program}-`, "") : titleOf(step);
   const about = aboutText(step);
   const worst = (["failed", "late", "skipped"] as const).find(
     (kind) => (step.figures[kind] ?? 0) > 0,
@@ -90,7 +100,7 @@ function StepBox({
       title={`${titleOf(step)}\n${about}`}
       onClick={() => setQuery({ step: step.id })}
     >
-      <strong>{titleOf(step)}</strong> {isPlain(step) ? null : <span class="about">{about} </span>}
+      <strong>{title}</strong> {isPlain(step) ? null : <span class="about">{about} </span>}
       {worst === undefined ? null : (
         <span class={`badge ${worst === "failed" ? "bad" : "warn"}`}>
           {format.short(step.figures[worst] ?? 0)} {worst}{" "}

@@ -1,0 +1,107 @@
+import type { JSX } from "preact";
+import * as format from "../../state/format.ts";
+import { groups, topicList } from "../../state/live.ts";
+import { linkTo } from "../../state/router.ts";
+import { Figure } from "../common/figure.tsx";
+import { Card } from "../common/page.tsx";
+import { isKafkaStreamsTopic, lineKey, type Box, type FlowGraph } from "./flow-graph.ts";
+
+/** The traffic of the selected topic or service. */
+export function BoxDetails({ graph, box }: { graph: FlowGraph; box: Box }): JSX.Element {
+  const { id, kind, name } = box;
+  const names = new Map(graph.boxes.map((other) => [other.id, other.name]));
+  const lines = [
+    ...graph.lines.filter(({ to }) => to === id),
+    ...graph.lines.filter(({ from }) => from === id),
+  ];
+  return (
+    <Card
+      title={name}
+      actions={
+        kind === "producer" ? null : (
+          <a class="button" href={linkTo([`${kind}s`, name])}>
+            Open the {kind}
+          </a>
+        )
+      }
+      flush
+    >
+      {kind === "topic" ? null : <ServiceParts box={box} />}
+      {lines.length === 0 ? (
+        <div class="empty">
+          <p>No traffic.</p>
+        </div>
+      ) : (
+        <div class="table-wrap">
+          <table>
+            <thead>
+              <tr>
+                <th>Connection</th>
+
+                <th class="num">Records/s</th>
+                <th class="num hide-narrow">Bytes/s</th>
+              </tr>
+            </thead>
+            <tbody>
+              {lines.map((line) => (
+                <tr key={lineKey(line)}>
+                  <td>
+                    <span class="muted">{line.to === box.id ? "from" : "to"}</span>{" "}
+                    <span class="cell-name">
+                      {names.get(line.to === box.id ? line.from : line.to)}
+                    </span>
+                  </td>
+                  <td class="num">{format.rate(line.records)}</td>
+                  <td class="num hide-narrow">
+                    <Figure of={line.bytes} as={format.bytes} />
+                  </td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+    </Card>
+  );
+}
+
+/** The clients and the internal topics that the box of a service stands for. */
+function ServiceParts({ box: { kind, name, producers } }: { box: Box }): JSX.Element {
+  const members = kind === "group" ? groups.value.get(name)?.members : undefined;
+  const internal = topicList.value.filter(
+    (topic) =>
+      kind === "group" && (topic.program === name || isKafkaStreamsTopic(topic.name, name)),
+  );
+  const clients = producers.map(
+    ({ clientId, host, software }) =>
+      `${clientId} at ${host}${software === undefined ? "" : ` (${software})`}`,
+  );
+  return (
+    <dl class="card-body pairs">
+      {members === undefined ? null : (
+        <div>
+          <dt>Members</dt>
+          <dd>{format.count(members)}</dd>
+        </div>
+      )}
+      {clients.length === 0 ? null : (
+        <div>
+          <dt>Producers</dt>
+          <dd>{clients.sort().join(", ")}</dd>
+        </div>
+      )}
+      {internal.length === 0 ? null : (
+        <div>
+          <dt>Internal topics</dt>
+          <dd class="links">
+            {internal.map((topic) => (
+              <a key={topic.name} href={linkTo(["topics", topic.name])}>
+                {topic.name}
+              </a>
+            ))}
+          </dd>
+        </div>
+      )}
+    </dl>
+  );
+}
