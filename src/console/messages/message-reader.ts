@@ -18,6 +18,8 @@ import { byTime, inTimeOrder } from "./message-order.ts";
 const STEP_GROWTH = 4;
 /** The share of the remaining time that the next step may take. */
 const STEP_SHARE = 0.5;
+/** A backward step that runs out of time is read again, which only delays a download. */
+const COMPLETE_STEP_MS_MAX = 10 * 60_000;
 const CALL_MAX_MS = 10_000;
 /** Records in a batch from the consumer. */
 const BATCH_MAX = 500;
@@ -98,6 +100,7 @@ interface Backwards<T> {
   readonly uppers: ReadonlyMap<number, number>;
   /** Records of each partition in the first step. */
   readonly step: number;
+  readonly msMax?: number | undefined;
   readonly take: (record: RawRecord) => T | undefined;
   readonly search?: RecordSearch;
   readonly rows?: PageRows;
@@ -348,6 +351,7 @@ export class MessageReader {
       bounds,
       uppers,
       step: perPartition,
+      msMax: request.mustBeComplete === true ? COMPLETE_STEP_MS_MAX : undefined,
       take: (record) => rows.add(rowOf(record, this.#masks, bytesMax), record),
       rows,
       search: this.search(request),
@@ -386,6 +390,7 @@ export class MessageReader {
     bounds,
     uppers,
     step: firstStep,
+    msMax = this.#bounds.msMax,
     take,
     search,
     rows,
@@ -398,7 +403,7 @@ export class MessageReader {
     readonly scanned: number;
     readonly isSpent: boolean;
   }> {
-    const budget = new Budget(this.#bounds, () => this.#nowMs());
+    const budget = new Budget({ ...this.#bounds, msMax }, () => this.#nowMs());
     const lowers = new Map(uppers);
     const found: T[] = [];
     let scanned = 0;
