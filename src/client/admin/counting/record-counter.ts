@@ -12,6 +12,9 @@ import { describeTraits, type TopicTraits } from "./topic-traits.ts";
 /** Limits of the load on the brokers. */
 const BURST_BYTES = 16 * 1024 * 1024;
 const BYTES_PER_SECOND = 1024 * 1024;
+/** This part of the budget is for the newest offsets, which rates and most lags need. */
+const RESERVED_BYTES = BURST_BYTES / 2;
+const NEWEST_OFFSETS = 2000;
 const PARTITION_FETCH_BYTES = 256 * 1024;
 /** A transaction marker takes 78 bytes. */
 const PROBE_BYTES = 128;
@@ -177,11 +180,13 @@ export class RecordCounter {
   ): Promise<boolean> {
     const isProbe = purpose === "probe";
     const maxBytes = isProbe ? PROBE_BYTES : PARTITION_FETCH_BYTES;
+    const distanceMax = this.#budget.bytes > RESERVED_BYTES ? Infinity : NEWEST_OFFSETS;
     const queries = counters
       .flatMap((counter) => {
         const offset = isProbe ? counter.nextProbe() : counter.nextFetch();
         return offset === undefined ? [] : [{ ...counter.log, offset, maxBytes, counter }];
       })
+      .filter(({ offset, endOffset }) => endOffset - offset <= distanceMax)
       .sort((a, b) => a.endOffset - a.offset - (b.endOffset - b.offset))
       .slice(0, PARTITIONS_PER_FETCH);
     const { fetched, isThrottled } = await fetchBatches(this.#cluster, queries, deadline);
