@@ -1,3 +1,5 @@
+import type { Counted } from "./upper-bounds.ts";
+
 /** The flow page: producers → topics → groups. */
 export interface FlowSample {
   readonly atMs: number;
@@ -29,7 +31,7 @@ export interface FlowClient {
   /** The group of the same service: the only one with a member of this client id and host. */
   readonly group?: string;
 }
-export interface FlowTopic {
+export interface FlowTopic extends Counted {
   /** `topic:<name>`. */
   readonly id: string;
   readonly name: string;
@@ -37,7 +39,7 @@ export interface FlowTopic {
   /** Rate of the busiest partition divided by the mean rate; 1 if all are equal, or records are too few to tell. */
   readonly skew: number;
 }
-export interface FlowGroup {
+export interface FlowGroup extends Counted {
   /** `group:<name>`. */
   readonly id: string;
   readonly name: string;

@@ -92,13 +92,16 @@ export class Flow {
         .sort((a, b) => rateOf(b) - rateOf(a) || (a.name < b.name ? -1 : 1))
         .slice(0, BOXES_MAX);
     const allTopics = topicsOf(view, rates);
-    const allGroups = view.groupRows.map(({ name, state, members, lag }): FlowGroup => ({
-      id: `group:${name}`,
-      name,
-      state,
-      ...(members === undefined ? {} : { members }),
-      ...(lag === undefined ? {} : { lag }),
-    }));
+    const allGroups = view.groupRows.map(
+      ({ name, state, members, lag, upperBounds }): FlowGroup => ({
+        id: `group:${name}`,
+        name,
+        state,
+        ...(members === undefined ? {} : { members }),
+        ...(lag === undefined ? {} : { lag }),
+        ...(upperBounds && { upperBounds }),
+      }),
+    );
     const producers = busiest([...clients.values()].map((box) => ({ ...box, name: box.clientId })));
     const topics = busiest(allTopics);
     const groups = busiest(allGroups);
@@ -189,7 +192,12 @@ function topicsOf(
 ): Omit<FlowTopic, "skew">[] {
   return view.topicRows
     .filter((row) => !row.isInternal && (row.records !== 0 || rates.has(`topic:${row.name}`)))
-    .map(({ name, inRecords }) => ({ id: `topic:${name}`, name, inRecords }));
+    .map(({ name, inRecords, upperBounds }) => ({
+      id: `topic:${name}`,
+      name,
+      inRecords,
+      ...(upperBounds && { upperBounds }),
+    }));
 }
 
 /** Rate of the busiest partition divided by the mean rate; 1 if chance explains the difference. */

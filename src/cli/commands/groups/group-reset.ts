@@ -318,7 +318,7 @@ export function movesTable(
     wide,
   );
   const { dim } = paintFor(terminal, terminal.stdout);
-  return `${table}${dim(`lag ${before} → ${sum} offsets`)}\n`;
+  return `${table}${dim(`lag ${before} → ${sum}`)}\n`;
 }
 
 function changeText({ committed, offset }: OffsetMove): string {

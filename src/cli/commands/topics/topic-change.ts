@@ -382,7 +382,9 @@ export function runEmpty(
     });
     const sum = [...counts.values()].reduce((all, count) => all + count, 0);
     const records =
-      counts.size < topics.length ? "all records" : `up to ${countText(sum, "record")}`;
+      counts.size < topics.length
+        ? "all records"
+        : `${countText(sum, "record")} (counted by offsets)`;
     return carryOut(terminal, options, {
       changes: [...changes, ...found.missing.map((change) => ({ ...change, partitions: [] }))],
       question: `Delete ${records} of ${topics.map(({ name }) => name).join(", ")}?`,

@@ -85,3 +85,18 @@ test("a selection within a cycle has everything upstream of the cycle", () => {
   const lines = [...graph.lines, { from: "group:pay", to: "orders", records: 1 }];
   assert.ok(connectedIds({ ...graph, lines }, "group:pay").has("producer:web"));
 });
+
+test("a figure that counts offsets is marked as an upper bound", () => {
+  const { boxes } = buildGraph({
+    atMs: 0,
+    totals: { producers: 0, topics: 1, groups: 1 },
+    producers: [],
+    topics: [{ id: "topic:a", name: "a", inRecords: 40, skew: 1, upperBounds: ["inRecords"] }],
+    groups: [{ id: "group:b", name: "b", state: "Stable", lag: 3, upperBounds: ["lag"] }],
+    edges: [],
+  });
+  assert.deepEqual(
+    boxes.map(({ figure }) => figure),
+    ["lag ≤ 3", "≤ 40/s"],
+  );
+});

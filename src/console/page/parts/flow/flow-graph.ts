@@ -1,5 +1,6 @@
 import type { FlowClient, FlowGroup, FlowSample } from "../../../shared/flow-api.ts";
 import * as format from "../../state/format.ts";
+import { isUpperBound, type Counted, type CountedFigure } from "../../../shared/upper-bounds.ts";
 
 /** A topic or a service. A service is a group with its producers, or the producers of a client id. */
 export interface Box {
@@ -32,11 +33,11 @@ export function isKafkaStreamsTopic(topic: string, group: string): boolean {
 export function buildGraph(sample: FlowSample): FlowGraph {
   const topics = sample.topics
     .filter((topic) => !isPrivateTopic(topic, sample))
-    .map(({ id, name, inRecords, skew }): Box => ({
+    .map(({ id, name, inRecords, skew, ...row }): Box => ({
       id,
       kind: "topic",
       name,
-      figure: `${format.rate(inRecords)}/s`,
+      figure: `${boundSign(row, "inRecords")}${format.rate(inRecords)}/s`,
       warning: skew > SKEW_MAX ? `uneven ×${skew.toFixed(1)}` : undefined,
       producers: [],
     }));
@@ -69,10 +70,14 @@ function isPrivateTopic(topic: Pick<Box, "id" | "name">, { groups, edges }: Flow
   );
 }
 
-function groupBox({ id, name, members, lag }: FlowGroup): Box {
-  const figure = `lag ${lag === undefined ? "unknown" : format.short(lag)}`;
+function groupBox({ id, name, members, lag, ...row }: FlowGroup): Box {
+  const figure = `lag ${boundSign(row, "lag")}${lag === undefined ? "unknown" : format.short(lag)}`;
   const warning = members === 0 ? "no consumer" : undefined;
   return { id, kind: "group", name, figure, warning, producers: [] };
+}
+
+function boundSign(row: Counted, figure: CountedFigure): string {
+  return isUpperBound(row, figure) ? "≤ " : "";
 }
 
 function producerBox(clientId: string): Box {
