@@ -1,8 +1,14 @@
 # docs/kubernetes.md has the recipes. A value marked "fixed" cannot change after the installation.
 
+# The chart reads imageRegistry, imagePullSecrets, storageClass and defaultStorageClass.
+global: {}
+
 image:
   # Required. No image is published: build docker/Dockerfile, and push it to your registry.
   repository: ""
+  # Whether global.imageRegistry replaces the registry in `repository`. By default it does, unless
+  # the installed release has ignored it so far.
+  useGlobalRegistry: null
   # The default is the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
@@ -19,12 +25,13 @@ clusterId: ""
 clusterDomain: cluster.local
 
 # Settings of all nodes, by their names in Kafka, such as `num.partitions: 6`.
+# Put numbers of 16 digits or more in quotes, because Helm rounds them.
 config: {}
 
 tls:
   # Fixed. Encrypts the connections of clients and between nodes.
   enabled: true
-  # A Secret with tls.crt, tls.key and ca.crt. Without it, the chart makes an authority and a certificate.
+  # A Secret with tls.crt, tls.key and ca.crt. Without it, the chart makes a CA and a certificate.
   existingSecret: ""
 
 auth:
@@ -54,10 +61,47 @@ external:
   # Allows access from outside without TLS or without authentication.
   allowInsecure: false
 
+# Shares the console through the Service NAME-console.
+console:
+  # The address that users open, such as https://kafka.example.com. Without it, nothing is shared.
+  url: ""
+  # Without auth.enabled: lets every visitor use the cluster.
+  allowAnonymous: false
+  # Accepts passwords over plain HTTP.
+  allowHttp: false
+  serviceAnnotations: {}
+  # An Ingress for the host of `url`.
+  ingress:
+    enabled: false
+    className: ""
+    # A Secret with the certificate for the host. The default is the controller's certificate.
+    tlsSecret: ""
+    annotations: {}
+
+# Spreads the pods over zones, and sets broker.rack so that replicas are spread too.
+zones:
+  enabled: false
+  # With "preferred", a pod also starts if that makes the zones uneven.
+  spread: required
+  # Before Kubernetes 1.35: the zone of each node's volume, in the order of the pods.
+  names: []
+
+# A bash script that runs after each installation and upgrade, for example to create topics and
+# ACLs with /etc/moldau/admin. It must be safe to run repeatedly, and twice at the same time.
+setupScript: ""
+
+# The Jobs that check an upgrade, store the users and run setupScript.
+jobs:
+  # Whether an ordinary Job stores the users and runs setupScript before the release is ready.
+  # By default it does if this chart is a dependency.
+  early: null
+  podAnnotations: {}
+  podLabels: {}
+
 # Fixed. The volume of each node.
 persistence:
   size: 10Gi
-  # Without a name, the default class of the cluster is used.
+  # The default is the global class, or else that of the cluster. "-" means no class.
   storageClass: ""
 
 # Tiered storage and backup; see docs/buckets.md.

@@ -2,59 +2,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import { after, before, test } from "node:test";
 import { markedBlock } from "../../../scripts/marked-blocks.ts";
 import { bin } from "../cli/process.fixture.ts";
-import { buildImage } from "../docker/built-image.fixture.ts";
-import { ContainerHost, until } from "../docker/container-host.fixture.ts";
-import { CHART, ControlPlane, MACHINE } from "./control-plane.fixture.ts";
-import { PodRunner } from "./pod-runner.fixture.ts";
+import { until } from "../docker/container-host.fixture.ts";
+import { CHART, MACHINE } from "./control-plane.fixture.ts";
+import { host, plane, pods, recipe, shell, step } from "./running-cluster.fixture.ts";
 
-const LOG_LINES_SHOWN = 12;
 const RECORD_EVERY_MS = 50;
 
-let host: ContainerHost;
-let plane: ControlPlane;
-let pods: PodRunner;
-
-before(async () => {
-  host = await ContainerHost.open();
-  plane = new ControlPlane(host);
-  await Promise.all([buildImage(), plane.start()]);
-  await plane.startControllers();
-  pods = new PodRunner(plane);
-});
-after(async () => {
-  await pods?.close();
-  await host.close();
-});
-
-let hasFailed = false;
-
-/** A test that builds on the earlier ones. If it fails, it shows the logs of the pods. */
-function step(name: string, body: () => Promise<void>): void {
-  void test(name, async () => {
-    assert.ok(!hasFailed, "an earlier step has failed");
-    try {
-      await Promise.race([body(), pods.failed]);
-    } catch (thrown) {
-      hasFailed = true;
-      const logs = await shell(
-        `tail -n ${LOG_LINES_SHOWN} $(ls | grep -E '^(kafka|dev).*log$') proxy.log`,
-      );
-      throw new Error(`${String(thrown)}\n${logs}`, { cause: thrown });
-    }
-  });
-}
-
-/** Without a kubelet, `kubectl exec` has to be `podman exec`. */
-const KUBECTL = `kubectl() { if [ "$1" = exec ]; then podman exec "$2" "\${@:4}"; else command kubectl "$@"; fi; }`;
-
-function shell(script: string): Promise<string> {
-  return host.output(["bash", "-e", "-o", "pipefail", "-c", `${KUBECTL}\n${script}`]);
-}
-
-const recipe = (name: string): Promise<string> => shell(markedBlock(`helm-${name}`));
 const admin = (command: string): Promise<string> =>
   shell(`kubectl exec kafka-0 -- /etc/moldau/admin ${command}`);
 const upgrade = (values: string): Promise<string> =>

@@ -34,7 +34,7 @@ export class ControlPlane {
         --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --endpoint-reconciler-type none
         --service-account-key-file accounts.pem --service-account-signing-key-file accounts.pem
         --service-account-issuer test --disable-admission-plugins ServiceAccount
-        --service-cluster-ip-range 10.96.0.0/24`),
+        --service-cluster-ip-range 10.96.0.0/24 --feature-gates PodTopologyLabelsAdmission=true`),
     );
     await until("the API server is ready", async () => {
       const { code } = await host.attempt(words("kubectl get --raw /readyz"));

@@ -19,8 +19,12 @@ export interface Container {
   readonly image: string;
   readonly command: readonly string[];
   readonly args?: readonly string[];
-  readonly env?: readonly { name: string; value?: string; valueFrom?: unknown }[];
-  readonly envFrom: readonly { configMapRef: { name: string } }[];
+  readonly env?: readonly {
+    name: string;
+    value?: string;
+    valueFrom?: { fieldRef?: { fieldPath: string } };
+  }[];
+  readonly envFrom?: readonly { configMapRef: { name: string } }[];
   readonly ports?: readonly { name: string; containerPort: number }[];
   readonly volumeMounts: readonly { name: string; mountPath: string; readOnly?: boolean }[];
   readonly securityContext: { readOnlyRootFilesystem: boolean; capabilities: { drop: string[] } };

@@ -52,16 +52,22 @@ async function folderOf(plane: ControlPlane, pod: Pod, volume: Volume): Promise<
   return folder;
 }
 
+/** The downward API, for the name and the labels. A missing label gives an empty string. */
+function readField({ metadata }: Pod, path: string): string {
+  if (path === "metadata.name") return metadata.name;
+  const label = /^metadata\.labels\['(.+)'\]$/.exec(path)?.[1];
+  assert.ok(label !== undefined, "a variable must refer to the pod's name or to a label");
+  return metadata.labels?.[label] ?? "";
+}
+
 async function variablesOf(plane: ControlPlane, pod: Pod): Promise<Texts> {
-  const [{ envFrom, env = [] }] = pod.spec.containers;
+  const [{ envFrom = [], env = [] }] = pod.spec.containers;
   const variables: Record<string, string> = {};
   for (const { configMapRef } of envFrom) {
     Object.assign(variables, (await plane.get("configmaps", configMapRef.name)).data);
   }
   for (const { name, value, valueFrom } of env) {
-    if (value === undefined)
-      assert.deepEqual(valueFrom, { fieldRef: { apiVersion: "v1", fieldPath: "metadata.name" } });
-    variables[name] = value ?? pod.metadata.name;
+    variables[name] = value ?? readField(pod, valueFrom?.fieldRef?.fieldPath ?? "");
   }
   return variables;
 }

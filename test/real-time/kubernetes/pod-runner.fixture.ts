@@ -18,6 +18,8 @@ const HOSTS_BYTES = 4096;
 export class PodRunner {
   /** Pods with these names do not start, as if no machine had room for them. */
   readonly unschedulable = new Set<string>();
+  /** The Node objects to which pods are bound, by the names of the pods. */
+  readonly machines = new Map<string, string>();
   /** Called when Kubernetes deletes a running pod, before its container gets the signal. */
   beforeStop: ((name: string) => Promise<void>) | undefined;
   readonly #failure = Promise.withResolvers<never>();
@@ -96,8 +98,10 @@ export class PodRunner {
     const [plane, { host }, { name }] = [this.#plane, this.#plane, pod.metadata];
     await plane.call("POST", `pods/${name}/binding`, {
       metadata: { name },
-      target: { name: MACHINE.name },
+      target: { kind: "Node", name: this.machines.get(name) ?? MACHINE.name },
     });
+    // The binding adds the label of the machine's zone.
+    const bound = (await plane.call<Pod>("GET", `pods/${name}`)) ?? pod;
     const network = [`--ip=${address}`, "--no-hosts", `--volume=${host.at("hosts")}:/etc/hosts:ro`];
     const log = pod.metadata.labels?.["job-name"] ?? name;
     const container = host.start(log, [
@@ -105,7 +109,7 @@ export class PodRunner {
       "run",
       "--rm",
       ...network,
-      ...(await containerArguments(plane, pod)),
+      ...(await containerArguments(plane, bound)),
     ]);
     const ended = once(container, "close");
     await this.#follow(pod, address, () => container.exitCode === null && this.#isWanted(pod));

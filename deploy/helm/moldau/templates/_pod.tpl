@@ -10,17 +10,14 @@ securityContext: {{ toJson .Values.podSecurityContext }}
 {{ $name }}: {{ toJson $value }}
 {{- end }}
 {{- end }}
-{{- with .Values.image.pullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ quote . }}
-  {{- end }}
+{{- with include "moldau.pullSecrets" . | fromJsonArray }}
+imagePullSecrets: {{ toJson . }}
 {{- end }}
 {{- end }}
 
 {{/* Ends with the list volumeMounts, so that the caller can add to it. */}}
 {{- define "moldau.container" -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+image: {{ include "moldau.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext: {{ toJson .Values.securityContext }}
 terminationMessagePolicy: FallbackToLogsOnError
@@ -37,8 +34,9 @@ volumeMounts:
   {{- end }}
 {{- end }}
 
-{{/* Takes `root`, and the keys of the two Secrets that the pod needs: `tls` and `passwords`, separated by spaces. */}}
+{{/* Takes `root`, and `passwords`: the users whose passwords the pod needs, separated by spaces. */}}
 {{- define "moldau.volumes" -}}
+{{- $keys := dict "tls" "ca.crt tls.crt tls.key" "passwords" .passwords -}}
 - name: config
   configMap: { name: {{ include "moldau.name" .root }}-config, defaultMode: 0555 }
 - name: tmp
@@ -49,41 +47,9 @@ volumeMounts:
   secret:
     secretName: {{ include (printf "moldau.%sSecret" $volume) $.root | quote }}
     items:
-      {{- range splitList " " (get $ $volume) }}
+      {{- range splitList " " (get $keys $volume) }}
       - { key: {{ quote . }}, path: {{ quote . }} }
       {{- end }}
 {{- end }}
 {{- end }}
-{{- end }}
-
-{{/* Takes `root`, `script`, `args`, `hooks`, `retries`, `seconds` and `passwords`. A failed Job stays, with its log. */}}
-{{- define "moldau.job" -}}
-apiVersion: batch/v1
-kind: Job
-metadata:
-  {{- include "moldau.metadata" (list .root (print "-" .script)) | nindent 2 }}
-  annotations:
-    helm.sh/hook: {{ .hooks }}
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-spec:
-  backoffLimit: {{ .retries }}
-  activeDeadlineSeconds: {{ .seconds }}
-  template:
-    metadata:
-      labels:
-        {{- include "moldau.labels" .root | nindent 8 }}
-        app.kubernetes.io/component: {{ .script }}
-    spec:
-      restartPolicy: Never
-      {{- include "moldau.podSpec" .root | nindent 6 }}
-      containers:
-        - name: {{ .script }}
-          command: [/etc/moldau/{{ .script }}]
-          args: {{ toStrings .args | toJson }}
-          resources:
-            requests: { cpu: 50m, memory: 128Mi }
-            limits: { cpu: "1", memory: 1Gi }
-          {{- include "moldau.container" .root | nindent 10 }}
-      volumes:
-        {{- include "moldau.volumes" (dict "root" .root "tls" "ca.crt" "passwords" .passwords) | nindent 8 }}
 {{- end }}

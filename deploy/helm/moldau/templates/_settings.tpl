@@ -53,6 +53,19 @@ authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
 {{- merge (include "moldau.fixedSettings" . | fromYaml) $settings | toJson }}
 {{- end }}
 
+{{/* Takes the root and a listener's name. Is empty unless its clients must show a certificate. */}}
+{{- define "moldau.requiresCertificate" -}}
+{{- $root := first . }}
+{{- $settings := include "moldau.settings" $root | fromJson }}
+{{- range $root.Values.extraEnv }}
+{{- if hasPrefix "KAFKA_" .name }}
+{{- $_ := set $settings (trimPrefix "KAFKA_" .name | lower | replace "_" ".") (.value | default "unknown") }}
+{{- end }}
+{{- end }}
+{{- $mode := get $settings (printf "listener.name.%s.ssl.client.auth" (last .)) | default (get $settings "ssl.client.auth") }}
+{{- if and $root.Values.tls.enabled (eq $mode "required") }}true{{ end }}
+{{- end }}
+
 {{- define "moldau.properties" -}}
 {{- range $name, $value := include "moldau.settings" . | fromJson -}}
 {{ $name }}={{ toString $value | replace "\\" "\\\\" | replace "\n" "\\n" | replace "\r" "\\r" | println }}

@@ -19,8 +19,19 @@
 {{- end }}
 {{- end }}
 
+{{- /* Helm has already rounded a number from 2^53 on. An installed release may keep its value. */}}
+{{- range $name, $value := .Values.config }}
+{{- if and (kindIs "float64" $value) (or (ge $value 9007199254740992.0) (le $value -9007199254740992.0)) }}
+{{- $installed := get (include "moldau.installed" (list $ "ConfigMap" "-config") | fromJson) "server.properties" }}
+{{- if not (has (print $name "=" (toJson $value)) (splitList "\n" $installed)) }}
+{{- fail (printf "%s in config is too large for Helm, which rounds it to %s; put the number in quotes, or use --set-string" $name (toJson $value)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- $given := keys (.Values.config | default dict) }}
-{{- $ownVariables := concat (include "moldau.identity" . | fromJson | keys) (list "POD_NAME" "EXTERNAL" "RECOVERED" "MOLDAU_MONITOR" "KAFKA_SUPER_USERS") }}
+{{- $ownVariables := concat (include "moldau.identity" . | fromJson | keys) (list "POD_NAME" "EXTERNAL" "RECOVERED" "MOLDAU_MONITOR" "KAFKA_SUPER_USERS"
+  "ZONES_ENABLED" "ZONES_NAMES" "ZONES_POD_LABEL") }}
 {{- range .Values.extraEnv }}
 {{- if has .name $ownVariables }}{{ fail (printf "the chart sets %s itself; remove it from extraEnv" .name) }}{{ end }}
 {{- if hasPrefix "KAFKA_" .name }}{{ $given = append $given (trimPrefix "KAFKA_" .name | lower | replace "_" ".") }}{{ end }}
@@ -39,6 +50,14 @@
 {{- end }}
 {{- end }}
 
+{{- if and (.Values.zones).enabled (has "broker.rack" $given) }}
+{{- fail "zones.enabled sets broker.rack for each node; remove it from config and extraEnv" }}
+{{- end }}
+{{- with (.Values.zones).names }}
+{{- if not $.Values.zones.enabled }}{{ fail "zones.names needs zones.enabled" }}{{ end }}
+{{- if lt (len .) $replicas }}{{ fail "zones.names needs one entry for each node" }}{{ end }}
+{{- end }}
+
 {{- if and (not .Values.auth.enabled) (or .Values.auth.users .Values.auth.existingSecret) }}
 {{- fail "auth.users and auth.existingSecret need auth.enabled" }}
 {{- end }}
@@ -53,6 +72,7 @@
 {{- if ne (len $addresses) (len (uniq $addresses)) }}
 {{- fail "each LoadBalancer needs a host of its own: put {id} into external.host, or list different external.hosts" }}
 {{- end }}
-{{- if and $addresses (not (and .Values.tls.enabled .Values.auth.enabled)) (not .Values.external.allowInsecure) }}
-{{- fail "access from outside needs tls.enabled and auth.enabled; in a network that you trust, set external.allowInsecure" }}
+{{- $authenticates := or .Values.auth.enabled (include "moldau.requiresCertificate" (list . "external")) }}
+{{- if and $addresses (not (and .Values.tls.enabled $authenticates)) (not .Values.external.allowInsecure) }}
+{{- fail "access from outside needs tls.enabled, and auth.enabled or ssl.client.auth=required; in a network that you trust, set external.allowInsecure" }}
 {{- end }}

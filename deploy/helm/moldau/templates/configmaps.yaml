@@ -18,6 +18,10 @@ data:
   server.properties: {{ include "moldau.properties" . | toJson }}
   # The next upgrade finds the removed users by this list.
   users: {{ include "moldau.users" . | quote }}
+  uses-global-registry: {{ include "moldau.usesGlobalRegistry" . | quote }}
+  {{- with .Values.setupScript }}
+  setup-script: {{ replace "\r\n" "\n" . | toJson }}
+  {{- end }}
   {{- range $id, $address := include "moldau.externalAddresses" . | fromJsonArray }}
   external-{{ $id }}: "{{ $address.host }}:{{ $address.port }}"
   {{- end }}

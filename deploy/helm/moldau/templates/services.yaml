@@ -1,4 +1,4 @@
-# The bootstrap address of clients.
+# The bootstrap address of clients. With appProtocol, a service mesh does not guess the protocol.
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,7 +7,7 @@ spec:
   selector:
     {{- include "moldau.nodeLabels" . | nindent 4 }}
   ports:
-    - { name: clients, port: 9092, targetPort: clients }
+    - { name: clients, port: 9092, targetPort: clients, appProtocol: tcp }
 ---
 # Gives each node a name. A node needs the others to become ready, so the names exist from the start.
 apiVersion: v1
@@ -20,9 +20,9 @@ spec:
   selector:
     {{- include "moldau.nodeLabels" . | nindent 4 }}
   ports:
-    - { name: clients, port: 9092 }
-    - { name: controller, port: 9093 }
-    - { name: nodes, port: 9094 }
+    - { name: clients, port: 9092, appProtocol: tcp }
+    - { name: controller, port: 9093, appProtocol: tcp }
+    - { name: nodes, port: 9094, appProtocol: tcp }
     - { name: monitor, port: 9404 }
 {{- $external := .Values.external }}
 {{- range $id, $address := include "moldau.externalAddresses" . | fromJsonArray }}

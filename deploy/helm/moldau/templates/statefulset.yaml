@@ -25,8 +25,8 @@ spec:
       {{- with .Values.serviceAccountName }}
       serviceAccountName: {{ quote . }}
       {{- end }}
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      {{- with .Values.topologySpreadConstraints }}
+      terminationGracePeriodSeconds: {{ toJson .Values.terminationGracePeriodSeconds }}
+      {{- with include "moldau.spreadConstraints" . | fromJsonArray }}
       topologySpreadConstraints: {{ toJson . }}
       {{- end }}
       {{- if .Values.affinity }}
@@ -50,7 +50,7 @@ spec:
           command: [bash, -c, "trap 'exit 0' TERM; sleep infinity & wait"]
           {{- else }}
           command: [/etc/moldau/node, start]
-          {{- with .Values.extraArgs }}
+          {{- with include "moldau.startArguments" . | fromJsonArray }}
           args: {{ toJson . }}
           {{- end }}
           # Liveness does not depend on other nodes, because a restart would not bring them back.
@@ -77,6 +77,15 @@ spec:
             - { name: EXTERNAL, value: {{ quote .Values.external.enabled }} }
             - { name: RECOVERED, value: {{ quote .Values.recovery.recovered }} }
             - { name: MOLDAU_MONITOR, value: "0.0.0.0:9404" }
+            {{- if (.Values.zones).enabled }}
+            - { name: ZONES_ENABLED, value: "true" }
+            {{- with .Values.zones.names }}
+            - { name: ZONES_NAMES, value: {{ join " " . | quote }} }
+            {{- end }}
+            - name: ZONES_POD_LABEL
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
+            {{- end }}
             {{- with $secret := (.Values.tier).existingSecret }}
             {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
             - name: {{ . }}
@@ -95,6 +104,9 @@ spec:
             {{- if .Values.external.enabled }}
             - { name: external, containerPort: 9095 }
             {{- end }}
+            {{- if (.Values.console).url }}
+            - { name: console, containerPort: 8080 }
+            {{- end }}
           resources: {{ toJson .Values.resources }}
           {{- include "moldau.container" . | nindent 10 }}
             - { name: data, mountPath: /var/lib/kafka/data }
@@ -102,7 +114,7 @@ spec:
             - {{ toJson . }}
             {{- end }}
       volumes:
-        {{- include "moldau.volumes" (dict "root" . "tls" "ca.crt tls.crt tls.key" "passwords" "moldau-node") | nindent 8 }}
+        {{- include "moldau.volumes" (dict "root" . "passwords" "moldau-node") | nindent 8 }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}
@@ -111,8 +123,8 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ quote . }}
+        {{- with include "moldau.storageClass" . }}
+        {{ . }}
         {{- end }}
         resources:
           requests:
