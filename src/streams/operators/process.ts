@@ -57,6 +57,14 @@ export class Process extends TimedOperator {
     this.#shared = { ...settings, store: this.store, wallTimers, place };
   }
 
+  get hasOnTimer(): boolean {
+    return this.#shared.steps.onTimer !== undefined;
+  }
+
+  get firstDueTime(): number {
+    return Math.floor((this.store.firstDue(Number.MAX_SAFE_INTEGER)?.due ?? Infinity) / 2);
+  }
+
   get nextWallMs(): number {
     return this.#shared.wallTimers?.firstDue(TIME_MS_MAX)?.due ?? Infinity;
   }

@@ -4,6 +4,7 @@ import { decodeItem, Item } from "./item.ts";
 import { Operator, type Job, type Place } from "./operator.ts";
 import type { RowCodec } from "./row-codec.ts";
 import { StreamTime } from "./stream-time.ts";
+import { findBypassedTimers, type TimerStep } from "./upstream-timers.ts";
 
 /** The largest sequence number in a slot. */
 export const LAST = int32(-1);
@@ -25,6 +26,8 @@ export function isTimeSlot(slot: ByteString): boolean {
 /** An operator with a stream time, and with rows that become due as that time passes. */
 export abstract class TimedOperator extends Operator {
   readonly time: StreamTime;
+  /** The timers of these earlier steps fire before this step closes their time. */
+  readonly bypassedTimers: readonly TimerStep[] = findBypassedTimers(this);
   protected readonly store: Store;
   readonly #timeSlot: ByteString;
   #savedTime: ByteString;
@@ -105,8 +108,14 @@ export abstract class TimedOperator extends Operator {
 
   /** Applies the bounds of the inputs to stream time. */
   protected advanceTime(): void {
-    this.time.limit = this.bounds.limit;
-    this.time.advanceTo(this.bounds.reached);
+    const { time, bounds } = this;
+    time.limit = bounds.limit;
+    for (const step of this.bypassedTimers) {
+      const next = Math.min(Math.max(time.newestRecord, bounds.reached), bounds.limit);
+      step.time.advanceTo(next - time.graceMs);
+      time.limit = Math.min(time.limit, step.firstDueTime + time.graceMs);
+    }
+    time.advanceTo(bounds.reached);
   }
 
   /** Appends the next free sequence number of the key to `prefix`. */

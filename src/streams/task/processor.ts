@@ -277,6 +277,8 @@ export class TaskProcessor implements Processor {
   #firstWithDueRow(operators: readonly Operator[]): DueWork | undefined {
     for (const operator of operators) {
       operator.updateTime();
+      if (operator instanceof TimedOperator)
+        for (const step of operator.bypassedTimers) if (step.firstDue() !== undefined) return step;
       const hasRows = operator instanceof TimedOperator || operator instanceof Subscriptions;
       if (hasRows && operator.firstDue() !== undefined) return operator;
     }
