@@ -62,6 +62,8 @@ export class MapAsync extends Operator {
   readonly #settings: MapAsyncSettings;
   /** The calls of the current job. They start only if it succeeds. */
   readonly #added: Call[] = [];
+  /** The input's own bounds would not do: they advance before it has released its due records. */
+  readonly #inputBounds = { ...this.bounds };
   readonly #inOrder = new Queue<Call>();
   readonly #startable = new Queue<Call>();
   readonly #backlogs = new Map<ByteString, KeyBacklog>();
@@ -99,12 +101,11 @@ export class MapAsync extends Operator {
   }
 
   override receive(item: Item): void {
-    const { bounds } = this.place.inputs[0] ?? this;
     const { sequence } = this.task;
     this.#added.push({
       item,
       sequence,
-      bounds: { ...bounds },
+      bounds: { ...this.#inputBounds },
       key: item.rawKey && this.task.keys.identity(this.place.keyCodec, item.rawKey),
       nextOfKey: undefined,
       outcome: undefined,
@@ -116,8 +117,10 @@ export class MapAsync extends Operator {
   }
 
   override updateTime(): void {
+    super.updateTime();
+    Object.assign(this.#inputBounds, this.bounds);
     const call = this.#inOrder.first;
-    if (call === undefined) return super.updateTime();
+    if (call === undefined) return;
     Object.assign(this.bounds, call.bounds);
     holdBefore(this.bounds, Math.max(call.item.time, call.bounds.reached));
   }

@@ -38,6 +38,18 @@ const programs: Record<string, (app: App) => Stream<string | null, unknown>> = {
       .updates(),
   "a lookup after a repartition": (app) =>
     rekeyed(app).lookup(app.table(b).filter((value) => reference(value) !== "k0")),
+  "a lookup after records have waited in one step and then in mapAsync": (app) =>
+    rekeyed(app)
+      .distinct("d")
+      .mapAsync(async (value) => value)
+      .lookup(app.table(b)),
+  "a window after records have waited in one step and then in mapAsync": (app) =>
+    rekeyed(app)
+      .distinct("d")
+      .mapAsync(async (value) => value)
+      .window(short)
+      .count("t")
+      .final(),
   "a lookup in a repartitioned table": (app) => app.stream(c).lookup(rekeyed(app).toTable("t")),
   "a lookup in a count of its own source": (app) => app.stream(a).lookup(rekeyed(app).count("t")),
   "a lookup in a foreign-key join": (app) => app.stream(c).lookup(joined(app)),
