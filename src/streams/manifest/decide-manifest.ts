@@ -3,6 +3,7 @@ import type { Plan, StagePlan } from "../topology/plan.ts";
 import { changeOfSides, withSides } from "./join-sides.ts";
 import {
   layoutOf,
+  requiredVersion,
   type InternalTopic,
   type KnownTopic,
   type Manifest,
@@ -81,7 +82,18 @@ export function decideManifest(plan: Plan, situation: Situation): Manifest {
       stage.inputs.some((input) => input.topic === topic && input.isTable),
     ),
   );
-  return { revision, layout, formerLayouts, inputs, tableSources, topics, retired, suspended };
+  const version = requiredVersion([...topics, ...suspended]);
+  return {
+    version,
+    revision,
+    layout,
+    formerLayouts,
+    inputs,
+    tableSources,
+    topics,
+    retired,
+    suspended,
+  };
 }
 
 /** The topics in which the group has offsets, without the internal ones. */

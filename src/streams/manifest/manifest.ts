@@ -9,7 +9,15 @@ import type { Plan } from "../topology/plan.ts";
 import { refusal } from "./refusal.ts";
 
 /** Rises when an older version of Moldau would misread the manifest or the topics that it lists. */
-export const MANIFEST_VERSION = 1;
+const MANIFEST_VERSION = 2;
+
+/**
+ * Instances that only know version 1 would lose the records in sorters and the pending responses of
+ * foreign-key joins, and misread stream joins and key indexes. Without internal topics, they can run.
+ */
+export function requiredVersion(topics: readonly InternalTopic[]): number {
+  return topics.length === 0 ? 1 : MANIFEST_VERSION;
+}
 
 export interface KnownTopic {
   readonly topic: string;
@@ -55,6 +63,7 @@ export interface RetiredTopic extends InternalTopic {
 
 /** What all instances of a program agree on. */
 export interface Manifest {
+  readonly version: number;
   /** Counts the writes. */
   readonly revision: number;
   readonly layout: string;
@@ -103,7 +112,6 @@ const body = declareData({
 export function encodeManifest(plan: Plan, manifest: Manifest): string {
   return JSON.stringify({
     format: MANIFEST_FORMAT,
-    version: MANIFEST_VERSION,
     program: plan.name,
     ...manifest,
     sources: manifest.inputs.map(({ topic }) => topic),
@@ -123,7 +131,8 @@ export function decodeManifest(program: string, value: Buffer): Manifest {
     );
   }
   const manifest = dataIn(value, body);
-  if (found?.program === program && manifest !== undefined) return manifest;
+  if (found?.program === program && manifest !== undefined)
+    return { ...manifest, version: found.version };
   throw foreignManifest(program);
 }
 
