@@ -30,6 +30,8 @@ export interface ReferencedSchema {
 export interface Reading {
   /** The program's own schema. Values have its fields, names and defaults, whichever version wrote them. */
   readonly reader?: MessageSchema | undefined;
+  /** Whether a Protobuf message is read as written if the reader numbers its fields differently. */
+  readonly keepsFieldNames?: boolean | undefined;
   /** Whether timestamps of Avro and Protobuf are read as `Date`. */
   readonly dates?: boolean | undefined;
 }

@@ -118,7 +118,10 @@ export class RegistryCodec {
     const asWritten = (): unknown =>
       this.#serde.decode(bytes, header, { subject, reading: { dates } });
     try {
-      const value = this.#serde.decode(bytes, header, { subject, reading: { ...reading, dates } });
+      const value = this.#serde.decode(bytes, header, {
+        subject,
+        reading: { ...reading, dates, keepsFieldNames: true },
+      });
       if (!(value instanceof Promise)) return value;
       return value.catch((thrown: unknown) => {
         if (outageIn(thrown) !== undefined) throw thrown;

@@ -2,14 +2,19 @@ import { toBinary, type DescMessage } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { messageOf } from "../../core/errors.ts";
 import { addedWords } from "../added-words.ts";
-import { readerIn, type MessageSchema, type ReferencedSchema } from "../schema-format.ts";
+import {
+  readerIn,
+  type MessageSchema,
+  type Reading,
+  type ReferencedSchema,
+} from "../schema-format.ts";
 import { SchemaProblem } from "../schema-problem.ts";
 import { protobufFiles, wholeDescriptor, type ProtoFiles } from "./proto-files.ts";
 import type { ProtoScope } from "./proto-scope.ts";
 import type { ProtoBlock } from "./proto-syntax.ts";
 import { ProtoValues } from "./proto-values.ts";
 import { protobufOutline } from "./protobuf-outline.ts";
-import { checkForms } from "./wire-forms.ts";
+import { checkForms, hasMovedFields } from "./wire-forms.ts";
 
 interface Parsed {
   readonly files: ProtoFiles;
@@ -30,7 +35,7 @@ export function parseProtobuf(
     schemaType: "PROTOBUF",
     decode(bytes, indexes = [0], reading) {
       const reader = readerIn(parsedSchemas, schema, reading);
-      return decode(own, messageAt(files, indexes), reader, bytes, reading?.dates === true);
+      return decode(own, messageAt(files, indexes), reader, bytes, reading);
     },
     addsWord: hasOtherWords(texts) ? () => true : addedWords(texts),
     encode(value, indexes = [0]) {
@@ -61,11 +66,16 @@ function decode(
   written: DescMessage,
   reader: Parsed | undefined,
   bytes: Buffer,
-  dates: boolean,
+  reading: Reading | undefined,
 ): unknown {
+  const dates = reading?.dates === true;
   const wanted = reader?.files.registry.getMessage(written.typeName);
   try {
-    if (reader === undefined || wanted === undefined)
+    if (
+      reader === undefined ||
+      wanted === undefined ||
+      (reading?.keepsFieldNames === true && hasMovedFields(wanted, written))
+    )
       return writer.values.read(written, bytes, { dates });
     checkForms(wanted, written, bytes);
     return reader.values.read(wanted, bytes, { dates, fallback: writer.values });

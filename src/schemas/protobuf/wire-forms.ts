@@ -70,6 +70,21 @@ function formsAgree(reader: DescMessage, writer: DescMessage): boolean {
   return true;
 }
 
+/** Whether a field name has different numbers in two messages, or in the messages within them. */
+export function hasMovedFields(reader: DescMessage, writer: DescMessage): boolean {
+  const pairs = new Map([["", [reader, writer] as const]]);
+  for (const [read, written] of pairs.values()) {
+    for (const { localName, number, message } of read.fields) {
+      const other = written.field[localName];
+      if (other === undefined) continue;
+      if (other.number !== number) return true;
+      if (message !== undefined && other.message !== undefined)
+        pairs.set(`${message.typeName} ${other.message.typeName}`, [message, other.message]);
+    }
+  }
+  return false;
+}
+
 /** The library refuses deeper messages. */
 const DEPTH_MAX = 100;
 

@@ -1,4 +1,5 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
+import type { Warn } from "../../client/reading/topic-decoder.ts";
 import { codecAt, codecOf } from "../../client/topics/codec.ts";
 import { registryCodecOf } from "../../client/topics/schema-codecs.ts";
 import type { AnyCodec } from "../operators/row-codec.ts";
@@ -9,11 +10,11 @@ import { RegistryKeys } from "./registry-keys.ts";
 /** How the keys of one codec are encoded and compared. */
 export type KeyForm = ByteKeys;
 
-export function keyFormOf(codec: AnyCodec, platform?: ClientPlatform): KeyForm {
+export function keyFormOf(codec: AnyCodec, platform?: ClientPlatform, warn?: Warn): KeyForm {
   if (codec === codecOf("string")) return new TextKeys(codec);
   const bound = codecAt(codec, platform);
   const registry = registryCodecOf(bound);
-  if (registry !== undefined) return new RegistryKeys(bound, registry);
+  if (registry !== undefined) return new RegistryKeys(bound, registry, warn);
   if (codec.name === "json") return new JsonKeys(bound);
   return codec.name === "uuid" ? new UuidKeys(bound) : new ByteKeys(bound);
 }

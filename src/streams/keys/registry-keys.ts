@@ -1,3 +1,4 @@
+import type { Warn } from "../../client/reading/topic-decoder.ts";
 import type { RegistryCodec } from "../../client/topics/registry-codec.ts";
 import { isRawNumber } from "../../core/exact-json.ts";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
@@ -8,6 +9,7 @@ import type { AnyCodec } from "../operators/row-codec.ts";
 import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
 import { andThen, ByteKeys, type Awaitable, type KeyStyle } from "./byte-keys.ts";
 import { withoutValues } from "./json-keys.ts";
+import { KeyFields } from "./key-fields.ts";
 import { Memo } from "./memo.ts";
 
 /** Starts a key that is plain data and names no schema. The wire format starts with 0 or 1. */
@@ -22,10 +24,12 @@ export class RegistryKeys extends ByteKeys {
   readonly #registry: RegistryCodec;
   readonly #identities = new Memo();
   readonly #headers = new Memo();
+  readonly #keyFields: KeyFields;
   #keysUntilRequest = 0;
 
-  constructor(codec: AnyCodec, registry: RegistryCodec) {
+  constructor(codec: AnyCodec, registry: RegistryCodec, warn: Warn | undefined) {
     super(codec);
+    this.#keyFields = new KeyFields(warn);
     this.#registry = registry;
     this.fingerprint = registry.fingerprint;
   }
@@ -68,11 +72,16 @@ export class RegistryKeys extends ByteKeys {
   }
 
   override identity(bytes: ByteString): Awaitable<ByteString> {
-    const known = bytes.startsWith(SCHEMALESS) ? bytes : this.#identities.get(bytes);
+    const known = this.#identities.get(bytes);
     if (known !== undefined) return known;
+    if (bytes.startsWith(SCHEMALESS)) {
+      this.#keyFields.observe(this.#fields(bytes));
+      return this.#identities.set(bytes, bytes);
+    }
     const [encoded, header] = [bytesOf(bytes), this.#header(bytes)];
     if (schemaNameOf(encoded, header) === undefined) return bytes;
     return andThen(this.#registry.decodeAnySchema(encoded, header), (fields) => {
+      this.#keyFields.observe(fields);
       const identity = encodeFields(fields);
       if (!identity.includes('["date",')) return this.#identities.set(bytes, identity);
       return andThen(this.#registry.decodeAnySchema(encoded, header, false), (exact) =>

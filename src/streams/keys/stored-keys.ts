@@ -5,6 +5,7 @@ import type { JobRunner, ProcessorOptions } from "../task/job-runner.ts";
 import type { StorePlan } from "../topology/plan.ts";
 import { IndexedStore } from "./indexed-store.ts";
 import { isBookkeepingKey, isIndexKey } from "./key-index.ts";
+import { RegistryKeys } from "./registry-keys.ts";
 
 const PAGE_ROWS = 256;
 
@@ -36,9 +37,12 @@ function* showToGuard(runner: JobRunner, planned: StorePlan, committed: Committe
     planned.onlyInput === undefined
       ? undefined
       : runner.keys.guard(planned.onlyInput, planned.keyCodec);
-  if (guard === undefined) return;
-  for (const { key } of committed.range({ limit: PAGE_ROWS }).filter(hasProgramKey))
-    guard.observe(key, yield* identify(runner, planned, key));
+  // A form with schemas compares the fields of the keys that it identifies.
+  if (guard === undefined && !(runner.keys.form(planned.keyCodec) instanceof RegistryKeys)) return;
+  for (const { key } of committed.range({ limit: PAGE_ROWS }).filter(hasProgramKey)) {
+    const identity = yield* identify(runner, planned, key);
+    guard?.observe(key, identity);
+  }
 }
 
 /** Returns the number of keys that the store has twice. */

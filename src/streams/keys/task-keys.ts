@@ -38,7 +38,10 @@ export class TaskKeys implements KeyContext {
   form(codec: AnyCodec): KeyForm {
     let form = this.#forms.get(codec);
     if (form === undefined)
-      this.#forms.set(codec, (form = keyFormOf(codec, this.#task.host.platform)));
+      this.#forms.set(
+        codec,
+        (form = keyFormOf(codec, this.#task.host.platform, this.#task.host.warn)),
+      );
     return form;
   }
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { crc32 } from "node:zlib";
 import { findProgram } from "../../../src/client/admin/stream-programs/find-programs.ts";
 import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
-import { avro, json, topic } from "../../../src/client/index.ts";
+import { avro, json, protobuf, topic } from "../../../src/client/index.ts";
 import { streams, type App, type Queryable, type Running } from "../../../src/streams/index.ts";
 import { numbers } from "../../client/kit-scene.ts";
 import { input, output, rowsIn, Scene } from "./scene.fixture.ts";
@@ -222,4 +222,57 @@ test("a consumer warns once if json() rounds integers", async () => {
   for await (const { value } of kafka.consume(input, { until: "end" }))
     assert.equal(value, 1.79e18);
   assert.deepEqual(warnings, ["json() has rounded an integer beyond 2^53"]);
+});
+
+function withProtobufKey(name: string, messages?: string) {
+  const schema = messages && `syntax = "proto3"; ${messages}`;
+  return topic(name, { key: protobuf<object>({ registry, schema }), value: json<number>() });
+}
+
+test("Protobuf keys with one message name meet by the names of their fields", async () => {
+  await using scene = await openShop(1);
+  const nested = (fields: string): string => `message K { P p = 1; } message P { ${fields} }`;
+  const customers = withProtobufKey("customers", nested("int32 a = 1; int32 b = 2;"));
+  const profiles = withProtobufKey("profiles", nested("int32 b = 1; int32 a = 2;"));
+  const records = [1, 2].map((a) => ({ key: { p: { a, b: 3 - a } }, value: a }));
+  for (const source of [customers, profiles]) await scene.kafka.producer().sendAll(source, records);
+  const app = streams("app");
+  app
+    .stream(profiles)
+    .lookup(app.table(customers))
+    .map(([, row]) => row ?? 0)
+    .to(output, { key: () => "" });
+  await scene.start("a", app);
+  await scene.until("both are looked up", async () => (await scene.results()).length === 2);
+  assert.deepEqual(
+    (await scene.results()).map(({ value }) => value),
+    [1, 2],
+  );
+});
+
+test("a new field of a Protobuf key gives a warning, and its schema makes the keys equal", async () => {
+  const versions = ["", "string shop = 2;"].map((added) => `message K { int32 id = 1; ${added} }`);
+  for (const schema of [undefined, versions[1]]) {
+    await using scene = await openShop(1);
+    const app = streams("app");
+    app
+      .stream(withProtobufKey("customers", schema))
+      .repartition("by")
+      .count("n")
+      .updates()
+      .map(Number)
+      .to(output, { key: () => "" });
+    for (const [index, version] of versions.entries()) {
+      await scene.kafka
+        .producer()
+        .send(withProtobufKey("customers", version), { key: { id: 1 }, value: 1 });
+      const running = await scene.start("a", app);
+      await scene.until("it is counted", async () => (await scene.results()).length > index);
+      await running.close();
+    }
+    assert.deepEqual(
+      [(await scene.results())[1]?.value, scene.warnings],
+      schema === undefined ? [1, ["keys with different fields are never equal"]] : [2, []],
+    );
+  }
 });
