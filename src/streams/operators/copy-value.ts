@@ -10,6 +10,13 @@ export function copyValue(value: unknown, copies?: Map<object, object>): unknown
   return copies?.get(value) ?? copyObject(value, copies ?? new Map());
 }
 
+/** Finds an object that `copyValue` could not copy, and that is not frozen. */
+export function findSharedInstance(copies: ReadonlyMap<object, object>): object | undefined {
+  for (const [original, copy] of copies)
+    if (copy === original && !Object.isFrozen(copy)) return copy;
+  return undefined;
+}
+
 function copyObject(value: object, copies: Map<object, object>): object {
   const copy = shareDigits(value, shallowCopy(value));
   copies.set(value, copy);

@@ -1,6 +1,5 @@
 import type { HoppingWindows } from "../topology/windows.ts";
 import { folded } from "./callback.ts";
-import { copyValue } from "./copy-value.ts";
 import type { KeyedItem } from "./item.ts";
 import type { StreamTime } from "./stream-time.ts";
 import { aggregateIn } from "./table.ts";
@@ -25,7 +24,7 @@ export class HoppingWindow extends WindowOperator<HoppingWindows> {
       }
       const row = this.store.get(item.rawKey, this.#slot);
       // The fold or a later step may change the value, which the next window still needs.
-      const added = start + windows.everyMs > item.time ? item.value : copyValue(item.value);
+      const added = start + windows.everyMs > item.time ? item.value : this.copy(item.value);
       const value = folded(fold.add(aggregateIn(fold, row), added, item));
       this.write(item, this.#slot, end, value, Math.max(item.time, row?.time ?? 0));
     }

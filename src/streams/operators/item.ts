@@ -2,7 +2,6 @@ import { Headers } from "../../client/topics/headers.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { byteString, bytesOf, type ByteString } from "../state/byte-string.ts";
 import type { Row } from "../state/state.ts";
-import { copyValue } from "./copy-value.ts";
 import { decodePlainData, encodePlainData } from "./plain-data.ts";
 import { decodeOptional, encodeOptional, type RowCodec } from "./row-codec.ts";
 
@@ -78,11 +77,6 @@ export class Item {
     item.slot = this.slot;
     item.old = this.old;
     return item;
-  }
-
-  /** An item whose key and value can be changed without an effect on this one. */
-  copy(): Item {
-    return this.withKey(this.rawKey, copyValue(this.key), copyValue(this.value));
   }
 
   /** One of several results of this item. */

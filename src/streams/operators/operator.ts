@@ -6,6 +6,7 @@ import type { ByteString } from "../state/byte-string.ts";
 import type { Row, RowAddress, Store } from "../state/state.ts";
 import type { Output, UpdatedRow, StepCounters } from "../task/contract.ts";
 import type { StepOrder } from "../topology/step-order.ts";
+import { copyValue, findSharedInstance } from "./copy-value.ts";
 import { isMissing, type Item, type KeyedItem } from "./item.ts";
 import type { AnyCodec } from "./row-codec.ts";
 import { UNKNOWN_BOUNDS, type OutputBounds } from "./stream-time.ts";
@@ -86,6 +87,7 @@ export class Operator {
   isBypassed = false;
   protected readonly task: TaskContext;
   protected readonly edges: Edge[] = [];
+  #hasWarnedOfSharing = false;
 
   constructor(place: Place) {
     this.place = place;
@@ -126,9 +128,33 @@ export class Operator {
       if (operator.isBypassed) continue;
       operator.counters.records++;
       this.task.current = operator;
-      operator.receive(at === edges.length - 1 ? item : item.copy(), side);
+      operator.receive(at === edges.length - 1 ? item : this.#copyItem(item), side);
     }
     this.task.current = this;
+  }
+
+  #copyItem(item: Item): Item {
+    return item.withKey(item.rawKey, this.copy(item.key), this.copy(item.value));
+  }
+
+  /**
+   * Copies a value for a branch or a window. It warns of any instance of a class, because a change
+   * of a private field, or one in an asynchronous call, cannot be detected.
+   */
+  protected copy(value: unknown): unknown {
+    if (typeof value !== "object" || this.#hasWarnedOfSharing) return copyValue(value);
+    const copies = new Map<object, object>();
+    const copy = copyValue(value, copies);
+    const shared = findSharedInstance(copies);
+    if (shared === undefined) return copy;
+    this.#hasWarnedOfSharing = true;
+    this.task.warn?.("several branches or windows share an instance of a class", {
+      step: this.place.id,
+      reason: `an instance of ${shared.constructor?.name} cannot be copied, so a callback that changes it also changes the other results`,
+      remedy:
+        "Pass plain data, and create the instance in each branch. If no callback changes the instance, this is harmless, and Object.freeze on it ends the warning.",
+    });
+    return copy;
   }
 
   /** Gives all changes of a row one encoding of its key, which sinks and subscriptions rely on. */

@@ -2,7 +2,6 @@ import { int32, int64, int64At, type ByteString } from "../state/byte-string.ts"
 import type { Row } from "../state/state.ts";
 import type { SlidingWindows } from "../topology/windows.ts";
 import { folded } from "./callback.ts";
-import { copyValue } from "./copy-value.ts";
 import type { Item, KeyedItem } from "./item.ts";
 import { aggregateIn } from "./table.ts";
 import { LAST } from "./timed-operator.ts";
@@ -38,7 +37,7 @@ export class SlidingWindow extends WindowOperator<SlidingWindows> {
       const before = last !== undefined && last.time >= start ? last : undefined;
       if (start >= first && start <= time) {
         const value = folded(
-          this.fold.add(aggregateIn(this.fold, before), copyValue(item.value), item),
+          this.fold.add(aggregateIn(this.fold, before), this.copy(item.value), item),
         );
         this.#put(item, start, value, Math.max(time, before?.time ?? 0));
         isTaken ||= !this.isClosed(start);

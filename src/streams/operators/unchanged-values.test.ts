@@ -144,3 +144,24 @@ test("a branch or a window that changes a value in place does not affect the oth
   for (const lasts of windowed)
     assert.deepEqual(new Set((await driver.rows(lasts)).map(({ value }) => value)), new Set([10]));
 });
+
+class Price {
+  cents = 1;
+}
+
+test("branches and windows warn once of a shared instance, unless it is frozen", () => {
+  const size = { sizeMs: 10, graceMs: 0 };
+  for (const windows of [undefined, hopping({ ...size, everyMs: 5 }), sliding(size)]) {
+    const counts = [new Price(), Object.freeze(new Price()), { cents: 1 }].map((price) => {
+      const app = streams("app");
+      const stream = app.stream(input).map(() => ({ price }));
+      if (windows === undefined) for (const sink of [output, output]) stream.to(sink);
+      else stream.window(windows).aggregate("w", { start: () => 0, add: () => 1 });
+      let count = 0;
+      const task = new Task(app, { warn: () => void count++ });
+      for (const time of [20, 21]) task.send("a", "1", "1", time);
+      return count;
+    });
+    assert.deepEqual(counts, [1, 0, 0]);
+  }
+});
