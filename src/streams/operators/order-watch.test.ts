@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { streams, testStreams, tumbling, type App, type Table } from "../index.ts";
+import { InputTime } from "../runtime/time/input-time.ts";
+import { TaskTime, timeMetadataOf } from "../runtime/time/task-time.ts";
+import type { TimeMetadata } from "../runtime/offsets/offset-metadata.ts";
 import { a, append, b, out, records, show, Task } from "../task/task.fixture.ts";
 
 const windows = tumbling({ sizeMs: 10, graceMs: 0 });
@@ -181,4 +184,46 @@ test("a table keeps the last result of process, also if an older record has caus
   const run = testStreams(app, { partitions: 2 });
   await run.backlog(() => run.send(a, ...records("x@10 y@5")));
   for (const table of tables) assert.equal(await run.get(table, "k"), "y");
+});
+
+for (const [deletedAt, warnings] of [
+  [3, 0],
+  [8, 1],
+]) {
+  test(`after restarts, a lookup at 5 of a row deleted at ${deletedAt} gives ${warnings} warnings`, () => {
+    const app = streams("app");
+    closed(app).lookup(app.table(b)).map(show).to(out);
+    let count = 0;
+    const task = new Task(app, { warn: () => void count++ });
+    const resume = (committed?: TimeMetadata): TaskTime => {
+      const time = new InputTime("source", committed);
+      const input = { topic: "a", partition: 0, position: 0, isBehind: false, time };
+      return new TaskTime(task.processor, [input], []);
+    };
+    let time = resume();
+    task.send("b", "k", "p", 1);
+    task.send("a", "k", "x", 5);
+    task.send("b", "k", null, deletedAt);
+    for (let restarts = 0; restarts < 2; restarts++) {
+      task.processor.flush();
+      task.processor = task.processorOf(app);
+      time = resume(timeMetadataOf(time.report(0)[0]!, () => 0));
+    }
+    task.reach(100);
+    assert.deepEqual([task.values().length, count], [1, warnings]);
+  });
+}
+
+test("a lookup without a repartition warns of a delayed record, unless its table has a history", () => {
+  const results = [{}, { historyMs: 10 }].map((options) => {
+    const app = streams("app");
+    app.stream(a).lookup(app.table(b, options)).map(String).to(out);
+    let count = 0;
+    const task = new Task(app, { warn: () => void count++ });
+    task.send("b", "k", "p", 1);
+    task.send("b", "k", "q", 8);
+    task.send("a", "k", "x", 7);
+    return `${task.values().join()} ${count}`;
+  });
+  assert.deepEqual(results, ["x,q 1", "x,p 0"]);
 });

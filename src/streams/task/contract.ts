@@ -135,6 +135,8 @@ export interface Processor {
   readonly streamTime: number | undefined;
   /** `undefined` unless the bounds of the inputs keep a record or stream time waiting. */
   readonly awaitedTime: AwaitedTime | undefined;
+  /** For each lookup, when its table has last changed. */
+  readonly changeTimes: readonly number[] | undefined;
   /** By the id of the step. */
   readonly counters: ReadonlyMap<string, Readonly<StepCounters>>;
   /** The event time of an undecoded head record. `undefined` while it is decoded; `wake` follows. Never throws. */
@@ -153,6 +155,8 @@ export interface Processor {
   sentTime(topic: string, hasLag?: boolean): SenderTime;
   /** Continues with the times that the task has last committed for a repartition topic. */
   resumeSending(topic: string, times: Pick<SenderTime, "reached" | "newest">): void;
+  /** Continues with the `changeTimes` that the task has last committed. */
+  resumeLookups(changeTimes: readonly number[]): void;
   /** Goes on with finished calls, closed windows and due timers. With `settle`, it starts only what `isSettled` needs. */
   run(mode?: "settle"): void;
   /** Writes the times into the stores and hands over the outputs. Call it when settled, before taking the state's changes. */

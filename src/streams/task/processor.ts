@@ -3,6 +3,7 @@ import { assert } from "../../core/assert.ts";
 import { reviewStoredKeys } from "../keys/stored-keys.ts";
 import { Subscriptions } from "../operators/foreign-key-join.ts";
 import { Item } from "../operators/item.ts";
+import { Lookup } from "../operators/lookup.ts";
 import { MapAsync } from "../operators/map-async.ts";
 import type { DueWork, Operator } from "../operators/operator.ts";
 import { Process } from "../operators/process.ts";
@@ -43,6 +44,7 @@ export class TaskProcessor implements Processor {
   readonly #timePath: readonly Operator[];
   readonly #asyncSteps: readonly MapAsync[];
   readonly #processSteps: readonly Process[];
+  readonly #lookups: readonly Lookup[];
   readonly #deferred = new Queue<RecordJob>();
   /** The task takes no record while so many are deferred. */
   readonly #deferredMax: number;
@@ -75,6 +77,7 @@ export class TaskProcessor implements Processor {
     );
     this.#asyncSteps = all.filter((operator) => operator instanceof MapAsync);
     this.#processSteps = all.filter((operator) => operator instanceof Process);
+    this.#lookups = all.filter((operator) => operator instanceof Lookup);
   }
 
   get isReady(): boolean {
@@ -110,6 +113,11 @@ export class TaskProcessor implements Processor {
 
   get awaitedTime(): AwaitedTime | undefined {
     return awaitedTimeOf(this.#timePath);
+  }
+
+  get changeTimes(): number[] | undefined {
+    if (this.#lookups.length === 0) return undefined;
+    return this.#lookups.map(({ newestChange }) => newestChange);
   }
 
   get #isBusy(): boolean {
@@ -154,6 +162,11 @@ export class TaskProcessor implements Processor {
 
   resumeSending(topic: string, times: Pick<SenderTime, "reached" | "newest">): void {
     this.#senderOf(topic).resume(times);
+  }
+
+  resumeLookups(changeTimes: readonly number[]): void {
+    for (const [index, lookup] of this.#lookups.entries())
+      lookup.committedChange = Math.max(lookup.committedChange, changeTimes[index] ?? 0);
   }
 
   run(mode?: "settle"): void {

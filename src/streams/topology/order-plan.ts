@@ -130,13 +130,13 @@ function isTableChange({ kind }: Step): boolean {
 
 function goesByTime(step: Step, hasSorter: boolean): boolean {
   if (step.needsOrder?.affects !== "results") return false;
+  // The table moves on while a producer, a window or a timer delays a record.
+  if (step.kind === "lookup") return true;
   const before = stepsBefore(step);
   const mayBeOvertaken =
     hasSorter ||
     before.some(({ kind, format }) => kind === "streamJoin" && format?.["type"] !== "inner");
-  if (step.kind !== "lookup") return mayBeOvertaken && !before.some(isTableChange);
-  // These steps keep the order of their own results, but the table moves on meanwhile.
-  return mayBeOvertaken || before.some(({ kind }) => ["final", "process", "hold"].includes(kind));
+  return mayBeOvertaken && !before.some(isTableChange);
 }
 
 /** The step that stores the rows if `step` is a table, or a view of one. */

@@ -65,12 +65,25 @@ test("an input that has lost processed records stops the program, also once it h
   await scene.untilCounted();
 });
 
-test("a changelog that loses committed records under a running task stops the program", async () => {
+test("a changelog that loses committed records stops the program, also once it has grown again", async () => {
   await using scene = await Scene.open(1, CLUSTER);
   const running = await scene.start("a", counting());
   await loseRound(scene, CHANGELOG);
   await scene.kafka.producer().send(input, { key: "other", value: 1 });
   await assert.rejects(endOf(scene, running), { code: "STATE_LOST" });
+  const aborted = await scene.kafka.transactionalProducer("failing instance").begin();
+  for (let count = 0; count < 20; count++) await aborted.send(CHANGELOG, { key: "k", value: "v" });
+  await aborted.abort();
+  await assert.rejects(async () => endOf(scene, await scene.start("a", counting())), {
+    code: "STATE_LOST",
+    remedy: /acceptOffsets/,
+  });
+  for (const acceptOffsets of [true, false]) {
+    const accepting = await scene.start("a", counting(), { acceptOffsets });
+    await scene.feed();
+    await scene.untilRead();
+    await accepting.close();
+  }
 });
 
 /** Changes the last commit of the input, as an instance would that knows a newer leader. */

@@ -12,7 +12,7 @@ export type SentTime = readonly [
   newest?: number,
 ];
 
-export type TimeMetadata = Pick<OffsetMetadata, "time" | "idle" | "sent" | "awaited">;
+export type TimeMetadata = Pick<OffsetMetadata, "time" | "idle" | "sent" | "awaited" | "changed">;
 
 /** What a task commits with the offset of each input. Brokers store 4,096 bytes of it, so names are {@link shortKey}s. */
 export interface OffsetMetadata {
@@ -25,6 +25,8 @@ export interface OffsetMetadata {
   /** Whether the time of this input follows the wall clock. */
   readonly idle: boolean;
   readonly awaited?: AwaitedTime | undefined;
+  /** See `Processor.changeTimes`. */
+  readonly changed?: readonly number[] | undefined;
   /** Whether this input has had a key that murmur2 puts into another partition. */
   readonly misplaced?: true | undefined;
   /** For a compacted source, the wall-clock time up to which all tombstones were read, or 0. */
@@ -33,6 +35,8 @@ export interface OffsetMetadata {
   readonly sent: Readonly<Record<string, SentTime>>;
   /** By the id of each changelog: an offset that a restore must reach. */
   readonly ends: Readonly<Record<string, number>>;
+  /** The keys of the `ends` that may not directly follow a committed record. If missing, all. */
+  readonly inexact?: readonly string[] | undefined;
 }
 
 export function shortKey(name: string): string {

@@ -7,6 +7,7 @@ import type { LargestJob, Output, Processor } from "../../task/contract.ts";
 import type { RepartitionPlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
+import { exactEnds } from "../offsets/changelog-ends.ts";
 import type { InputOffset } from "../offsets/offset-copies.ts";
 import { encodeMetadata, shortKey } from "../offsets/offset-metadata.ts";
 import { leaderEpochSum, type OffsetOf } from "../reading/log-bounds.ts";
@@ -79,6 +80,7 @@ export class ActiveTask {
   readonly #context: RuntimeContext;
   readonly #state: TaskState;
   readonly #order: RecordOrder;
+  readonly #exactEnds: Map<string, number>;
   #isWoken = true;
   #commits: number;
   #lastProgress = "";
@@ -96,6 +98,9 @@ export class ActiveTask {
     this.lacksCopies = inputs.some(({ start }) => start.isNew);
     this.#context = context;
     this.#state = state;
+    this.#exactEnds = exactEnds(
+      context.settings.acceptOffsets ? [] : inputs.map(({ start }) => start),
+    );
     this.time = new TaskTime(processor, inputs, written);
     this.#order = new RecordOrder(context, inputs, closed);
     this.#commits = largest(
@@ -250,9 +255,13 @@ export class ActiveTask {
   offsetsOf(commit: TaskCommit): OffsetToCommit[] {
     const { partition, stores } = this.spec;
     const ends: Record<string, number> = {};
+    const inexact: string[] = [];
     for (const { name, changelog } of stores) {
       const end = commit.ends.find(({ store }) => store === name)?.offset;
-      ends[shortKey(changelog.topicId)] = end ?? this.#state.committed(name).offset(partition) ?? 0;
+      const key = shortKey(changelog.topicId);
+      if (end !== undefined) this.#exactEnds.set(key, end);
+      ends[key] = this.#exactEnds.get(key) ?? this.#state.committed(name).offset(partition) ?? 0;
+      if (ends[key] > 0 && !this.#exactEnds.has(key)) inexact.push(key);
     }
     return commit.positions.map(({ input, offset, leaderEpoch, times }) => {
       const metadata = encodeMetadata({
@@ -262,6 +271,7 @@ export class ActiveTask {
         misplaced: input.hasMisplacedKeys || undefined,
         complete: input.tombstones?.completeMs,
         ends,
+        inexact,
       });
       return { topic: input.topic, partition, offset, leaderEpoch, metadata };
     });

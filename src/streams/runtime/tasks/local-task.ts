@@ -4,6 +4,7 @@ import { changelogLoss, resetRemedy } from "../../manifest/refusal.ts";
 import type { TaskState } from "../../state/state.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { Layout, TaskSpec } from "../layout.ts";
+import { exactEnds, verifyEnds } from "../offsets/changelog-ends.ts";
 import type { OffsetCopies } from "../offsets/offset-copies.ts";
 import { shortKey } from "../offsets/offset-metadata.ts";
 import { startOffsets, type InputStart } from "../offsets/start-offsets.ts";
@@ -184,7 +185,7 @@ export class LocalTask {
         : largest(starts.map(({ metadata }) => metadata?.ends[shortKey(changelog.topicId)] ?? 0)),
     );
     signal.throwIfAborted();
-    this.#onRestored = () => this.#checkSources(starts, signal);
+    this.#onRestored = () => this.#checkState(starts, signal);
     context.wake();
     return this.#watch(follower, signal);
   }
@@ -207,8 +208,8 @@ export class LocalTask {
     throw changelogLoss(plan.name, this.spec);
   }
 
-  /** Activates the task once its tables are known to have missed no tombstone of their sources. */
-  #checkSources(starts: readonly InputStart[], signal: AbortSignal): void {
+  /** Activates the task unless its changelogs have lost records or its tables missed tombstones. */
+  #checkState(starts: readonly InputStart[], signal: AbortSignal): void {
     const { context } = this.#services;
     const watches = starts.map((start) => {
       const limits = this.#services.limitsOf(start.topic);
@@ -219,6 +220,8 @@ export class LocalTask {
     const checks = watches.flatMap((watch) =>
       watch?.needsCheck === true ? watch.checkAtStart() : [],
     );
+    const ends = exactEnds(context.settings.acceptOffsets ? [] : starts);
+    if (ends.size > 0) checks.push(verifyEnds(context, this.spec, ends, signal));
     // The state must stay at these offsets, even if another instance takes the task meanwhile.
     this.#follower?.close();
     this.#follower = undefined;
@@ -226,7 +229,7 @@ export class LocalTask {
       if (!signal.aborted) this.#activate(starts, watches, signal);
     };
     if (checks.length === 0) activate();
-    else inBackground(context, signal, Promise.all(checks).then(activate));
+    else inBackground(context, signal, Promise.all(checks).then(activate).then(context.wake));
   }
 
   #activate(

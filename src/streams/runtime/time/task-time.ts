@@ -46,6 +46,7 @@ export class TaskTime {
         ),
       });
     }
+    for (const { time } of inputs) processor.resumeLookups(time.committed?.changed ?? []);
     this.apply();
   }
 
@@ -91,7 +92,8 @@ export class TaskTime {
         time.records.time,
         time.isSource ? Infinity : time.boundsAt(position).reached,
       );
-      return { time: trusted, idle: time.isIdle, awaited: processor.awaitedTime, sent };
+      const { awaitedTime: awaited, changeTimes: changed } = processor;
+      return { time: trusted, idle: time.isIdle, awaited, changed, sent };
     });
   }
 
