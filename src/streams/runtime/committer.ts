@@ -17,7 +17,7 @@ import type { RuntimeContext } from "./context.ts";
 import { hasTimedOut, type CommitReport } from "./pace/commit-limit.ts";
 import { byPartition } from "./reading/partition-map.ts";
 import { findRefusal } from "./refused-results.ts";
-import { inBackground, isTransient, pause, persist } from "./retries.ts";
+import { inBackground, isTransient, pause, retry } from "./retries.ts";
 import type { TaskCommit } from "./tasks/active-task.ts";
 
 /** A commit sends many records at once, and a request has one batch for each partition. */
@@ -229,7 +229,7 @@ export class Committer {
   async #replaceProducer(): Promise<Transaction> {
     const { cluster, settings, stopped: signal } = this.#context;
     const { transactionTimeoutMs } = settings;
-    return await persist(this.#context, "starting transactions", signal, async () => {
+    return await retry(this.#context, "starting transactions", signal, async () => {
       await this.close(0);
       signal.throwIfAborted();
       this.#producer = new TransactionalProducer(cluster, this.#transactionalId, {

@@ -39,7 +39,7 @@ export async function pause(cluster: Cluster, delayMs: number, signal: AbortSign
 }
 
 /** Repeats an attempt for as long as its errors are transient. Rejects when the signal is aborted. */
-export async function persist<T>(
+export async function retry<T>(
   { cluster, plan }: RuntimeContext,
   what: string,
   signal: AbortSignal,
@@ -90,7 +90,7 @@ export function every(
   const repeat = async (): Promise<never> => {
     for (;;) {
       await pause(cluster, intervalMs, stopped);
-      await persist(context, what, stopped, async () => job());
+      await retry(context, what, stopped, async () => job());
     }
   };
   inBackground(context, stopped, repeat());

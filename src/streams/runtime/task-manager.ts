@@ -15,7 +15,7 @@ import { MisplacedKeys } from "./offsets/misplaced-keys.ts";
 import { OffsetCopies } from "./offsets/offset-copies.ts";
 import { Purger } from "./offsets/purger.ts";
 import { Reader } from "./reading/reader.ts";
-import { every, inBackground, persist } from "./retries.ts";
+import { every, inBackground, retry } from "./retries.ts";
 import type { ActiveTask, TaskCommit } from "./tasks/active-task.ts";
 import type { Duty, TaskServices } from "./tasks/local-task.ts";
 import type { Processors } from "./tasks/processors.ts";
@@ -177,7 +177,7 @@ export class TaskManager {
     const { program, processors } = this.#parts;
     // The tasks outside of the failed commit have unchecked results too.
     this.#restartActiveTasks();
-    const haveChanged = await persist(context, "reading topic settings", context.stopped, () =>
+    const haveChanged = await retry(context, "reading topic settings", context.stopped, () =>
       program.refreshLimits(),
     );
     processors.refusedResults.note(refusal, haveChanged);
@@ -246,7 +246,7 @@ export class TaskManager {
         await this.#services.copies.write(task.committedOffsets, "running");
         task.lacksCopies = false;
       };
-      inBackground(context, task.closed, persist(context, "copying offsets", task.closed, copy));
+      inBackground(context, task.closed, retry(context, "copying offsets", task.closed, copy));
     }
     this.#parts.gate.rowsCommitted();
   }
@@ -269,7 +269,7 @@ export class TaskManager {
     const context = this.#context;
     const { program } = this.#parts;
     this.#checked = this.#checked.then(async () => {
-      await persist(context, "checking the manifest", context.stopped, () => program.check());
+      await retry(context, "checking the manifest", context.stopped, () => program.check());
       const layout = new Layout(context.plan, program);
       if (signatureOf(layout.tasks) === signatureOf(this.#layout.tasks)) return;
       this.#layout = layout;

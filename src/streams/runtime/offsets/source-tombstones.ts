@@ -8,7 +8,7 @@ import type { StagePlan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
 import { nameOf } from "../reading/partition-map.ts";
-import { pause, persist } from "../retries.ts";
+import { pause, retry } from "../retries.ts";
 import { CAUGHT_UP_EVERY_MS } from "../tasks/tombstone-watch.ts";
 import type { InputStart } from "./start-offsets.ts";
 import { UnseenKeys } from "./unseen-keys.ts";
@@ -104,7 +104,7 @@ export class SourceTombstones {
     const { start, signal } = this.#parts;
     for (;;) {
       const listedMs = this.#nowMs();
-      const endOf = await persist(this.#context, "listing offsets", signal, () =>
+      const endOf = await retry(this.#context, "listing offsets", signal, () =>
         highWatermarks(cluster, [start], signal),
       );
       do await pause(cluster, CAUGHT_UP_EVERY_MS, signal);
@@ -123,11 +123,11 @@ export class SourceTombstones {
       this.#warn(
         `${where}: the program may have been behind for longer than delete.retention.ms, so it may have missed tombstones. ${reset}`,
       );
-    const count = await persist(this.#context, "comparing a table with its source", signal, () =>
+    const count = await retry(this.#context, "comparing a table with its source", signal, () =>
       this.#countDeletedRows(),
     );
     if (count === 0) return;
-    const startOf = await persist(this.#context, "listing offsets", signal, () =>
+    const startOf = await retry(this.#context, "listing offsets", signal, () =>
       logStarts(cluster, [start], signal),
     );
     const message = `${where}: the topic no longer has the keys of ${count} of the table's rows`;

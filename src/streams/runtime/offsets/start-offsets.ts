@@ -7,7 +7,7 @@ import type { RuntimeContext } from "../context.ts";
 import type { InputSpec } from "../layout.ts";
 import { highWatermarks, logStarts } from "../reading/log-bounds.ts";
 import { byPartition, nameOf } from "../reading/partition-map.ts";
-import { pause, persist } from "../retries.ts";
+import { pause, retry } from "../retries.ts";
 import { decideStart, type StartDecision } from "./decide-start.ts";
 import type { InputOffset, OffsetCopies } from "./offset-copies.ts";
 import { decodeMetadata, type OffsetMetadata } from "./offset-metadata.ts";
@@ -38,7 +38,7 @@ export async function startOffsets(
 ): Promise<InputStart[]> {
   const { cluster, plan, settings } = context;
   const find = (): Promise<InputStart[]> =>
-    persist(context, "fetching offsets", signal, () => lookUp(context, copies, inputs, signal));
+    retry(context, "fetching offsets", signal, () => lookUp(context, copies, inputs, signal));
   let starts = await find();
   for (
     let attempt = 1;

@@ -5,7 +5,7 @@ import type { RuntimeContext } from "../context.ts";
 import type { LoggedStore, TaskSpec } from "../layout.ts";
 import { highWatermarks, type OffsetOf } from "../reading/log-bounds.ts";
 import { isOutOfRange, lagOf, type Reader } from "../reading/reader.ts";
-import { persist } from "../retries.ts";
+import { retry } from "../retries.ts";
 
 const SLICE_RECORDS = 256;
 
@@ -73,7 +73,7 @@ export class ChangelogFollower {
 
   #highWatermarks(signal: AbortSignal): Promise<OffsetOf> {
     const partitions = this.#followed.map(({ fetched }) => fetched);
-    return persist(this.#context, "listing offsets", signal, () =>
+    return retry(this.#context, "listing offsets", signal, () =>
       highWatermarks(this.#context.cluster, partitions, signal),
     );
   }

@@ -8,7 +8,7 @@ import type { RuntimeContext } from "../context.ts";
 import { SLICE_MS } from "../pace/pace.ts";
 import { highWatermarks } from "../reading/log-bounds.ts";
 import { isOutOfRange, lagOf, Reader } from "../reading/reader.ts";
-import { inBackground, pause, persist } from "../retries.ts";
+import { inBackground, pause, retry } from "../retries.ts";
 import type { TaskView } from "../view.ts";
 import { OldestFirst } from "./oldest-first.ts";
 import type { Processors } from "./processors.ts";
@@ -184,7 +184,7 @@ export class GlobalTable {
     const { cluster, wake } = this.#context;
     for (;;) {
       const partitions = [...this.#partitions];
-      const endOf = await persist(this.#context, "listing offsets", signal, () =>
+      const endOf = await retry(this.#context, "listing offsets", signal, () =>
         highWatermarks(cluster, partitions, signal),
       );
       this.#ends ??= partitions.map(endOf);

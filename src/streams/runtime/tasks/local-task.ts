@@ -9,7 +9,7 @@ import type { OffsetCopies } from "../offsets/offset-copies.ts";
 import { shortKey } from "../offsets/offset-metadata.ts";
 import { startOffsets, type InputStart } from "../offsets/start-offsets.ts";
 import { isOutOfRange, lagOf, type Reader } from "../reading/reader.ts";
-import { inBackground, pause, persist } from "../retries.ts";
+import { inBackground, pause, retry } from "../retries.ts";
 import type { TaskView } from "../view.ts";
 import { ActiveTask } from "./active-task.ts";
 import { ChangelogFollower } from "./changelog-follower.ts";
@@ -173,7 +173,7 @@ export class LocalTask {
     await this.#services.whenStartable();
     const starts = await startOffsets(context, copies, this.spec.inputs, signal);
     // A final copy would be wrong after the next commit.
-    await persist(context, "copying offsets", signal, () =>
+    await retry(context, "copying offsets", signal, () =>
       copies.write(
         starts.filter(({ isNew }) => !isNew),
         "running",

@@ -1,7 +1,7 @@
 import type { Processor } from "../../task/contract.ts";
 import type { RuntimeContext } from "../context.ts";
 import { highWatermarks } from "../reading/log-bounds.ts";
-import { inBackground, persist } from "../retries.ts";
+import { inBackground, retry } from "../retries.ts";
 import type { TaskInput } from "./task-input.ts";
 
 const hasHead = ({ head }: TaskInput): boolean => head !== undefined;
@@ -65,7 +65,7 @@ export class RecordOrder {
       input,
       end: Math.max(input.fetched.fetchOffset, input.fetched.lastStableOffset),
     }));
-    const endOf = await persist(this.#context, "listing offsets", this.#closed, () =>
+    const endOf = await retry(this.#context, "listing offsets", this.#closed, () =>
       highWatermarks(this.#context.cluster, this.#inputs, this.#closed),
     );
     for (const { input, end } of known) {
