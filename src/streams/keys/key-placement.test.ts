@@ -106,6 +106,11 @@ for (const [name, keys, expected, rules] of CASES) {
       ...rules,
     });
     const found = keys.flat().flatMap((key) => placement.observe(key) ?? []);
+    const cause = name.includes("style") ? "schema ids or formatting" : "partitioners";
+    const evidence = new RegExp(
+      `partitions a-\\d and [ab]-\\d,|of "[ab]"( and "[ab]")? were .* ${cause},`,
+    );
+    for (const { message } of found) assert.match(message, evidence);
     assert.equal(found.length === 0, expected === "passes");
     assert.equal(
       found.some(({ isCertain }) => isCertain),

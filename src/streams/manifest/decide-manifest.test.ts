@@ -197,6 +197,9 @@ for (const [what, before, after, expected, changes] of refused) {
       () => start(after, previous, changes),
       ({ code, message, remedy }) => {
         assert.match(`${code} ${message} ${remedy}`, expected);
+        assert.match(message, /"[\w-]+"/, "the message must name a step or a topic");
+        assert.match(remedy, /^[A-Z].*\.$/, "the remedy must be a sentence");
+        assert.match(code, /^[A-Z_]+$/);
         return true;
       },
     );
@@ -343,4 +346,49 @@ test("a manifest of a newer version, of another program or with damage is refuse
       code: "MANIFEST_UNREADABLE",
     });
   }
+});
+
+test("a manifest remembers twenty former layouts, but never the present one", () => {
+  const previous = { ...start(sales), formerLayouts: Array.from({ length: 20 }, (_, n) => `${n}`) };
+  assert.deepEqual(
+    [start(sales).formerLayouts, start(sales, previous).formerLayouts],
+    [[], previous.formerLayouts],
+  );
+  assert.deepEqual(start(counting(["sales", "tax"]), previous).formerLayouts, [
+    ...previous.formerLayouts.slice(1),
+    previous.layout,
+  ]);
+});
+
+test("a manifest lists its tables, where each topic's records go, and the topics to delete", () => {
+  const next = plan(
+    (app) => {
+      const enriched = movedOrders(app).lookup(app.table(refunds)).map(String);
+      enriched.merge(ordered(app)).join("pairs", returned(app), near).map(String).to(payments);
+    },
+    { dropped: ["sales"] },
+  );
+  const manifest = start(next, start(sales));
+  const topic = (name: string) => manifest.topics.find((found) => found.name === name)!;
+  assert.deepEqual(manifest.tableSources, ["refunds"]);
+  assert.deepEqual(topic("id").feeds, ["payments", "shop-pairs-changelog"]);
+  const { left, right, inputs } = topic("pairs");
+  assert.deepEqual(
+    [left, right, inputs],
+    [["orders"], ["returns"], ["orders", "returns", "shop-id-repartition"]],
+  );
+  const stored = JSON.parse(encodeManifest(next, start(next, manifest)));
+  assert.deepEqual(
+    [stored.sources, stored.internalTopics.at(-1)],
+    [["orders", "refunds", "returns"], "shop-sales-changelog"],
+  );
+});
+
+test("the remedy for a table of a source is not to rename it or to repartition its stream", () => {
+  const table = plan((app) => app.table(orders));
+  assert.throws(() => start(table, start(table), grown), { remedy: /^The old and new records/ });
+  assert.throws(
+    () => start(table, start(table), { "shop-orders-changelog": { topicId: "other" } }),
+    { remedy: /load the table again/ },
+  );
 });

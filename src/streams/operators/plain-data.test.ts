@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { byteString, bytesOf } from "../state/byte-string.ts";
 import { decodePlainData, encodePlainData } from "./plain-data.ts";
@@ -45,4 +46,27 @@ test("values that would come back changed are refused", () => {
   ]) {
     assert.throws(() => encodePlainData({ value }), /cannot be stored without a codec/);
   }
+});
+
+test("stored plain data keeps its format, which is JSON wherever JSON is exact", () => {
+  for (const [value, stored] of [
+    [{ a: [1, "é", true, null] }, '{"a":[1,"\xc3\xa9",true,null]}'],
+    [
+      [undefined, -0, NaN, 1n],
+      '~["array",[["undefined"],["number","-0"],["number","NaN"],["bigint","1"]]]',
+    ],
+    [{ at: new Date(5) }, '~["object",[["at",["date","5"]]]]'],
+    [
+      new Map([[Buffer.of(255), new Set([Uint8Array.of(1)])]]),
+      '~["map",[[["buffer","/w=="],["set",[["bytes","AQ=="]]]]]]',
+    ],
+  ] as const) {
+    assert.equal(encodePlainData(value), stored);
+    assert.deepEqual(decodePlainData(stored), value);
+  }
+  assert.equal(encodePlainData(runInNewContext("({ a: 1 })")), '{"a":1}');
+  const nested = (levels: number): string => "[".repeat(levels + 1) + "]".repeat(levels + 1);
+  assert.equal(encodePlainData(JSON.parse(nested(500))), nested(500));
+  assert.throws(() => encodePlainData(JSON.parse(nested(501))), /more than 500 levels/);
+  assert.throws(() => encodePlainData(/x/), { message: /instance of RegExp/, remedy: /storedAs/ });
 });

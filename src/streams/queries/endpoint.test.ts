@@ -61,3 +61,23 @@ test("an endpoint advertises the given address, unless it stands for all interfa
   for (const advertisedHost of ["0.0.0.0", "::"])
     await assert.rejects(open("a", { advertisedHost }), { remedy: /advertisedHost/ });
 });
+
+test("requests share one connection, may be large, and get their answers in order", async () => {
+  const { world, open } = startWorld();
+  const [a, b] = [await open("a"), await open("b")];
+  b.serve((request) => request);
+  const requests = [100_000, 10, 20].map((bytes) => Buffer.alloc(bytes));
+  const order: number[] = [];
+  await world.clock.wait(
+    Promise.all(
+      requests.map(async (request) => order.push((await a.ask(b.address, request)).length)),
+    ),
+  );
+  assert.deepEqual(order, [100_000, 10, 20]);
+  await world.clock.wait(a.close());
+  await assert.rejects(world.clock.wait(a.ask(b.address, requests[1]!)), /connection was closed/);
+  await assert.rejects(open("c", { secret: "s".repeat(15) }), {
+    message: /fewer than 16/,
+    remedy: /openssl/,
+  });
+});

@@ -5,7 +5,7 @@ export function tasksOf(
   topics: readonly string[],
   { count, hasState = false }: { count: number; hasState?: boolean },
 ): TaskSpec[] {
-  const stage = { name: topics[0]!, steps: [], inputs: [], stores: [], repartitions: [] };
+  const stage = { name: topics[0]!, steps: [], inputs: [], stores: [] };
   const changelog = { topic: "changelog", topicId: "id", deleteRetentionMs: 0, rowBytesMax: 0 };
   return Array.from({ length: count }, (_, partition) => ({
     id: taskId(stage.name, partition),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
@@ -69,6 +69,7 @@ for (const [what, suffix, change] of [
   ["has an unknown format", ".sqlite", (text) => `${text.slice(0, 63)}\x03${text.slice(64)}`],
   ["has a changed offset", ".sqlite", (text) => text.replace('{"0":1}', '{"0":9}')],
   ["is cut off", ".json", (text) => text.slice(0, 20)],
+  ["has a task that is no string", ".json", (text) => text.replace('["0"]', "[0]")],
   ["has other fields", ".json", () => "{}"],
 ] satisfies [string, string, (text: string) => string][]) {
   test(`if the ${suffix} file ${what}, the task starts empty and the log says so`, async (t) => {
@@ -77,7 +78,7 @@ for (const [what, suffix, change] of [
     edit(path, suffix, change);
     const { found, log } = await visit(path);
     assert.deepEqual(found, DISCARDED);
-    assert.match(log, /^discarding the local state/);
+    assert.match(log, /^discarding the local state.*\w$/);
   });
 }
 
@@ -116,4 +117,26 @@ test("a slice that does not fit on the disk leaves neither rows nor offsets", (t
   const checkpoint = { topicId: "one", offsets: { 0: 2 }, caughtUpMs: 0, rows: 2, bytes: 100_003 };
   assert.throws(() => rows.write({ puts, deletes: [], checkpoint }), { code: "STATE_DISK_FULL" });
   assert.deepEqual([rows.range({ limit: 9 }), rows.checkpoint()], [[], undefined]);
+});
+
+test("a folder lists each task once, removes its files, and leaves other files alone", async (t) => {
+  const path = temporaryFolder(t);
+  const others = ["my-task-0-0123456789abcdef.sqlite", "task-0-0123456789abcdef.sqlite.bak"];
+  mkdirSync(join(path, "shop"));
+  for (const name of others) writeFileSync(join(path, "shop", name), "");
+  const folder = await openStateFolder({ path, program: "shop", onDiscard: assert.fail });
+  for (const task of ["b", "a", "b"]) folder.open(task).close();
+  assert.deepEqual(folder.tasks(), ["a", "b"]);
+  assert.match(folder.instanceId, /^[0-9a-f]{24}$/);
+  const file = folder.open("a");
+  file.close();
+  file.close();
+  assert.throws(() => file.store("sales"), { code: "STATE_CLOSED", message: /is closed/ });
+  for (const task of folder.tasks()) folder.remove(task);
+  folder.close();
+  assert.deepEqual(readdirSync(join(path, "shop")).sort(), [
+    "instance.json",
+    "instance.lock",
+    ...others,
+  ]);
 });

@@ -157,11 +157,11 @@ export interface TaskState extends WorkingState {
    */
   markCaughtUp(): void;
   /**
-   * Clears the stores that have not caught up for so long that they may miss tombstones, and says
-   * whether there was one. `openTask` does that too. A task that stayed open calls it before it
+   * Clears the stores that have not caught up for so long that they may miss tombstones.
+   * `openTask` does that too. A task that stayed open calls it before it
    * reads its changelogs again.
    */
-  discardOutdated(): boolean;
+  discardOutdated(): void;
   /** Discards the rows and offsets of a store, for example because its offset is out of range. */
   clear(store: string): void;
   /** Aborts, writes the committed rows and closes the file, which stays for the next `openTask`. */

@@ -119,16 +119,13 @@ export class TaskStores implements TaskState {
     this.#host.onProgress();
   }
 
-  discardOutdated(): boolean {
-    let hasDiscarded = false;
+  discardOutdated(): void {
     for (const [name, store] of this.#stores) {
       const reason = whyOutdated(store, this.#host.nowMs());
       if (reason === undefined) continue;
       this.#host.onDiscard(name, reason);
       this.clear(name);
-      hasDiscarded = true;
     }
-    return hasDiscarded;
   }
 
   clear(store: string): void {

@@ -19,10 +19,16 @@ const UNITS = [
   ["s", 1_000],
 ] as const;
 
+export type StatusView = Omit<
+  InstanceView,
+  "kafka" | "task" | "partitionsOf" | "changelogOf" | "misplacedSourceOf"
+>;
+
 /** The status of an instance now. `rates` are by the id of the step, and missing until they have been measured. */
 export function statusOf(
-  view: InstanceView,
+  view: StatusView,
   rates: ReadonlyMap<string, number> | undefined,
+  nowMs: number,
 ): InstanceStatus {
   const { plan, memberId, phase } = view;
   const tasks = view.tasks();
@@ -61,7 +67,7 @@ export function statusOf(
   return {
     instance: view.instanceId,
     memberId,
-    atMs: view.kafka.cluster.platform.clock.nowMs(),
+    atMs: nowMs,
     phase,
     endpoint: active && view.ownerOf(active.stage, active.partition)?.endpoint,
     tasks: tasks.map(({ stage, partition, role, restoreLag, streamTime, heldBackBy }) => ({

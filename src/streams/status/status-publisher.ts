@@ -38,7 +38,10 @@ export class StatusPublisher {
 
   status(): InstanceStatus {
     const failure = this.#failure;
-    return { ...statusOf(this.#view, this.#rates), ...(failure && { failure }) };
+    return {
+      ...statusOf(this.#view, this.#rates, this.#clock.nowMs()),
+      ...(failure && { failure }),
+    };
   }
 
   /** Writes a last status, which tells an instance that has failed from one that was closed. */

@@ -14,6 +14,7 @@ import {
 import { a, b, out, text } from "../task/task.fixture.ts";
 
 const near = { beforeMs: 0, afterMs: 1, graceMs: 0 };
+const missing = undefined as never;
 const numbers = topic("numbers", { key: "int32", value: "int32" });
 
 // Programs without types get an error for what the types refuse.
@@ -35,6 +36,33 @@ const mistakes: readonly (readonly [RegExp, (app: App) => unknown])[] = [
   [/has been started/, (app) => [app.stream(a), testStreams(app), app.stream(b)]],
   [/versioned table/, (app) => app.stream(a).lookup(app.table(b), { name: "j", graceMs: 1 })],
   [/in no window/, () => hopping({ sizeMs: 1, everyMs: 2, graceMs: 0 })],
+  [/more than 10000/, () => hopping({ sizeMs: 10_001, everyMs: 1, graceMs: 0 })],
+  [/sizeMs/, () => tumbling({ sizeMs: 0, graceMs: 0 })],
+  [/graceMs/, () => tumbling({ sizeMs: 1, graceMs: 2 ** 50 })],
+  [/name of a program/, () => streams("my app")],
+  [/"a b" cannot be the name of a step/, (app) => app.stream(a).repartition("a b")],
+  [/for itself/, (app) => app.stream(a).repartition("r").to(topic("app-r-repartition", text))],
+  [/for itself/, (app) => [app.globalTable(a), app.stream(topic("global-a"))]],
+  [/read twice/, (app) => [app.stream(a), app.stream(topic("a", { ...text, value: "bytes" }))]],
+  [/partitions/, (app) => app.stream(a).repartition("r", { partitions: 0 })],
+  [/concurrency/, (app) => app.stream(a).mapAsync(async () => 1, { concurrency: 0 })],
+  [/timeoutMs/, (app) => app.stream(a).mapAsync(async () => 1, { timeoutMs: 0 })],
+  [/not a program/, () => testStreams(missing)],
+  [/not a table/, (app) => app.stream(a).lookup(missing)],
+  [/lacks its windows/, (app) => app.stream(a).window(missing)],
+  [/onRecord/, (app) => app.stream(a).process("p", {} as never)],
+  [/callback of filter/, (app) => app.stream(a).filter(missing)],
+  [/callback of map/, (app) => app.stream(a).map(missing)],
+  [/callback of flatMap/, (app) => app.stream(a).flatMap(missing)],
+  [/callback of mapAsync/, (app) => app.stream(a).mapAsync(missing)],
+  [/callback of keyBy/, (app) => app.stream(a).keyBy("k", missing)],
+  [/callback of filter/, (app) => app.table(a).filter(missing)],
+  [/callback of map/, (app) => app.table(a).map(missing)],
+  [/callback of regroup/, (app) => app.table(a).regroup("g", missing, missing)],
+  [
+    /remove/,
+    (app) => app.table(a).regroup("g", String, { start: String, add: String, remove: missing }),
+  ],
   // @ts-expect-error Grace has no default.
   [/graceMs/, () => tumbling({ sizeMs: 1 })],
   // @ts-expect-error A store needs a name.
@@ -50,7 +78,7 @@ const mistakes: readonly (readonly [RegExp, (app: App) => unknown])[] = [
 test("mistakes in a declaration are refused before the program runs", () => {
   for (const [message, declare] of mistakes) {
     const app = streams("app", { onError: { deadLetter: "dead" } });
-    assert.throws(() => [declare(app), app.describe()], message);
+    assert.throws(() => [declare(app), app.describe()], { message, remedy: /\w/ });
   }
 });
 

@@ -166,9 +166,6 @@ function stageOf(graph: Graph, steps: readonly Step[]): StagePlan {
     name: steps.find(({ kind }) => kind === "globalTable")?.id ?? first,
     inputs,
     stores: steps.flatMap((step) => [...storesOf(graph, step), ...sorterStoreOf(graph, step)]),
-    repartitions: steps.flatMap(({ name, topic }) =>
-      name !== undefined && topic !== undefined ? [topic] : [],
-    ),
     steps,
   };
 }

@@ -42,8 +42,6 @@ export interface StagePlan {
   /** No topic is an input of two stages, global tables aside. */
   readonly inputs: readonly InputPlan[];
   readonly stores: readonly StorePlan[];
-  /** The repartition topics that it writes. It may also read them, and two stages may write to each other. */
-  readonly repartitions: readonly string[];
   /** Each stands after its inputs. */
   readonly steps: readonly Step[];
 }

@@ -6,6 +6,7 @@ import type { TaskSpec } from "../layout.ts";
 import { nameOf } from "../reading/partition-map.ts";
 import { tasksOf } from "../task-specs.fixture.ts";
 import { assignmentData, assignTasks, signatureOf } from "./assign-tasks.ts";
+import { placeTasks } from "./place-tasks.ts";
 
 class Member {
   readonly memberId: string;
@@ -152,3 +153,39 @@ test("a member with other tasks gets none", () => {
     [2, 0],
   );
 });
+
+test("the signature depends on the tasks and their topics, but not on their order", () => {
+  const joined = (topic: string) => signatureOf(tasksOf(["in", topic], { count: 2 }));
+  assert.equal(signatureOf(two.toReversed()), signatureOf(two));
+  assert.equal(
+    new Set([signatureOf(two), signatureOf(two.slice(1)), joined("a"), joined("b")]).size,
+    4,
+  );
+});
+
+// A letter is a task, and lower case has state. Candidates are owned/warm/stored, and placements
+// are active/standby/warming.
+for (const [name, ids, candidates, standbys, expected] of [
+  ["a task without state moves at once", "AB", "AB// //", 0, "B// A//"],
+  ["the task that is warm elsewhere moves", "ab", "ab// /b/", 0, "a// b//"],
+  ["stored state catches up before a move", "ab", "ab// //b", 0, "ab// /b/b"],
+  ["a task without an owner displaces no running task", "ab", "b// //", 0, "b// a//"],
+  ["a standby goes to stored state", "a", "a// // //a", 1, "a// // /a/"],
+  ["standbys are spread", "ab", "// // a// b//", 1, "/a/ /b/ a// b//"],
+  ["a warming copy is not also the standby", "ab", "ab// //", 1, "ab// /ab/a"],
+] as const) {
+  test(name, () => {
+    const placements = placeTasks(
+      Array.from(ids, (id) => ({ id, stage: "s", hasState: id >= "a" })),
+      candidates.split(" ").map((candidate) => {
+        const [owned, warm, stored] = candidate.split("/");
+        return { owned: new Set(owned), warm: new Set(warm), stored: new Set(stored) };
+      }),
+      standbys,
+    );
+    const found = placements.map(({ active, standby, warming }) =>
+      [active, standby, warming].map((list) => list.join("")).join("/"),
+    );
+    assert.equal(found.join(" "), expected);
+  });
+}

@@ -60,5 +60,7 @@ for (const [name, facts, offset, doubt] of rows) {
   test(`${name}: the task starts at ${offset}${doubt === undefined ? "" : " only with acceptOffsets"}`, () => {
     const decision = decideStart({ ...usual, ...facts });
     assert.deepEqual([decision.offset, decision.doubt?.code], [offset, doubt]);
+    if (decision.doubt)
+      assert.match(decision.doubt.reason, /offset \d+|offsets (\d+) to \1 |created again/);
   });
 }

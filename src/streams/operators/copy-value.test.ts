@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { copyValue } from "./copy-value.ts";
+
+test("a copy equals its original, and shares only instances of classes with it", () => {
+  const inner = { n: 1 };
+  const holders = [
+    [inner],
+    { inner },
+    new Set([inner]),
+    new Map([[inner, inner]]),
+    Object.assign(Object.create(null), { inner }),
+  ];
+  for (const value of [...holders, new Date(5), Buffer.of(1), Uint8Array.of(1)]) {
+    const copy = copyValue(value);
+    assert.deepEqual(copy, value);
+    assert.notEqual(copy, value);
+    inner.n++;
+    if (holders.includes(value)) assert.notDeepEqual(copy, value);
+  }
+  const instance = new (class Holder {
+    readonly inner = inner;
+  })();
+  assert.equal(copyValue(instance), instance);
+  assert.equal(instance.inner, inner);
+});

@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { int32 } from "./byte-string.ts";
+import { openStore } from "./state.fixture.ts";
+
+test("timers that are replaced again and again come out once each, with few searches", (t) => {
+  const { store, stored, commit, write } = openStore();
+  const [searches, pages] = [
+    t.mock.method(store, "offerDueRows").mock,
+    t.mock.method(stored, "dueAfter").mock,
+  ];
+  const count = 1_201;
+  for (let round = 3; round >= 0; round--) {
+    for (let n = 0; n < count; n++)
+      store.put(int32(n), "", "", 0, round * count + ((n * 7) % count));
+    assert.equal(store.firstDue(Infinity)?.due, round * count);
+    commit();
+    if (round === 2) write();
+  }
+  const calls = searches.callCount() + pages.callCount();
+  assert.equal(store.firstDue(-1), undefined);
+  assert.equal(searches.callCount() + pages.callCount(), calls);
+  for (let due = 0; due < count; due++) {
+    const row = store.firstDue(due);
+    assert.equal(row?.due, due);
+    store.delete(row.key, "");
+  }
+  // Several searches show that the heap never had all rows.
+  assert.ok(searches.callCount() >= 10 && searches.callCount() <= 30, `${searches.callCount()}`);
+  assert.ok(pages.callCount() <= 10);
+  assert.equal(store.firstDue(Infinity), undefined);
+});
