@@ -12,13 +12,7 @@ export function JsonLine({ text }: { text: string }): JSX.Element {
 }
 
 function renderToken({ kind, text }: Token): ComponentChildren {
-  if (text === "," || text === ":")
-    return (
-      <span class="separator">
-        {text}
-        <wbr />
-      </span>
-    );
+  if (text === "," || text === ":") return <span class="separator">{text}</span>;
   if (kind === "plain") return text;
   return (
     <span class={`syntax-${kind}${text.length > UNBROKEN_MAX ? "" : " unbroken"}`}>{text}</span>
