@@ -17,7 +17,7 @@ import { apiCall } from "../../../wire/api-call.ts";
 import { changelogLoss } from "../../manifest/refusal.ts";
 import type { RuntimeContext } from "../context.ts";
 import type { TaskSpec } from "../layout.ts";
-import { persist } from "../retries.ts";
+import { retry } from "../retries.ts";
 import { shortKey, type OffsetMetadata } from "./offset-metadata.ts";
 
 const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);
@@ -80,7 +80,7 @@ export async function verifyEnds(
     const address = { topic, topicId, partition, offset: end - 1 };
     let fetched: FetchedPartition | undefined;
     for (let count = 0; fetched === undefined && count < THROTTLED_FETCHES_MAX; count++)
-      fetched = await persist(context, "checking a changelog", signal, () =>
+      fetched = await retry(context, "checking a changelog", signal, () =>
         fetchBatch(cluster, address, signal),
       );
     if (fetched === undefined) {
