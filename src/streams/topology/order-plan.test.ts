@@ -50,7 +50,7 @@ const rows: [name: string, build: (app: App) => unknown, sorted: string[]][] = [
   [
     "a lookup in a repartitioned versioned table",
     (app) => app.stream(a).lookup(app.table(b, { historyMs: 5, repartition: true })),
-    ["lookup ordered,versioned"],
+    ["lookup ordered,versioned", "table unordered"],
   ],
   [
     "a lookup in a foreign-key join",
