@@ -262,7 +262,10 @@ export class Queries implements TableQueries {
       const [row] = (await this.#reader.page({ ...request, partition }, call)).rows;
       if (row !== undefined) return { key: row.key, partition };
     }
-    return likely;
+    if (!hasCanonicalKeys) return likely;
+    // If the codec has no schema, only the topic's schema knows the defaults of missing fields.
+    const complete = await keys.identity(await keys.encode(key));
+    return { key: complete, partition: partitionOfKey(bytesOf(complete), partitions) };
   }
 }
 

@@ -224,9 +224,9 @@ test("a consumer warns once if json() rounds integers", async () => {
   assert.deepEqual(warnings, ["json() has rounded an integer beyond 2^53"]);
 });
 
-function withProtobufKey(name: string, messages?: string) {
+function withProtobufKey<K = object>(name: string, messages?: string) {
   const schema = messages && `syntax = "proto3"; ${messages}`;
-  return topic(name, { key: protobuf<object>({ registry, schema }), value: json<number>() });
+  return topic(name, { key: protobuf<K>({ registry, schema }), value: json<number>() });
 }
 
 test("Protobuf keys with one message name meet by the names of their fields", async () => {
@@ -275,4 +275,17 @@ test("a new field of a Protobuf key gives a warning, and its schema makes the ke
       schema === undefined ? [1, ["keys with different fields are never equal"]] : [2, []],
     );
   }
+});
+
+test("a query of a repartitioned table may leave out the default fields of its key", async () => {
+  await using scene = await openShop(2);
+  const written = withProtobufKey("customers", "message K { int32 id = 1; string shop = 2; }");
+  await scene.kafka.producer().sendAll(
+    written,
+    [0, 1, 2].map((id) => ({ key: { id }, value: id })),
+  );
+  const app = streams("app");
+  const table = app.table(withProtobufKey<{ id: number }>("customers"), { repartition: true });
+  await using running = await scene.start("a", app);
+  await untilKeys(scene, running, table, [0, 1, 2]);
 });
