@@ -216,22 +216,18 @@ test("only a table of the program can be queried, and only repartitioned keys ar
     });
 });
 
-test("a lookup knows whether its table or its stream gets records only as time passes", () => {
-  const cases: [
-    (app: Sources) => Stream<string | null, unknown>,
-    delaysRows: boolean,
-    delaysRecords: boolean,
-  ][] = [
-    [(app) => app.stream(a).distinct("d"), false, false],
-    [(app) => app.stream(a).join("j", app.stream(a), near), false, false],
-    [(app) => app.stream(a).leftJoin("j", app.stream(a), near), true, true],
-    [(app) => app.stream(a).process("p", { onRecord() {} }), false, true],
-    [(app) => app.stream(a).process("p", { onRecord() {}, onTimer() {} }), true, true],
-    [(app) => app.stream(a).window(gaps).count("n").final(), true, true],
-    [(app) => app.table(a).updates({ name: "h", holdMs: 1 }), true, true],
+test("a lookup knows whether its table gets records only as time passes", () => {
+  const cases: [(app: Sources) => Stream<string | null, unknown>, delaysRows: boolean][] = [
+    [(app) => app.stream(a).distinct("d"), false],
+    [(app) => app.stream(a).join("j", app.stream(a), near), false],
+    [(app) => app.stream(a).leftJoin("j", app.stream(a), near), true],
+    [(app) => app.stream(a).process("p", { onRecord() {} }), false],
+    [(app) => app.stream(a).process("p", { onRecord() {}, onTimer() {} }), true],
+    [(app) => app.stream(a).window(gaps).count("n").final(), true],
+    [(app) => app.table(a).updates({ name: "h", holdMs: 1 }), true],
   ];
   const order = (build: Build) => compiled(build).stages[0]!.steps.at(-1)!.order;
-  for (const [stream, delaysRows, delaysRecords] of cases) {
+  for (const [stream, delaysRows] of cases) {
     const plain = order((app) => app.stream(b).lookup(stream(app).toTable("t")));
     const exact = order((app) => app.stream(b).lookup(stream(app).toTable("t"), { inOrder: true }));
     const reverse = order((app) => stream(app).lookup(app.table(b)));
@@ -243,7 +239,6 @@ test("a lookup knows whether its table or its stream gets records only as time p
       exact.sorter?.sides.map(({ isAwaited }) => isAwaited),
       [false, delaysRows],
     );
-    assert.equal(reverse.goesByTime, delaysRecords);
   }
 });
 

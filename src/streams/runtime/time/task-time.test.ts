@@ -58,8 +58,20 @@ test("a task continues with the times of its former owner, also in the older for
       idle: true,
       sent: before ? { [SENT]: before } : {},
     }).commit();
-    assert.deepEqual(source, { time: 5, idle: true, awaited: undefined, sent: { [SENT]: after } });
-    assert.deepEqual(other, { time: -1, idle: false, awaited: undefined, sent: {} });
+    assert.deepEqual(source, {
+      time: 5,
+      idle: true,
+      awaited: undefined,
+      changed: undefined,
+      sent: { [SENT]: after },
+    });
+    assert.deepEqual(other, {
+      time: -1,
+      idle: false,
+      awaited: undefined,
+      changed: undefined,
+      sent: {},
+    });
   }
 });
 
