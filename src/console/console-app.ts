@@ -9,7 +9,7 @@ import { below } from "./clusters/cluster-address.ts";
 import type { OnDemandConsole } from "./clusters/on-demand-console.ts";
 import { readDryRun } from "./http/dry-run.ts";
 import { exchangeOf } from "./http/exchange.ts";
-import { problem, refuseChanges, refuseProxies, sameSite, withPolicy } from "./http/guard.ts";
+import { problem, refuseChanges, sameSite, warnOfProxy, withPolicy } from "./http/guard.ts";
 import type { Sharing } from "./http/sharing.ts";
 import { healthResponse, whyDown } from "./metrics/health-route.ts";
 import { metricLines } from "./metrics/metrics.ts";
@@ -71,7 +71,7 @@ export function consoleApp(options: ConsoleAppOptions): Hono {
   app.use(withPolicy);
   app.use(sameSite(hostNames, sharing.publicUrl));
   const isPublished = sharing.publicUrl !== undefined || sharing.login === "off";
-  if (sessions === undefined && isLocal && !isPublished) app.use(refuseProxies);
+  if (sessions === undefined && isLocal && !isPublished) app.use(warnOfProxy(logger));
   app.use("/api/*", async (context, next) => {
     await next();
     if (!context.res.headers.has("cache-control")) context.header("cache-control", "no-store");

@@ -83,17 +83,26 @@ test("a user with many logins loses their own sessions, and locks nobody out", a
   assert.deepEqual(statuses, [200, 401, 200]);
 });
 
-test("a local console without logins serves a proxy only if it is told to", async () => {
-  for (const [options, status] of [
-    [{}, 403],
-    [{ sharing: { login: "off" } }, 200],
-    [{ sharing: { publicUrl } }, 200],
+test("a local console without logins serves a proxy, and warns once unless told to", async () => {
+  for (const [options, expected] of [
+    [{}, /^.*no logins.*--console-url.*--public-url.*--console-login off.*--login off.*$/],
+    [{ sharing: { login: "off" } }, /^$/],
+    [{ sharing: { publicUrl } }, /^$/],
   ] as const) {
-    const connect = () => cluster.connect("console", AS_ADA);
-    await using api = await cluster.startConsole({ connect, ...options });
+    const warnings: string[] = [];
+    await using api = await cluster.startConsole({
+      connect: () => cluster.connect("console", AS_ADA),
+      logger: { ...cluster.logger, warn: (...entry) => void warnings.push(JSON.stringify(entry)) },
+      ...options,
+    });
     const headers = { "x-forwarded-for": "192.0.2.1" };
-    assert.equal((await api.fetch("/api/cluster", { headers })).status, status);
+    assert.equal((await api.fetch("/api/cluster")).status, 200);
     assert.equal((await api.fetch("/health", { headers })).status, 200);
+    assert.equal(warnings.length, 0, "direct requests and probes must not cause a warning");
+    for (const path of ["/", "/api/cluster"]) {
+      assert.equal((await api.fetch(path, { headers })).status, 200);
+    }
+    assert.match(warnings.join("\n"), expected);
   }
 });
 

@@ -1,4 +1,5 @@
 import type { Context, MiddlewareHandler } from "hono";
+import type { Logger } from "../../logging/logger.ts";
 import type { Problem } from "../shared/api.ts";
 import { exchangeOf } from "./exchange.ts";
 import { isForwarded } from "./forwarding.ts";
@@ -79,18 +80,27 @@ export function sameSite(hostNames: readonly string[], publicUrl?: string): Midd
 }
 
 /**
- * Protects a console that needs no login only because it listens on this machine. A reverse proxy
- * would give the local user's permissions to all its visitors.
+ * Warns once if a proxy passes the local user's permissions on to its visitors. The request is
+ * served, because the proxy may have a login of its own.
  */
-export const refuseProxies: MiddlewareHandler = async (context, next) => {
-  const { path, raw } = context.req;
-  if (path === "/health" || !isForwarded(raw, exchangeOf(context))) return next();
-  return problem(context, 403, {
-    code: "NOT_PUBLISHED",
-    message: "This console has no logins, so it refuses requests through a proxy or with HTTP/1.0.",
-    remedy: `To share the console, ${NAME_PUBLIC_URL}`,
-  });
-};
+export function warnOfProxy(logger: Logger): MiddlewareHandler {
+  let hasWarned = false;
+  return (context, next) => {
+    const { path, raw } = context.req;
+    if (!hasWarned && path !== "/health" && isForwarded(raw, exchangeOf(context))) {
+      hasWarned = true;
+      logger.warn(
+        "the console has no logins and seems to be behind a proxy, so every visitor has its permissions",
+        {
+          remedy:
+            `To require logins, ${NAME_PUBLIC_URL} If the proxy authenticates its visitors, ` +
+            "give --console-login off (moldau start) or --login off (moldau console).",
+        },
+      );
+    }
+    return next();
+  };
+}
 
 /** Refuses every change of a console that only reads; users still log in and out. */
 export const refuseChanges: MiddlewareHandler = async (context, next) => {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Kafka } from "../../../client/kafka.ts";
 import { isLocalHost, type Sharing } from "../../../console/http/sharing.ts";
 import { LagLimits } from "../../../console/state/lag-limits.ts";
-import { silentLogger } from "../../../logging/logger.ts";
+import { createLogger } from "../../../logging/logger.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { consoleCommand } from "../../specs/tools.ts";
 import { configFolder } from "../../connection/profile-store.ts";
@@ -26,7 +26,7 @@ import type { ClusterAccess } from "../../../host/console/console-options.ts";
 import { consoleMasks } from "../../console/console-masks.ts";
 import { clustersOfProfiles, namesProfile, profilesOf } from "../../console/profile-clusters.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";
-import { paintFor, type Terminal } from "../../terminal/terminal.ts";
+import { paintFor, wantsColors, type Terminal } from "../../terminal/terminal.ts";
 import { readIdentityProvider } from "../../console/identity-provider-file.ts";
 import { httpsCertificate } from "../../console/https-certificate.ts";
 import { readSharing } from "../../console/sharing-options.ts";
@@ -44,6 +44,8 @@ export async function run(
   const login = options.login.findLast((value) => profiles === undefined || !namesProfile(value));
   const flags = { url: options["public-url"], login, allowsHttp: options["allow-http"] };
   const sharing = readSharing(flags, terminal.env);
+  // The console continues if the process that reads its log exits.
+  terminal.stderr.on("error", () => undefined);
   const listen = {
     platform: terminal.platform,
     ...address,
@@ -56,7 +58,13 @@ export async function run(
     hidden: consoleMasks(options),
     lagLimits: new LagLimits(options["lag-limit"]),
     auditFile: join(configFolder(terminal), AUDIT_FILE),
-    logger: silentLogger,
+    logger: createLogger({
+      level: "warn",
+      format: "text",
+      colors: wantsColors(terminal, terminal.stderr),
+      sink: (text) => terminal.stderr.write(text),
+      nowMs: () => terminal.platform.clock.nowMs(),
+    }),
   };
   if (profiles !== undefined) {
     const clusters = await clustersOfProfiles(terminal, options, profiles, listen);
