@@ -19,15 +19,25 @@ const ORIGIN_HEADERS = new Set([
   "__connect.errors.topic",
   "__streams.errors.topic",
   "kafka_dlt-original-topic",
+  // Spring's retry topics and Spring Cloud Stream use other names.
+  "kafka_original-topic",
+  "x-original-topic",
 ]);
 const ERROR_HEADERS = [
   `${DEAD_LETTER_PREFIX}error`,
   "__connect.errors.exception.message",
   "__connect.errors.exception.stacktrace",
+  // This header has the message of the exception after its class.
+  "__streams.errors.exception",
   "__streams.errors.message",
   "__streams.errors.stacktrace",
-  "kafka_dlt-exception-message",
-  "kafka_dlt-exception-stacktrace",
+  ...["kafka_dlt-", "kafka_dlt-key-", "kafka_", "kafka_key-", "x-"].flatMap((prefix) => [
+    `${prefix}exception-message`,
+    `${prefix}exception-stacktrace`,
+  ]),
+  // These serialized exceptions contain the bytes that Spring could not deserialize.
+  "springDeserializerExceptionKey",
+  "springDeserializerExceptionValue",
 ];
 const RULES_BY_HEADER = new Map<string, readonly MaskRule[]>([
   ...ERROR_HEADERS.map((name) => [name, [parseMaskRule(`headers.${name}`)]] as const),
