@@ -99,3 +99,18 @@ test("quotas and exact counts need the permission to describe settings", async (
     assert.deepEqual([records, upperBounds], [2, bounds]);
   }
 });
+
+test("a script gets true figures from a console in which no page was ever open", async () => {
+  await using features = await Features.start();
+  const { kafka, clock } = features.cluster;
+  await (await features.begin(jobs(3))).commit();
+  await kafka.admin.alterGroupOffsets("mail", at(1));
+  const { groups, lag } = await (await features.console()).get<TopicDetail>("/api/topics/orders");
+  assert.deepEqual({ groups, lag }, { groups: 1, lag: 2 });
+
+  await kafka.consume("orders", { group: "mail", commit: "manual" }).poll(1000);
+  const client = await features.cluster.startConsole();
+  assert.equal((await client.get<GroupDetail>("/api/groups/mail")).isStuck, false);
+  await pause(clock, 25_000);
+  assert.equal((await client.get<GroupDetail>("/api/groups/mail")).isStuck, true);
+});

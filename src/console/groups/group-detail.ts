@@ -46,6 +46,7 @@ const keyOf = ({ topic, partition }: TopicPartition): string =>
 export async function groupDetail(state: ConsoleState, name: string): Promise<GroupDetail> {
   const { admin } = state.kafka;
   const bounds = { timeoutMs: CALL_MAX_MS };
+  await state.firstSample();
   const description = await admin.describeGroup(name, { ...bounds, includeTopology: true });
   const offsets = await groupOffsets(state.kafka, description, bounds);
   const positions = new Map(offsets.map((offset) => [keyOf(offset), offset]));

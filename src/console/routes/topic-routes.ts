@@ -159,6 +159,7 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
   const [described, offsets] = await Promise.all([
     admin.describeTopic(name, bounds),
     state.reader.bounds(name, undefined),
+    state.firstSample(),
   ]);
   const partitions = described.partitions.map(({ partition }) => ({ topic: name, partition }));
   const brokers = new Set(
@@ -214,7 +215,7 @@ async function detailOf(state: ConsoleState, name: string): Promise<TopicDetail>
     retention,
     note: state.view.noteOf(name),
     groups: groupRows.length,
-    lag: sumOfLags(groupRows.map(({ lag }) => lag)),
+    lag: state.view.sample.atMs > 0 ? sumOfLags(groupRows.map(({ lag }) => lag)) : undefined,
   });
   return { ...row, partitionRows, groupRows };
 }

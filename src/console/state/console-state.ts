@@ -180,6 +180,13 @@ export class ConsoleState {
     timer.cancel();
   }
 
+  /** Starts sampling if no page has done so, and waits up to three seconds for the first sample. */
+  async firstSample(): Promise<void> {
+    if (this.view.sample.atMs > 0) return;
+    const unwatch = this.watch();
+    await this.fresh().finally(unwatch);
+  }
+
   /** When a group's committed offset last changed between two samples. */
   movedMs(group: string, topic: string, partition: number): number | undefined {
     return this.view.movedMs(group, topic, partition);
