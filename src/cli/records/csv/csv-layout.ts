@@ -91,12 +91,31 @@ function checkFirstRow(
       `if that line is the header, give --header-line ${wider.line}; otherwise quote the cells that contain the separator, or give --separator`,
     );
   }
-  const number = first.cells.find((cell) => /^-?\d[\d.,-]*$/.test(cell));
+  const [second, third] = others;
+  if (second !== undefined && third !== undefined) {
+    const isSetApart = hasGap(first, second) && !hasGap(second, third);
+    if (isSetApart && !second.cells.some(isNumeric)) {
+      throw usageProblem(
+        `${where} looks like a title: a blank row separates it from line ${second.line}`,
+        `if that line is the header, give --header-line ${second.line}; otherwise give --header-line ${first.line}`,
+      );
+    }
+  }
+  const number = first.cells.find(isNumeric);
   if (number === undefined) return;
   throw usageProblem(
     `${where} does not look like a header: it has the cell "${number}"`,
-    `add a line with the names of the columns, or name the line that has them: --header-line ${first.line}`,
+    `if it is a title, name the header's line with --header-line; if it is data, add a header; if it is the header, give --header-line ${first.line}`,
   );
+}
+
+function isNumeric(cell: string): boolean {
+  return /^-?\d[\d.,-]*$/.test(cell);
+}
+
+/** Whether blank rows lie between two rows. A quoted cell may span several lines. */
+function hasGap(row: CsvRow, next: CsvRow): boolean {
+  return next.line > row.line + row.cells.join().split(/\r\n?|\n/).length;
 }
 
 /** The most frequent number; of equally frequent numbers, the largest. */

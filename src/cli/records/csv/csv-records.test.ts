@@ -62,6 +62,21 @@ test("a title is refused with the flag that skips it", async () => {
   }
 });
 
+test("a title as wide as the table is recognised by the blank row below it", async () => {
+  for (const [title, table] of [
+    ["Report\n\n", "email\na@b\n"],
+    ["Exported by,Ada\n,\n", TABLE],
+    ["Exported:,2026-01-01\r\n\r\n", TABLE],
+  ] as const) {
+    await assert.rejects(read(title + table), { remedy: /--header-line 3;.*--header-line 1$/ });
+    assert.deepEqual(await read(title + table, { csv: { headerLine: 3 } }), await read(table));
+  }
+  assert.equal((await read("a\n\nx\ny\n", { csv: { headerLine: 1 } })).length, 2);
+  for (const table of ["a\n\n1\n2\n", "a\n\nx\n\ny\n", '"a\nb"\nx\ny\n']) {
+    assert.equal((await read(table)).length, 2, table);
+  }
+});
+
 test("ambiguous and malformed input is refused with its line and cause", async () => {
   const rows: [string | Buffer, RegExp, InputOptions["csv"]?][] = [
     ["a;b,c\nx;1,5\n", /may be "," or ";"/],
