@@ -11,6 +11,7 @@ function open() {
   const results = new RefusedResults(clock, (topic) => ({
     recordBytesMax: 1,
     deleteRetentionMs: 1,
+    hasRetention: false,
     isCompacted: topic === "compacted",
     timestampMsMax: { before: 100_000, after: 200_000 },
   }));
