@@ -1,12 +1,13 @@
 /**
  * `npm run screenshots`: starts the Stream Store with its broker, drives both pages in a browser, and takes the
- * pictures in `docs/images`.
+ * pictures in `docs/images`. With `--console-only` it leaves out the pictures of the shop.
  */
 import { execFileSync, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { parseArgs } from "node:util";
 import type { Browser, Page } from "playwright-core";
 import { browserPath, launchBrowser } from "../test/browser.ts";
 import { connect } from "../src/client/connect.ts";
@@ -17,9 +18,11 @@ import { root } from "./lib.ts";
 const images = join(root, "docs", "images");
 const VIEW = { width: 1280, height: 800 };
 /** The offset of the record at which a group is stuck. */
-const POISON = 120;
+const POISON = 20;
 const NARROW = { width: 360, height: 780 };
 const WAIT_MS = 180_000;
+const { values } = parseArgs({ options: { "console-only": { type: "boolean", default: false } } });
+const taken: string[] = [];
 
 // Without Chromium or pngquant these throw before anything is started.
 browserPath();
@@ -58,18 +61,29 @@ const { console: consoleAddress, bootstrap } = JSON.parse(
 ) as { readonly console: string; readonly bootstrap: string };
 try {
   // The console is open from the beginning, because the history of groups starts when it is opened.
-  const watching = await browser.newPage();
+  const watching = await browser.newPage({ viewport: VIEW, reducedMotion: "reduce" });
+  watching.setDefaultTimeout(WAIT_MS);
   await watching.goto(consoleAddress);
   const page = await browser.newPage({ viewport: VIEW });
   await page.goto(address);
-  await busyDay(page);
+  await until(page, async () => (await numberIn(page, "#counted")) > 200);
+  // The animations of the shop would take processor time from the brokers.
+  await page.goto("about:blank");
+  await healthyPictures(watching);
+  await page.goto(address);
+  if (!values["console-only"]) await busyDay(page);
+  // A group with lag, for the console.
+  await traffic(page, 30);
+  await click(page, /Slow payment gateway/);
   const kafka = await connect(bootstrap, { clientId: "mailer" });
   const failing = failAtOneRecord(kafka).catch(() => undefined);
-  await consolePictures(browser);
+  await troublePictures(watching);
   await kafka.close();
   await failing;
   await watching.close();
-  await badDay(page);
+  if (!values["console-only"]) await badDay(page);
+  await page.close();
+  await emptyCluster(browser);
   shrinkPictures();
 } finally {
   await browser.close();
@@ -81,14 +95,18 @@ try {
 
 /** The pictures are in the package. With 256 colours they take less than half of the space. */
 function shrinkPictures(): void {
-  const files = fs.globSync("*.png", { cwd: images });
-  execFileSync("pngquant", ["--nofs", "--strip", "--force", "--ext", ".png", ...files], {
-    cwd: images,
-  });
+  execFileSync(
+    "pngquant",
+    ["--nofs", "--speed", "1", "--strip", "--force", "--ext", ".png", ...taken],
+    {
+      cwd: images,
+    },
+  );
 }
 
 async function take(page: Page, name: string): Promise<void> {
-  await page.screenshot({ path: join(images, `${name}.png`), clip: { x: 0, y: 0, ...VIEW } });
+  await page.screenshot({ path: join(images, `${name}.png`) });
+  taken.push(`${name}.png`);
   console.log(`docs/images/${name}.png`);
 }
 
@@ -143,9 +161,6 @@ async function busyDay(page: Page): Promise<void> {
   await take(page, "stream-store-black-friday");
   await click(page, /Black Friday/);
   await until(page, async () => (await paymentsLag(page)) < 50);
-  // A group with lag, for the console.
-  await traffic(page, 30);
-  await click(page, /Slow payment gateway/);
 }
 
 /** A consumer that fails at one record and reads it again each time. */
@@ -177,79 +192,82 @@ async function badDay(page: Page): Promise<void> {
   await take(page, "stream-store-replay");
 }
 
-async function consolePictures(consoleBrowser: Browser): Promise<void> {
-  const screens: readonly (readonly [name: string, hash: string])[] = [
-    ["overview", "#/"],
-    ["flow", "#/flow"],
+async function untilLoaded(page: Page): Promise<void> {
+  await page.waitForTimeout(1000);
+  await until(page, async () => !/Loading|Reading …/.test(await page.locator("body").innerText()));
+}
+
+async function show(page: Page, hash: string): Promise<void> {
+  await page.goto(`${consoleAddress}/${hash}`);
+  await page.mouse.move(0, 0);
+  await untilLoaded(page);
+  if (hash.includes("/messages")) await page.getByRole("slider").waitFor();
+  // These pages measure rates while they are open.
+  if (hash === "#/flow" || hash === "#/nodes") await page.waitForTimeout(6000);
+}
+
+/** The console while the shop has no problem. */
+async function healthyPictures(page: Page): Promise<void> {
+  for (const [name, hash] of [
     ["topics", "#/topics"],
     ["messages", "#/topics/shop.orders/messages"],
     ["partitions", "#/topics/shop.orders/partitions"],
     ["config", "#/topics/shop.orders/config"],
     ["topic-groups", "#/topics/shop.orders/groups"],
-    ["groups", "#/groups"],
-    ["group", "#/groups/shop.payments"],
     ["stream-program", "#/streams/shop.live-analytics"],
     ["nodes", "#/nodes"],
-    ["stuck", "#/groups/mailer"],
-  ];
-  for (const colorScheme of ["light", "dark"] as const) {
-    const context = await consoleBrowser.newContext({ viewport: VIEW, colorScheme });
-    const page = await context.newPage();
-    for (const [name, hash] of screens) {
-      if (colorScheme === "dark" && name !== "overview" && name !== "flow") continue;
-      await page.goto(`${consoleAddress}/${hash}`);
-      await page.getByRole("heading", { level: 1 }).waitFor();
-      await page.waitForTimeout(2500);
-      await take(page, `console-${name}${colorScheme === "dark" ? "-dark" : ""}`);
-    }
-    if (colorScheme === "light") {
-      await page.goto(`${consoleAddress}/#/topics/shop.driver-locations/messages`);
-      await page
-        .getByRole("button", { name: /^Open message/ })
-        .first()
-        .click();
-      await page.waitForTimeout(1000);
-      await take(page, "console-message");
-      await dialogs(page);
-    }
-    await context.close();
+    ["flow", "#/flow"],
+    ["overview", "#/"],
+  ] as const) {
+    await show(page, hash);
+    await take(page, `console-${name}`);
+    if (name !== "overview") continue;
+    await page.emulateMedia({ colorScheme: "dark" });
+    await take(page, `console-${name}-dark`);
+    await page.emulateMedia({ colorScheme: "light" });
   }
-  await emptyCluster(consoleBrowser);
-  const narrow = await consoleBrowser.newPage({ viewport: NARROW });
-  await narrow.goto(`${consoleAddress}/#/groups/shop.payments`);
-  await narrow.waitForTimeout(2500);
-  await narrow.screenshot({ path: join(images, "console-narrow.png") });
-  console.log("docs/images/console-narrow.png");
-  await narrow.goto(`${consoleAddress}/#/topics/shop.orders/messages`);
-  await narrow
-    .getByRole("button", { name: /^Open message/ })
-    .first()
-    .waitFor();
-  await narrow
-    .locator("table.messages")
-    .evaluate((table) => table.scrollIntoView({ block: "center" }));
-  await narrow.waitForTimeout(500);
-  await narrow.screenshot({ path: join(images, "console-narrow-messages.png") });
-  console.log("docs/images/console-narrow-messages.png");
-  await narrow.close();
+  await page.setViewportSize(NARROW);
+  await show(page, "#/flow");
+  await take(page, "console-narrow");
+  await show(page, "#/topics/shop.orders/messages");
+  await take(page, "console-narrow-messages");
+  await page.setViewportSize(VIEW);
+  await dialogs(page);
+}
+
+/** The console with a slow group and a stuck group. */
+async function troublePictures(page: Page): Promise<void> {
+  await show(page, "#/groups/mailer");
+  await page.getByText("same offset").first().waitFor();
+  await page.waitForTimeout(20_000);
+  await take(page, "console-stuck");
+  await show(page, "#/groups");
+  await take(page, "console-groups");
+  await show(page, "#/groups/shop.payments");
+  await take(page, "console-group");
 }
 
 /** Pictures of the dialogs. */
 async function dialogs(page: Page): Promise<void> {
-  const opened: readonly (readonly [name: string, hash: string, ...buttons: string[]])[] = [
+  const opened: readonly (readonly [
+    name: string,
+    hash: string,
+    ...buttons: (string | RegExp)[],
+  ])[] = [
+    ["message", "#/topics/shop.driver-locations/messages", /^Open message/],
     ["produce", "#/topics/shop.orders", "Produce"],
     ["replay", "#/topics/shop.orders", "Replay"],
     ["reset", "#/groups/shop.notifications", "Reset offsets", "Preview"],
     ["as-code", "#/topics/shop.orders/messages?search=Kettle", "As CLI"],
   ];
   for (const [name, hash, ...buttons] of opened) {
-    await page.goto("about:blank");
-    await page.goto(`${consoleAddress}/${hash}`);
+    await show(page, hash);
     for (const button of buttons) {
       await page.getByRole("button", { name: button, exact: true }).first().click();
-      await page.waitForTimeout(1000);
+      await untilLoaded(page);
     }
     await take(page, `console-${name}`);
+    await page.keyboard.press("Escape");
   }
 }
 
