@@ -145,3 +145,13 @@ test("a task notices another style than that of the keys which an earlier run ha
   });
   assert.deepEqual([...warnings], ["equal keys may not meet"]);
 });
+
+test("a store whose index is complete is not indexed again after a restart", () => {
+  const app = streams("app");
+  app.table(a);
+  const task = new Task(app);
+  task.send("a", spacedKeys[0]!, "v");
+  commit(task);
+  task.processorOf(app).run();
+  assert.equal(task.state.hasChanges, false);
+});

@@ -307,3 +307,27 @@ for (const changes of [
     assert.deepEqual(await run.get(table, "k"), [">k1", "row"]);
   });
 }
+
+test("a record that need not wait is not stored", () => {
+  const app = streams("app");
+  app.stream(a).lookup(app.table(b), { inOrder: true }).map(show).to(out);
+  const task = new Task(app);
+  task.send("a", "k", "x", 1);
+  assert.deepEqual([task.values(), task.state.hasChanges], [['["x",null]'], false]);
+});
+
+test("a change with an older time does not overtake a waiting change of its row", () => {
+  const app = streams("app");
+  const pairs = app.table(a).leftJoin("j", app.stream(b).repartition("r").toTable("t"));
+  pairs
+    .updates()
+    .map((pair) => String(pair?.[0]))
+    .aggregate("s", append)
+    .to(out);
+  const task = new Task(app);
+  task.processor.setTime("a", UNKNOWN_BOUNDS);
+  task.send("a", "k", "x", 30);
+  task.send("a", "k", "y", 10);
+  task.reach(50);
+  assert.deepEqual(task.values(), ["xy"]);
+});

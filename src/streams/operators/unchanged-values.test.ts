@@ -165,3 +165,12 @@ test("branches and windows warn once of a shared instance, unless it is frozen",
     assert.deepEqual(counts, [1, 0, 0]);
   }
 });
+
+test("a large number reaches a sink of another codec as a number, not as its digits", async () => {
+  const floats = topic("out", { key: json<object>(), value: "float64" });
+  const app = streams("app");
+  app.stream(declare<number>("a")).to(floats);
+  const driver = testStreams(app);
+  await driver.send("a", { value: IDS[0]! });
+  assert.equal((await driver.read(floats))[0]?.value, Number(IDS[0]));
+});

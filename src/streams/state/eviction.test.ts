@@ -120,3 +120,12 @@ test("a packed key is not mistaken for another one with the same hash", () => {
     [true, false, false, false],
   );
 });
+
+test("a new segment is begun only when the newest one is full", () => {
+  const { packed } = openPacked();
+  for (let n = 10; n < 58; n++) packed.add(keyWith(`${n}`, { value: "x".repeat(228) }));
+  assert.deepEqual(
+    ["25", "26", "57"].map((key) => packed.find(key) >>> 16),
+    [1, 2, 3],
+  );
+});

@@ -140,3 +140,16 @@ test("a folder lists each task once, removes its files, and leaves other files a
     ...others,
   ]);
 });
+
+test("a cleared store loses its offsets with its rows, so that a restore starts over", (t) => {
+  const file = new SqliteFile(new DatabaseSync(":memory:"), "task", assert.fail);
+  t.after(() => file.close());
+  const rows = file.store("sales");
+  rows.write({
+    puts: [{ key: "k", slot: "", value: "v", time: 0, due: NEVER }],
+    deletes: [],
+    checkpoint: { topicId: "one", offsets: { 0: 1 }, caughtUpMs: 0, rows: 1, bytes: 2 },
+  });
+  rows.clear();
+  assert.deepEqual([rows.range({ limit: 9 }), rows.checkpoint()], [[], undefined]);
+});

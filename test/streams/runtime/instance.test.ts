@@ -215,6 +215,9 @@ test("a global table has the newest row of equal keys, and is reloaded after a g
     [await running.get(table, [1]), await running.get(table, [2])],
     ["new", undefined],
   );
+  await assert.rejects(running.get(table, [1], { signal: AbortSignal.abort() }), {
+    code: "CANCELLED",
+  });
   const watch = running.watch(table);
   assert.deepEqual((await watch.next()).value, { key: [1], value: "new" });
   await parts.write(["[1 ]"]);
@@ -260,8 +263,11 @@ test("results keep their headers, and wait for commitMs unless they are the firs
 test("a status that cannot be written and a call that outlasts the close each give one warning", async () => {
   await using parts = await Parts.open(kit, "warn");
   const { kafka } = parts;
+  const signals: AbortSignal[] = [];
   const running = await startStreams(
-    parts.plan((app, source) => app.stream(source).mapAsync(() => new Promise(() => undefined))),
+    parts.plan((app, source) =>
+      app.stream(source).mapAsync((_, { signal }) => new Promise(() => signals.push(signal))),
+    ),
     kafka,
   );
   await kafka.admin.alterConfigs(
@@ -278,8 +284,33 @@ test("a status that cannot be written and a call that outlasts the close each gi
   );
   assert.equal(running.status().figures.rate, 0);
   await running.close();
+  assert.equal(signals[0]?.aborted, true);
   assert.match(
     parts.takeWarnings(),
     /^tasks stop before their last commit.*"tasks":"warn.in:0".*$/,
   );
+});
+
+test("a table that has missed a tombstone stops before it takes a record", async () => {
+  await using parts = await Parts.open(kit, "miss");
+  const { kafka } = parts;
+  const seen: unknown[] = [];
+  const plan = parts.plan((app, source) =>
+    app
+      .table(source)
+      .updates()
+      .map((value) => seen.push(value)),
+  );
+  await parts.write(["a"]);
+  const running = await startStreams(plan, kafka);
+  await until("the row is read", () => seen.length === 1);
+  await running.close();
+  await parts.deleteBefore(1);
+  await parts.write(["b"]);
+  await kafka.admin.alterConfigs(
+    { type: "topic", name: "miss.in" },
+    { "cleanup.policy": "compact" },
+  );
+  await assert.rejects(startStreams(plan, kafka), { code: "INPUT_LOST" });
+  assert.deepEqual(seen, ["a"]);
 });

@@ -112,6 +112,9 @@ test("limits follow the settings of topics, and settings that lose records are r
   assert.equal(await program.refreshLimits(), true);
   assert.equal(program.limitsOf("set.in")?.timestampMsMax.after, Infinity);
   assert.equal(program.recordBytesMax("set.in"), 1_500_000);
+  kit.broker.faults.answer("IncrementalAlterConfigs", "POLICY_VIOLATION");
+  await prepareProgram(kafka, plan, { maxMessageBytes: 2_500_000 });
+  assert.match(parts.takeWarnings(), /cannot be raised.*"needed":2500000/);
   for (const maxMessageBytes of [3_000_256, 2_000]) {
     const raised = await prepareProgram(kafka, plan, { maxMessageBytes });
     assert.equal(raised.changelogOf("n").rowBytesMax, 3_000_000);
