@@ -106,3 +106,14 @@ test("the commands print the same lag", async () => {
   assert.match((await run("lag classic-3 -o table")).stderr, /counts offsets/);
   assert.equal((await run("lag classic-0 -o table")).stderr, "");
 });
+
+test("previews say that they count offsets", async () => {
+  const { run } = commandsOf({ cluster });
+  for (const command of [
+    "topic delete compacted",
+    "topic empty compacted",
+    "group reset classic-0 --to 1",
+  ]) {
+    assert.match((await run(`${command} --dry-run -o table`)).stderr, /count offsets/, command);
+  }
+});

@@ -40,6 +40,8 @@ export interface Plan<C extends Change = Change> {
   readonly apply: (changes: readonly C[]) => Promise<readonly Outcome[]>;
   /** A table to show instead of the list of differences. */
   readonly view?: (wide: boolean) => string;
+  /** The preview has figures that count offsets instead of records. */
+  readonly countsOffsets?: boolean;
   /** The message if there are no changes. */
   readonly empty?: string;
 }
@@ -75,6 +77,8 @@ export async function carryOut<C extends Change>(
     await showItems(terminal, options, { items, empty: plan.empty }, (wide) =>
       planText(terminal, plan, items, wide),
     );
+    if (forPeople && open.length > 0 && plan.countsOffsets)
+      await write(terminal.stderr, COUNTS_OFFSETS);
     if (forPeople && open.length > 0) await noteDryRun(terminal);
     return conclude(terminal, options, plan.changes, []);
   }
@@ -86,6 +90,7 @@ export async function carryOut<C extends Change>(
       );
     }
     await write(terminal.stderr, planText(terminal, plan));
+    if (plan.countsOffsets) await write(terminal.stderr, COUNTS_OFFSETS);
     if (!(await confirm(terminal, question))) return ExitCode.failed;
   }
   const outcomes = open.length === 0 ? [] : await plan.apply(open);
@@ -101,6 +106,7 @@ export async function carryOut<C extends Change>(
   return conclude(terminal, options, plan.changes, outcomes);
 }
 
+const COUNTS_OFFSETS = "These figures count offsets, so there may be fewer records.\n";
 const NOTHING_TO_CHANGE = "There is nothing to change.";
 
 function itemOf(change: Change, result: ChangeResult, outcome: Outcome): ChangeItem {

@@ -189,10 +189,11 @@ function sharedPartitionOf(
 /** What only the samples over time say. A new group has no row yet. */
 function progressOf(
   row: GroupRow | undefined,
-): Pick<GroupRow, "lagTrend" | "isStuck" | "isRestarting" | "oldestMs" | "isLate"> {
+): Pick<GroupRow, "lagTrend" | "isStuck" | "isStalled" | "isRestarting" | "oldestMs" | "isLate"> {
   return {
     lagTrend: row?.lagTrend ?? 0,
     isStuck: row?.isStuck ?? false,
+    ...(row?.isStalled && { isStalled: true }),
     isRestarting: row?.isRestarting ?? false,
     ...(row?.oldestMs === undefined ? {} : { oldestMs: row.oldestMs }),
     isLate: row?.isLate ?? false,

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { UNCOUNTED } from "../../client/admin/counting/record-counts.ts";
 import { test } from "node:test";
 import {
   COMMITLESS_MS,
@@ -41,6 +42,11 @@ const standing: ReadingFacts = {
 };
 
 const cases: readonly (readonly [what: string, facts: ReadingFacts, kind: string])[] = [
+  [
+    "may stand before a last marker",
+    { ...standing, committed: 99, counts: UNCOUNTED, fetch: { ...fetching, offset: 100 } },
+    "unknown",
+  ],
   ["commits regularly", moving, "catching-up"],
   ["is at the end", { ...moving, committed: 100 }, "well"],
   ["is at the end without a member", { ...moving, committed: 100, hasMember: false }, "well"],

@@ -1,4 +1,5 @@
 import type { FetchPlace, Reader } from "../sampling/broker-insight.ts";
+import { mayBeLastMarker } from "../state/group-lag.ts";
 import type { Verdict } from "../shared/api.ts";
 import { countRecords, type RecordCounts } from "../../client/admin/counting/record-counts.ts";
 
@@ -90,6 +91,10 @@ function firstReason(facts: ReadingFacts): Verdict {
     return { kind: "out-of-range", text };
   }
   const fetching = fetch === undefined ? undefined : byFetches(facts, next);
+  if (fetching?.kind !== "same-offset" && hasStopped(facts) && mayBeLastMarker(facts, committed)) {
+    const text = "One offset is left. It may be a transaction marker instead of a record.";
+    return { kind: "unknown", text };
+  }
   if (fetching !== undefined) return fetching;
   if (facts.lastStableOffset < endOffset && nextRecord(facts, next) >= facts.lastStableOffset) {
     const text = `An open transaction blocks all records from offset ${facts.lastStableOffset} on.`;

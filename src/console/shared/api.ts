@@ -345,6 +345,8 @@ export interface GroupRow extends Counted {
   /** The lag has grown for a minute. */
   readonly isFallingBehind?: true;
   readonly isStuck: boolean;
+  /** In an assigned partition, the same record has been the next one for 30 seconds. */
+  readonly isStalled?: true;
   /** It is stuck, and its members start again and again. At most times it may have none. */
   readonly isRestarting: boolean;
   /**

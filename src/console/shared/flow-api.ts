@@ -17,6 +17,7 @@ export interface FlowSample {
     readonly from: string;
     readonly to: string;
     readonly records: number;
+    readonly upperBounds?: NonNullable<Counted["upperBounds"]>;
     readonly bytes?: number;
     readonly lag?: number;
   }[];

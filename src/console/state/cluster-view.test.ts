@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { UNCOUNTED } from "../../client/admin/counting/record-counts.ts";
 import { test } from "node:test";
 import type { ClusterSample, GroupSample } from "../sampling/cluster-sample.ts";
 import type { GroupRow } from "../shared/api.ts";
@@ -15,6 +16,7 @@ interface Setting {
   /** Partitions that members are assigned. */
   readonly reads?: readonly number[];
   readonly topicId?: string;
+  readonly isUncounted?: boolean;
 }
 
 function sampleOf({
@@ -26,6 +28,7 @@ function sampleOf({
   memberStarts = 0,
   reads = [],
   topicId = "A",
+  isUncounted = false,
 }: Setting): ClusterSample {
   const groups: GroupSample[] =
     committed === undefined
@@ -66,6 +69,7 @@ function sampleOf({
           isr: [1],
           startOffset: starts?.[partition] ?? 0,
           endOffset,
+          ...(isUncounted && { counts: UNCOUNTED }),
         })),
       },
     ],
@@ -276,4 +280,43 @@ test("a topic is uneven only if it has too many records for that to be chance", 
     return new Flow().next(view, undefined, undefined).topics[0]?.skew;
   };
   assert.deepEqual([skewOf([1, 0, 0]), skewOf([7, 1, 1]), skewOf([60, 0, 0])], [1, 1, 3]);
+});
+
+test("a group is stalled if one of its assigned partitions makes no progress", () => {
+  for (const [reads, atMs, offset, expected] of [
+    [[0, 1], 30_000, 5, true],
+    [[0, 1], 29_999, 5, undefined],
+    [[0, 1], 30_000, 6, undefined],
+    [[1], 30_000, 5, undefined],
+  ] as const) {
+    const view = new ClusterView();
+    view.apply(sampleOf({ atMs: 0, ends: [9, 9], committed: [5, 5], reads }));
+    view.apply(sampleOf({ atMs, ends: [9, 9], committed: [offset, 8], reads }));
+    assert.equal(view.groupRow("billing")?.isStalled, expected);
+  }
+});
+
+test("last offsets that may be transaction markers do not make a group stuck", () => {
+  for (const [isUncounted, committed, expected] of [
+    [true, [8, 8], false],
+    [true, [8, 7], true],
+    [false, [8, 8], true],
+  ] as const) {
+    const view = new ClusterView();
+    for (const atMs of [0, 60_000])
+      view.apply(sampleOf({ atMs, ends: [9, 9], committed, isUncounted }));
+    assert.equal(view.groupRow("billing")?.isStuck, expected);
+  }
+});
+
+test("a connection whose rate counts offsets is marked as an upper bound", () => {
+  for (const isUncounted of [true, false]) {
+    const view = new ClusterView();
+    const flow = new Flow();
+    const edges = [0, 1].map((second) => {
+      view.apply(sampleOf({ atMs: second * 1000, ends: [9], committed: [second], isUncounted }));
+      return flow.next(view, undefined, undefined).edges[0];
+    });
+    assert.deepEqual(edges[1]?.upperBounds, isUncounted ? ["records"] : undefined);
+  }
 });

@@ -19,6 +19,7 @@ import {
   topicsOf,
   UNREAD,
   type Lags,
+  type WaitingRecord,
   type TopicReading,
 } from "./group-lag.ts";
 import type { TopicOwners } from "../../client/admin/stream-programs/topic-owners.ts";
@@ -46,6 +47,8 @@ const RATE_WINDOW_MS = 3000;
 const TREND_WINDOW_MS = 10_000;
 /** A group with lag is stuck if it has committed nothing for this long. */
 const STUCK_AFTER_MS = 15_000;
+/** A member may work through its partitions in turn, so a single partition gets more time. */
+const STALLED_AFTER_MS = 30_000;
 /** A stuck group is in a crash loop after this many starts without progress, until none follows for this long. */
 const CRASH_LOOP_STARTS = 2;
 const CRASH_LOOP_PAUSE_MS = 60_000;
@@ -69,6 +72,7 @@ interface GroupState {
   /** Topic → partition → committed offset, and when it last changed. */
   readonly offsets: Map<string, Map<number, { readonly offset: number; readonly movedMs: number }>>;
   sample: GroupSample;
+  hasRecords: boolean;
   committedSum: number;
   movedMs: number;
   /** Starts of members since it moved, and when the last one was seen. */
@@ -294,16 +298,21 @@ export class ClusterView {
       const count = lags.byGroup.get(group.name);
       const lag = count?.records;
       const isLagUpperBound = count?.isUpperBound === true;
-      const oldestMs = oldestOf(lags.next.get(group.name) ?? [], atMs);
+      const waiting = (lags.next.get(group.name) ?? []).filter(({ mayBeMarker }) => !mayBeMarker);
+      const hasRecords = lag !== undefined && waiting.length > 0;
+      const isStalled = waiting.some((record) => isStalledAt(group, record, atMs));
+      const oldestMs = oldestOf(waiting, atMs);
       const isLate = this.#limits.isLate(group, oldestMs, atMs);
       const isSame =
         before?.sample === group &&
         before.row.lag === lag &&
+        before.hasRecords === hasRecords &&
+        (before.row.isStalled ?? false) === isStalled &&
         isUpperBound(before.row, "lag") === isLagUpperBound &&
         before.row.oldestMs === oldestMs &&
         before.row.isLate === isLate &&
         !before.row.isRestarting;
-      if (isSame && before.lag.isStill && before.row.isStuck === isStuckAt(before, lag, atMs)) {
+      if (isSame && before.lag.isStill && before.row.isStuck === isStuckAt(before, atMs)) {
         states.set(group.name, before);
         continue;
       }
@@ -313,6 +322,8 @@ export class ClusterView {
         isLagUpperBound,
         oldestMs,
         isLate,
+        hasRecords,
+        isStalled,
         atMs,
         beforeMs,
       });
@@ -351,14 +362,22 @@ function isUnchanged(
 }
 
 function isStuckAt(
-  { movedMs }: { readonly movedMs: number },
-  lag: number | undefined,
+  { movedMs, hasRecords }: Pick<GroupState, "movedMs" | "hasRecords">,
   atMs: number,
 ): boolean {
-  return lag !== undefined && lag > 0 && atMs - movedMs >= STUCK_AFTER_MS;
+  return hasRecords && atMs - movedMs >= STUCK_AFTER_MS;
+}
+
+/** The members of a share group work past a waiting record, so their partitions do not stall. */
+function isStalledAt({ type, reads }: GroupSample, record: WaitingRecord, atMs: number): boolean {
+  if (type === "share" || atMs - record.sinceMs < STALLED_AFTER_MS) return false;
+  return reads.get(record.topic)?.includes(record.partition) === true;
 }
 
 interface GroupInputs {
+  /** The lag is more than last offsets that may be transaction markers. */
+  readonly hasRecords: boolean;
+  readonly isStalled: boolean;
   readonly lag: number | undefined;
   readonly isLagUpperBound: boolean;
   readonly oldestMs: number | undefined;
@@ -370,7 +389,7 @@ interface GroupInputs {
 function nextGroup(
   group: GroupSample,
   before: GroupState | undefined,
-  { lag, isLagUpperBound, oldestMs, isLate, atMs, beforeMs }: GroupInputs,
+  { lag, isLagUpperBound, oldestMs, isLate, hasRecords, isStalled, atMs, beforeMs }: GroupInputs,
 ): GroupState {
   const wasKnown = before?.row.lag !== undefined && lag !== undefined;
   const movement = wasKnown ? before.lag : new CounterRate(TREND_WINDOW_MS);
@@ -381,13 +400,13 @@ function nextGroup(
   // A share group also works on the records after one that holds back its start offset.
   const hasAcknowledged = group.type === "share" && (lag ?? 0) < (before?.row.lag ?? 0);
   // A group that had nothing to read gets the full time for its first commit.
-  const wasIdle = lag === 0 || before?.row.lag === 0;
+  const wasIdle = !hasRecords || before?.hasRecords === false;
   const hasMoved = !wasKnown || before.committedSum !== committedSum || wasIdle || hasAcknowledged;
   const movedMs = hasMoved ? atMs : before.movedMs;
   const newStarts = group.starts - (before?.sample.starts ?? group.starts);
   const failedStarts = hasMoved ? 0 : before.failedStarts + newStarts;
   const startedMs = newStarts > 0 ? atMs : (before?.startedMs ?? -Infinity);
-  const isStuck = isStuckAt({ movedMs }, lag, atMs);
+  const isStuck = isStuckAt({ movedMs, hasRecords }, atMs);
   const row: GroupRow = {
     name: group.name,
     type: group.type,
@@ -399,6 +418,7 @@ function nextGroup(
     ...upperBounds({ lag: isLagUpperBound }),
     ...(growth.isGrowing && !movement.isStill && { isFallingBehind: true }),
     isStuck,
+    ...(isStalled && { isStalled }),
     isRestarting:
       isStuck && failedStarts >= CRASH_LOOP_STARTS && atMs - startedMs < CRASH_LOOP_PAUSE_MS,
     ...(oldestMs === undefined ? {} : { oldestMs }),
@@ -411,6 +431,7 @@ function nextGroup(
     growth,
     offsets,
     sample: group,
+    hasRecords,
     committedSum,
     movedMs,
     failedStarts,

@@ -1,10 +1,11 @@
 import type { FlowClient, FlowGroup, FlowSample, FlowTopic } from "../shared/flow-api.ts";
+import { upperBounds as markUpperBounds } from "../shared/upper-bounds.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { CounterRate } from "./counter-rate.ts";
 import { ProducerGroups } from "./producer-groups.ts";
 import type { BrokerInsight, Observations } from "../sampling/broker-insight.ts";
-import type { RecordCounts } from "../../client/admin/counting/record-counts.ts";
+import type { Count, RecordCounts } from "../../client/admin/counting/record-counts.ts";
 import { averageRecordBytes } from "./topic-row.ts";
 
 /** Producers, topics and groups in a sample: the busiest of each. */
@@ -35,7 +36,7 @@ class EdgeRates {
     records: number,
     bytes: number,
     counts?: RecordCounts,
-  ): { records: number; bytes: number } {
+  ): Count & { bytes: number } {
     let rate = this.#rates.get(key);
     // After a longer gap the page was closed, and the old counters are useless for the current rate.
     if (rate === undefined || atMs - rate.lastMs > WINDOW_MS) {
@@ -50,7 +51,7 @@ class EdgeRates {
     rate.records.add(atMs, records);
     rate.bytes.add(atMs, bytes);
     return {
-      records: rate.records.recordRate(counts).records,
+      ...rate.records.recordRate(counts),
       bytes: Math.max(0, rate.bytes.perSecond),
     };
   }
@@ -160,17 +161,25 @@ export class Flow {
       }
       for (const [topic, offsets] of committed) {
         let records = 0;
+        let isUpperBound = false;
         for (const [partition, offset] of offsets) {
           const key = `${topic} ${partition} ${name}`;
           seen.add(key);
           const counts = view.partition(topic, partition)?.counts;
-          records += this.#rates.next(key, sample.atMs, offset, 0, counts).records;
+          const read = this.#rates.next(key, sample.atMs, offset, 0, counts);
+          records += read.records;
+          isUpperBound ||= read.isUpperBound;
         }
         // Groups commit offsets, not bytes, so the average record size of the topic has to do.
         const row = view.topicRow(topic);
         const recordBytes = row && averageRecordBytes(row, view.retentionOf(topic));
         const rate = rounded({ records, bytes: records * (recordBytes ?? 0) });
-        const edge = { from: `topic:${topic}`, to: `group:${name}`, records: rate.records };
+        const edge = {
+          from: `topic:${topic}`,
+          to: `group:${name}`,
+          records: rate.records,
+          ...markUpperBounds({ records: isUpperBound }),
+        };
         edges.push(recordBytes === undefined ? edge : { ...edge, ...rate });
       }
     }

@@ -21,9 +21,10 @@ export interface TopicReading {
 }
 
 /** The next record of a group in a partition. */
-interface WaitingRecord extends NextRecord {
+export interface WaitingRecord extends NextRecord {
   /** The time of the first sample in which it was the next record. */
   readonly sinceMs: number;
+  readonly mayBeMarker: boolean;
 }
 
 export const UNREAD: TopicReading = { groups: 0, lag: 0, isLagUpperBound: false };
@@ -111,9 +112,10 @@ function lagOf(
       // A marker at the group's position can be much older than the record after it.
       const offset = found.counts?.nextRecord(position) ?? position;
       const partitionTimes = times.of(topic.topicId, partition);
+      const mayBeMarker = mayBeLastMarker(found, committed);
       const known = waiting.get(partitionTimes);
       // A record that is still the next one keeps the time that was found for it.
-      if (known?.offset === offset) {
+      if (known?.offset === offset && known.mayBeMarker === mayBeMarker) {
         known.end = found.endOffset;
         next.push(known);
         continue;
@@ -126,6 +128,7 @@ function lagOf(
         end: found.endOffset,
         times: partitionTimes,
         sinceMs: atMs,
+        mayBeMarker,
       });
     }
     topics.push(topic);
@@ -193,4 +196,9 @@ export function partitionIn(
   const first = topic?.partitions[number];
   if (first?.partition === number) return first;
   return topic?.partitions.find(({ partition }) => partition === number);
+}
+
+/** Whether only one offset is left, which may be a transaction marker. Consumers stop before it. */
+export function mayBeLastMarker(log: CountedLog, committed: number | undefined): boolean {
+  return committed === log.endOffset - 1 && countRecords(log, committed).isUpperBound;
 }

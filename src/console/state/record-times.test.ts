@@ -63,3 +63,18 @@ test("a reader that moves on asks rarely, and old answers are forgotten", () => 
   }
   assert.ok(asked < 400, `${asked} questions for 8,000 places`);
 });
+
+test("a reader that is seconds behind always has a known age of less than a minute", () => {
+  for (const behind of [1, 10, 30, 50]) {
+    const times = new PartitionTimes();
+    // Record n is written in second n, and each sample asks at most once.
+    for (let second = 1000; second < 1300; second++) {
+      const ageMs = second * 1000 - (times.timeOf(second - behind, second * 1000) ?? NaN);
+      assert.ok(second < 1010 || ageMs < 58_000, `${behind} s must not be shown as ${ageMs} ms`);
+      const queryMs = times.nextQuery(second - behind, second * 1000);
+      if (queryMs === undefined) continue;
+      const offset = Math.ceil(queryMs / 1000);
+      times.learn(queryMs, offset, offset * 1000);
+    }
+  }
+});

@@ -27,7 +27,10 @@ const CERTAIN_SHARE = 0.03;
 const CERTAIN_MS = 2000;
 /** Younger records are only known to be younger, so that groups without trouble cause few questions. */
 export const RECENT_MS = 60_000;
-/** The search begins at that age, and goes back by this factor. */
+/** An answer of this age is renewed, so that a young record never seems to be a minute old. */
+const RENEW_MS = 40_000;
+/** The search begins at this age, and goes back by this factor. */
+const FIRST_AGE_MS = 20_000;
 const AGE_GROWTH = 4;
 /** Records that seem to be older have no usable time. */
 const AGE_MAX_MS = 50 * 365 * 86_400_000;
@@ -44,7 +47,7 @@ export class PartitionTimes {
   /** The time of a record, or `undefined` if it is not known well enough yet. See {@link RECENT_MS}. */
   timeOf(offset: number, nowMs: number): number | undefined {
     const { fromMs, toMs } = this.#around(offset, nowMs);
-    if (!isCertain(fromMs, toMs, nowMs)) return undefined;
+    if (nowMs - fromMs > RECENT_MS && !isCertain(fromMs, toMs, nowMs)) return undefined;
     return nowMs - fromMs <= RECENT_MS ? fromMs : Math.round((fromMs + toMs) / 2);
   }
 
@@ -54,7 +57,7 @@ export class PartitionTimes {
     if (isCertain(fromMs, toMs, nowMs)) return undefined;
     const youngest = Math.max(CERTAIN_MS, nowMs - toMs);
     if (fromMs > -Infinity) return Math.floor(nowMs - Math.sqrt(youngest * (nowMs - fromMs)));
-    const age = Math.max(RECENT_MS, youngest * AGE_GROWTH);
+    const age = Math.max(FIRST_AGE_MS, youngest * AGE_GROWTH);
     return age > AGE_MAX_MS ? undefined : nowMs - age;
   }
 
@@ -99,7 +102,7 @@ export class PartitionTimes {
 
 function isCertain(fromMs: number, toMs: number, nowMs: number): boolean {
   return (
-    nowMs - fromMs <= RECENT_MS ||
+    nowMs - fromMs <= RENEW_MS ||
     toMs - fromMs <= Math.max(CERTAIN_MS, (nowMs - toMs) * CERTAIN_SHARE)
   );
 }

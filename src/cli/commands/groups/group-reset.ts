@@ -257,6 +257,7 @@ async function moveGroup(
   return carryOut<Change>(terminal, options, {
     changes: [...changes, ...topics.map(topicDeletion)],
     question: `Move the offsets of ${group} in ${countText(count, "partition")}${andDelete}?`,
+    countsOffsets: true,
     view: (wide) => movesTable(terminal, moves, wide) + deletionsText(topics),
     empty: "There are no offsets to move.",
     apply: async (open) => {

@@ -76,6 +76,7 @@ async function moveProgram(
       { kind: "group", name, action: "reset", differences: [] },
     ],
     question: `Reset ${name}, and delete its state with ${countText(internalTopics.length, "internal topic")}?`,
+    countsOffsets: true,
     view: (wide) => movesTable(terminal, moves, wide) + deletionsText(internalTopics),
     apply: async (open) => {
       await resetProgram(cluster, program, moves);

@@ -310,6 +310,7 @@ export function runDelete(
     let deleted: readonly TopicDescription[] = [];
     const exitCode = await carryOut(terminal, options, {
       changes: [...changes, ...missing],
+      countsOffsets: true,
       question: `Delete ${countText(topics.length, "topic")} with all records: ${shown}?`,
       apply: async (open) => {
         const outcomes = await deleteTopics(
@@ -387,6 +388,7 @@ export function runEmpty(
         : `${countText(sum, "record")} (counted by offsets)`;
     return carryOut(terminal, options, {
       changes: [...changes, ...found.missing.map((change) => ({ ...change, partitions: [] }))],
+      countsOffsets: true,
       question: `Delete ${records} of ${topics.map(({ name }) => name).join(", ")}?`,
       apply: (open) => empty(cluster, open),
     });

@@ -20,7 +20,7 @@ import { groupSnippets } from "../parts/code/snippets.ts";
 import { showToast, showProblem } from "../parts/common/toast.tsx";
 import { apiPath, call, useGet } from "../state/api.ts";
 import * as format from "../state/format.ts";
-import { groups } from "../state/live.ts";
+import { groups, overview } from "../state/live.ts";
 import { go, linkTo } from "../state/router.ts";
 import { Figure, RecordFigure } from "../parts/common/figure.tsx";
 
@@ -82,7 +82,7 @@ export function Group({ name }: { name: string }): JSX.Element {
               },
               {
                 name: "Behind",
-                value: format.behind(live.oldestMs, Date.now()),
+                value: format.behind(live.lag, live.oldestMs, overview.value?.atMs ?? Date.now()),
                 note: live.isLate ? "beyond its limit" : "",
               },
               { name: "Type", value: live.type },
@@ -368,7 +368,7 @@ function Partitions({ detail }: { detail: GroupDetail }): JSX.Element {
                   <RecordFigure row={row} name="lag" as={format.count} />
                 </td>
                 <td class="num time hide-narrow">
-                  {row.lag === 0 ? "–" : format.behind(row.nextRecordMs, nowMs)}
+                  {format.behind(row.lag, row.nextRecordMs, overview.value?.atMs ?? nowMs)}
                 </td>
                 <td class="hide-narrow reader" title={row.clientId}>
                   {(row.readers ?? 0) > 1

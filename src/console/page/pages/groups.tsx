@@ -102,8 +102,8 @@ function Trend({ group: { lag, lagTrend } }: { group: GroupRow }): JSX.Element {
 }
 
 /** How long the oldest record waits that the group has not read. */
-function Behind({ group: { oldestMs, isLate } }: { group: GroupRow }): JSX.Element {
-  const text = format.behind(oldestMs, overview.value?.atMs ?? Date.now());
+function Behind({ group: { lag, oldestMs, isLate } }: { group: GroupRow }): JSX.Element {
+  const text = format.behind(lag, oldestMs, overview.value?.atMs ?? Date.now());
   return isLate ? <span class="badge warn">{text}</span> : <>{text}</>;
 }
 
@@ -203,11 +203,11 @@ export function Groups(): JSX.Element {
           heads={["Members", "Lag"]}
           items={all
             .filter(({ name }) => selection.names.has(name))
-            .map(({ name, members, lag }) => ({
+            .map(({ name, members, ...row }) => ({
               name,
               cells: [
                 <Figure key="members" of={members} as={format.count} />,
-                <Figure key="lag" of={lag} as={format.count} />,
+                <RecordFigure key="lag" row={row} name="lag" as={format.count} />,
               ],
               obstacle: (members ?? 0) === 0 ? undefined : "has members",
             }))}

@@ -266,7 +266,7 @@ function Busiest(): JSX.Element {
                       <RecordFigure row={group} name="lag" as={format.short} />
                     </td>
                     <td class="num time hide-narrow">
-                      {format.behind(group.oldestMs, overview.value?.atMs ?? Date.now())}
+                      {format.behind(group.lag, group.oldestMs, overview.value?.atMs ?? Date.now())}
                     </td>
                   </tr>
                 ))}

@@ -109,7 +109,8 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
       {isGone ? <ProblemNotice problem={problem} /> : null}
       {live === undefined ? null : (
         <div class="topic-summary">
-          <TopicFacts topic={live} />
+          {/* The totals above a table come from the same answer as its rows. */}
+          <TopicFacts topic={isListed ? (value ?? live) : live} />
           <TopicNote key={name} topic={live} />
         </div>
       )}

@@ -60,8 +60,13 @@ export function roughly(ms: number): string {
 }
 
 /** How long a record waits for a group: "< 1 min", "40 min", "3 h". Its time is known to a few percent. */
-export function behind(oldestMs: number | undefined, nowMs: number): string {
-  if (oldestMs === undefined) return "–";
+export function behind(
+  lag: number | undefined,
+  oldestMs: number | undefined,
+  nowMs: number,
+): string {
+  if (lag === 0) return "–";
+  if (oldestMs === undefined) return "unknown";
   return nowMs - oldestMs < 60_000 ? "< 1 min" : roughly(nowMs - oldestMs);
 }
 

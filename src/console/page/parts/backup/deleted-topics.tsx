@@ -24,7 +24,7 @@ export function DeletedTopics({
               <th data-changes>Undo</th>
             </tr>
           </thead>
-          <tbody>
+          <tbody class="with-buttons">
             {topics.map((topic) => (
               <tr key={topic.topicId}>
                 <td class="cell-name">

@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import * as format from "../../state/format.ts";
 import { groups, topicList } from "../../state/live.ts";
 import { linkTo } from "../../state/router.ts";
-import { Figure } from "../common/figure.tsx";
+import { Figure, RecordFigure } from "../common/figure.tsx";
 import { Card } from "../common/page.tsx";
 import { isKafkaStreamsTopic, lineKey, type Box, type FlowGraph } from "./flow-graph.ts";
 
@@ -51,7 +51,9 @@ export function BoxDetails({ graph, box }: { graph: FlowGraph; box: Box }): JSX.
                       {names.get(line.to === box.id ? line.from : line.to)}
                     </span>
                   </td>
-                  <td class="num">{format.rate(line.records)}</td>
+                  <td class="num">
+                    <RecordFigure row={line} name="records" as={format.rate} />
+                  </td>
                   <td class="num hide-narrow">
                     <Figure of={line.bytes} as={format.bytes} />
                   </td>

@@ -102,7 +102,7 @@ export function ResetDialog({
             <option value="earliest">first record</option>
             <option value="latest">end of the log</option>
             <option value="time">time</option>
-            <option value="shift">shift by a number of records</option>
+            <option value="shift">shift by a number of offsets</option>
             <option value="offsets">offset for each partition</option>
           </select>
         </label>
@@ -120,7 +120,7 @@ export function ResetDialog({
         ) : null}
         {kind === "shift" ? (
           <label class="field">
-            <span>Shift by, in records (negative: backwards)</span>
+            <span>Shift by, in offsets (negative: backwards)</span>
             <input
               class="input"
               type="number"

@@ -21,9 +21,16 @@ export function StateBadge({ state }: { state: string }): JSX.Element {
 export function GroupBadge({
   group,
 }: {
-  group: Pick<GroupRow, "state" | "members" | "isStuck" | "isRestarting" | "isLate">;
+  group: Pick<GroupRow, "state" | "members" | "isStuck" | "isStalled" | "isRestarting" | "isLate">;
 }): JSX.Element {
   if (!group.isStuck && group.isLate) return <span class="badge warn">late</span>;
+  if (!group.isStuck && group.isStalled) {
+    return (
+      <span class="badge warn" title="At least one partition makes no progress.">
+        stalled
+      </span>
+    );
+  }
   if (!group.isStuck) return <StateBadge state={group.state} />;
   return group.members === 0 && !group.isRestarting ? (
     <span class="badge warn">no consumer</span>
@@ -34,6 +41,6 @@ export function GroupBadge({
 
 /** Follows the name of a group in a list that has no room for a column of states. */
 export function UnusualStateBadge({ group }: { group: GroupRow }): JSX.Element | null {
-  const isHealthy = group.state === "Stable" && !group.isStuck && !group.isLate;
+  const isHealthy = group.state === "Stable" && !group.isStuck && !group.isStalled && !group.isLate;
   return isHealthy ? null : <GroupBadge group={group} />;
 }

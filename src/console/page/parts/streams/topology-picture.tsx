@@ -119,9 +119,11 @@ function aboutText({ kind, detail }: StreamStep): string {
 
 function figuresText({ figures: { rate, lag, stateBytes, records }, reads }: StreamStep): string {
   if (records === undefined) return "";
+  // A step counts its lag in offsets, some of which may hold no record.
+  const sign = lag === 0 ? "" : "≤ ";
   return [
     ...(rate === undefined ? [] : [`${format.rate(rate)}/s`]),
-    ...(reads ? [`lag ${lag === undefined ? "unknown" : format.short(lag)}`] : []),
+    ...(reads ? [`lag ${lag === undefined ? "unknown" : sign + format.short(lag)}`] : []),
     ...(stateBytes === undefined ? [] : [format.bytes(stateBytes)]),
   ].join(" · ");
 }
