@@ -36,3 +36,15 @@ test("names of requests are not broken within a word", async () => {
   assert.ok(heights.length > 3);
   assert.ok(Math.max(...heights) < 1.5 * Math.min(...heights), heights.join());
 });
+
+test("a topic's size comes from the same answer as the sizes of its partitions", async () => {
+  // The sampled size stays small, as if the topic had grown since the last sample.
+  await page.route("**/api/topics/orders", async (route) => {
+    const detail = (await (await route.fetch()).json()) as object;
+    await route.fulfill({ json: { ...detail, sizeBytes: 7_700_000 } });
+  });
+  await open("#/topics/orders/partitions");
+  await page.getByRole("region", { name: "Partitions", exact: true }).last().waitFor();
+  assert.match(await page.locator(".topic-summary").innerText(), /7\.7\sMB/);
+  await page.unrouteAll({ behavior: "wait" });
+});
