@@ -51,3 +51,16 @@ test("an open task cannot be opened or removed, and a closed instance opens no t
   await clock.wait(instance.close());
   assert.throws(() => instance.openTask("1", [sales]), /in an open folder/);
 });
+
+test("an undo after an abort brings back no aborted row", () => {
+  const { task } = start();
+  const store = task.store("sales");
+  store.put("k", "", "committed", 0);
+  commit(task);
+  store.put("k", "", "aborted", 0);
+  task.mark();
+  store.put("k", "", "undone", 0);
+  task.abort();
+  task.undo();
+  assert.equal(store.get("k", "")?.value, "committed");
+});
