@@ -239,7 +239,7 @@ async function healthyPictures(page: Page): Promise<void> {
 async function troublePictures(page: Page): Promise<void> {
   await show(page, "#/groups/mailer");
   await page.getByText("same offset").first().waitFor();
-  await page.waitForTimeout(20_000);
+  await page.waitForTimeout(35_000);
   await take(page, "console-stuck");
   await show(page, "#/groups");
   await take(page, "console-groups");

@@ -471,7 +471,7 @@ test("code of the pages and dialogs of schemas runs", async () => {
   await runCommands(register.cli);
   await runProgram(deletion.typescript);
   await openLive("#/schemas");
-  await page.getByText("There are no such subjects.").waitFor();
+  await page.getByText("No subjects found.").waitFor();
 });
 
 test("code for a topic with a schema writes and shows JSON", async () => {
