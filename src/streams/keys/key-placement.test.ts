@@ -33,6 +33,12 @@ const CASES: [string, PlacedKey[][], "passes" | "warns" | "stops", Partial<Place
   ["librdkafka on both sides", [written("a", librdkafka), written("b", librdkafka)], "passes"],
   ["one custom partitioner", [written("a", neither), written("b", neither)], "passes"],
   [
+    "custom partitioners and one partition",
+    [written("a", () => 0), written("b", () => 0)],
+    "warns",
+  ],
+  ["a single custom source and one partition", [written("a", () => 0)], "passes"],
+  [
     "a custom partitioner that ignores the style",
     [written("a", byNumber), written("b", byNumber, spaced)],
     "warns",

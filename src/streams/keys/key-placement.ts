@@ -70,6 +70,7 @@ export class KeyPlacement {
   readonly #sample = new Map<ByteString, Sighting>();
   readonly #sampleSizes = new Map<string, number>();
   readonly #splitKeys = new Set<ByteString>();
+  readonly #seenPartitions = new Set<number>();
 
   constructor(rules: PlacementRules) {
     this.#rules = rules;
@@ -80,6 +81,7 @@ export class KeyPlacement {
     const writer = this.#findWriter(placed);
     const earlier = this.#sample.get(identity);
     if (earlier?.writer === writer && earlier.partition === partition) return undefined;
+    this.#seenPartitions.add(partition);
     const bytes = bytesOf(key);
     writer.partitioners = writer.partitioners.filter(
       (partitioner) => partitioner(bytes, this.#rules.partitions) === partition,
@@ -88,7 +90,7 @@ export class KeyPlacement {
     if (earlier === undefined) this.#remember(identity, { writer, partition });
     else if (earlier.partition !== partition)
       return this.#split(identity, earlier, { writer, partition });
-    return this.#disagreement(writer);
+    return this.#disagreement(writer) ?? this.#uncheckable(writer);
   }
 
   #findWriter({ topic, shape, style }: PlacedKey): Writer {
@@ -113,6 +115,17 @@ export class KeyPlacement {
     return {
       message: `equal keys lie in the partitions ${partitionName(first)} and ${partitionName(second)}, so they do not meet`,
       isCertain: isFrequent || (isHashed(first.writer) && isHashed(second.writer)),
+    };
+  }
+
+  /** Two custom partitioners can be compared only by the keys of several partitions. */
+  #uncheckable(writer: Writer): Misplacement | undefined {
+    if (this.#seenPartitions.size > 1 || !isCustom(writer)) return undefined;
+    const other = this.#writers.find((known) => known.topic !== writer.topic && isCustom(known));
+    if (other === undefined) return undefined;
+    return {
+      message: `the keys of "${other.topic}" and "${writer.topic}" were written with custom partitioners, and this instance has read too few partitions to check that they agree`,
+      isCertain: false,
     };
   }
 
@@ -141,6 +154,10 @@ function isHashed({ partitioners }: Writer): boolean {
 
 function isConvincing(writer: Writer): boolean {
   return isHashed(writer) && writer.keys.size === CONVINCING_KEYS;
+}
+
+function isCustom(writer: Writer): boolean {
+  return !isHashed(writer) && writer.keys.size === CONVINCING_KEYS;
 }
 
 /** Nothing is known about two writers that both have their own partitioner. */

@@ -16,8 +16,8 @@ const WAITING_REMEDY =
 /** Its inputs are a stream and a table. Only the stream has results and passes on its time. */
 export class Lookup extends Operator implements HistoryReader {
   limit = -1;
-  /** The `newestChange` of the last commit before the task started. */
-  committedChange = 0;
+  /** The `changeTime` of the last commit before the task started. */
+  #committedChange = 0;
   readonly keepsRows: boolean;
   readonly #table: TableReader;
   readonly #order = new OrderWatch(this.place, "lookup");
@@ -38,8 +38,12 @@ export class Lookup extends Operator implements HistoryReader {
   }
 
   /** The largest time of a change of the table. A deleted row has left no other trace. */
-  get newestChange(): number {
-    return Math.max(this.committedChange, this.#table.newestChange ?? 0);
+  get changeTime(): number {
+    return Math.max(this.#committedChange, this.#table.newestChange ?? 0);
+  }
+
+  set changeTime(time: number) {
+    this.#committedChange = time;
   }
 
   /** Runs only after the earlier steps have released their due records, which need old versions. */
@@ -56,13 +60,13 @@ export class Lookup extends Operator implements HistoryReader {
 
   override receive(item: Item): void {
     if (!this.requireValue(item)) return;
-    const mayWarn = this.#order.isActive && item.time < this.newestChange;
+    const mayWarn = this.#order.isActive && item.time < this.changeTime;
     if (item.rawKey !== null && this.#table.lookUp !== undefined && !mayWarn)
       return this.forward(item.with([item.value, this.#table.lookUp(item.rawKey)]));
     const row = item.rawKey === null ? undefined : this.#table.read(item.rawKey, item.time);
     // Without the time of a row, any later change may have deleted or replaced it.
     const hasTime = row !== undefined && row.time > 0;
-    this.#order.check(item, hasTime ? row.time : this.newestChange);
+    this.#order.check(item, hasTime ? row.time : this.changeTime);
     if (row === undefined && !this.keepsRows && this.#table.hasForgotten?.(item.time) === true) {
       const remedy = this.#delay === undefined ? "" : WAITING_REMEDY;
       this.task.drop("late", this, item, TOO_OLD + remedy);

@@ -1,4 +1,5 @@
-import type { Item } from "./item.ts";
+import { isMissing, type Item } from "./item.ts";
+import { OrderWatch } from "./order-watch.ts";
 import { sortTimeOf } from "./sort-time.ts";
 import { StoredTable } from "./table.ts";
 
@@ -7,10 +8,16 @@ import { StoredTable } from "./table.ts";
  * record comes too late to be sorted, so that live input gives the same rows as a backlog.
  */
 export class NewestTable extends StoredTable {
+  /** The largest time of a deletion, because a deleted row has left no other trace. */
+  changeTime = 0;
+  readonly #order = new OrderWatch(this.place, "table");
+
   override receive(item: Item, side: number): void {
     const row = item.rawKey === null ? undefined : this.store.get(item.rawKey, "");
-    if (row === undefined || row.time <= Math.max(item.time, sortTimeOf(item)))
-      super.receive(item, side);
-    else this.task.drop("late", this, item, "the table has a newer row for its key");
+    if (row !== undefined && row.time > Math.max(item.time, sortTimeOf(item)))
+      return this.task.drop("late", this, item, "the table has a newer row for its key");
+    if (isMissing(item.value)) this.changeTime = Math.max(this.changeTime, item.time);
+    else if (row === undefined) this.#order.check(item, this.changeTime);
+    super.receive(item, side);
   }
 }

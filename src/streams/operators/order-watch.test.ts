@@ -227,3 +227,26 @@ test("a lookup without a repartition warns of a delayed record, unless its table
   });
   assert.deepEqual(results, ["x,q 1", "x,p 0"]);
 });
+
+for (const [deletedAt, marksRows, expected] of [
+  [3, false, { row: "x", warnings: 0 }],
+  [8, false, { row: "x", warnings: 1 }],
+  [8, true, { row: "null", warnings: 0 }],
+] as const) {
+  test(`a record at 5 for a row that was ${marksRows ? "marked as " : ""}deleted at ${deletedAt} gives ${expected.warnings} warnings`, () => {
+    const app = streams("app");
+    const changes = joined(app).map((value) => (value === "gone" && !marksRows ? null : value));
+    changes
+      .toTable("t")
+      .filter((row) => row !== "gone")
+      .updates()
+      .to(out);
+    let warnings = 0;
+    const task = new Task(app, { warn: () => void warnings++ });
+    task.send("a", "k", "x", 5);
+    task.send("a", "k", "gone", deletedAt);
+    task.send("b", "k", "partner", deletedAt);
+    task.reach(100);
+    assert.deepEqual({ row: task.values().at(-1), warnings }, expected);
+  });
+}

@@ -5,6 +5,8 @@ const REMEDIES = {
   fold: "This is harmless if the fold does not depend on order, as a sum. Otherwise put a `process` that emits its input before the fold. If producers delay records, let `add` compare the `time` in its third argument.",
   lookup:
     "If the record needs the row of its own time, give the lookup inOrder: true. If producers delay records, use a table with historyMs.",
+  table:
+    "The record may have brought back a deleted row. Mark rows as deleted instead of giving null, and filter the table.",
 };
 
 /** Warns once if a step gets a record that no sorter could put in order. */

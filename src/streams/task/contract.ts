@@ -135,7 +135,7 @@ export interface Processor {
   readonly streamTime: number | undefined;
   /** `undefined` unless the bounds of the inputs keep a record or stream time waiting. */
   readonly awaitedTime: AwaitedTime | undefined;
-  /** For each lookup, when its table has last changed. */
+  /** When the table of each lookup has last changed, and each `NewestTable` has deleted a row. */
   readonly changeTimes: readonly number[] | undefined;
   /** By the id of the step. */
   readonly counters: ReadonlyMap<string, Readonly<StepCounters>>;
@@ -156,7 +156,7 @@ export interface Processor {
   /** Continues with the times that the task has last committed for a repartition topic. */
   resumeSending(topic: string, times: Pick<SenderTime, "reached" | "newest">): void;
   /** Continues with the `changeTimes` that the task has last committed. */
-  resumeLookups(changeTimes: readonly number[]): void;
+  resumeChangeTimes(changeTimes: readonly number[]): void;
   /** Goes on with finished calls, closed windows and due timers. With `settle`, it starts only what `isSettled` needs. */
   run(mode?: "settle"): void;
   /** Writes the times into the stores and hands over the outputs. Call it when settled, before taking the state's changes. */

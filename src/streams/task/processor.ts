@@ -5,6 +5,7 @@ import { Subscriptions } from "../operators/foreign-key-join.ts";
 import { Item } from "../operators/item.ts";
 import { Lookup } from "../operators/lookup.ts";
 import { MapAsync } from "../operators/map-async.ts";
+import { NewestTable } from "../operators/newest-table.ts";
 import type { DueWork, Operator } from "../operators/operator.ts";
 import { Process } from "../operators/process.ts";
 import { Queue } from "../operators/queue.ts";
@@ -44,7 +45,7 @@ export class TaskProcessor implements Processor {
   readonly #timePath: readonly Operator[];
   readonly #asyncSteps: readonly MapAsync[];
   readonly #processSteps: readonly Process[];
-  readonly #lookups: readonly Lookup[];
+  readonly #changeWatchers: readonly (Lookup | NewestTable)[];
   readonly #deferred = new Queue<RecordJob>();
   /** The task takes no record while so many are deferred. */
   readonly #deferredMax: number;
@@ -77,7 +78,9 @@ export class TaskProcessor implements Processor {
     );
     this.#asyncSteps = all.filter((operator) => operator instanceof MapAsync);
     this.#processSteps = all.filter((operator) => operator instanceof Process);
-    this.#lookups = all.filter((operator) => operator instanceof Lookup);
+    this.#changeWatchers = all.filter(
+      (operator) => operator instanceof Lookup || operator instanceof NewestTable,
+    );
   }
 
   get isReady(): boolean {
@@ -116,8 +119,8 @@ export class TaskProcessor implements Processor {
   }
 
   get changeTimes(): number[] | undefined {
-    if (this.#lookups.length === 0) return undefined;
-    return this.#lookups.map(({ newestChange }) => newestChange);
+    if (this.#changeWatchers.length === 0) return undefined;
+    return this.#changeWatchers.map(({ changeTime }) => changeTime);
   }
 
   get #isBusy(): boolean {
@@ -164,9 +167,9 @@ export class TaskProcessor implements Processor {
     this.#senderOf(topic).resume(times);
   }
 
-  resumeLookups(changeTimes: readonly number[]): void {
-    for (const [index, lookup] of this.#lookups.entries())
-      lookup.committedChange = Math.max(lookup.committedChange, changeTimes[index] ?? 0);
+  resumeChangeTimes(changeTimes: readonly number[]): void {
+    for (const [index, step] of this.#changeWatchers.entries())
+      step.changeTime = Math.max(step.changeTime, changeTimes[index] ?? 0);
   }
 
   run(mode?: "settle"): void {

@@ -46,7 +46,7 @@ export class TaskTime {
         ),
       });
     }
-    for (const { time } of inputs) processor.resumeLookups(time.committed?.changed ?? []);
+    for (const { time } of inputs) processor.resumeChangeTimes(time.committed?.changed ?? []);
     this.apply();
   }
 
