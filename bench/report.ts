@@ -1,5 +1,5 @@
 /**
- * What all benchmarks share: medians, the printed table, and the table in `docs/performance.md`, which `--save`
+ * What all benchmarks share: medians, the printed table, and the table in `docs/reference/performance.md`, which `--save`
  * replaces.
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -65,7 +65,7 @@ export function printTable(table: Table): void {
 }
 
 /** Writes a table into its section of a page in `docs`. */
-export function saveTable(section: string, table: Table, page = "performance.md"): void {
+export function saveTable(section: string, table: Table, page = "reference/performance.md"): void {
   const path = join(root, "docs", page);
   const date = new Date().toISOString().slice(0, 10);
   const conditions = `${machine()}, Node ${process.versions.node}, ${date}.`;

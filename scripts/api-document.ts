@@ -1,11 +1,11 @@
-/** Makes `docs/api/` from the exports of the package. */
+/** Makes `docs/reference/api/` from the exports of the package. */
 import * as fs from "node:fs";
 import { join, posix } from "node:path";
 import { SourceReader, type ExportedName, type Member } from "./exported-names.ts";
 import { root } from "./lib.ts";
 import { optionsTable } from "./options-document.ts";
 
-const FOLDER = "docs/api";
+const FOLDER = "docs/reference/api";
 
 /** A page, and the folders whose exports it describes. The first page that fits is taken. */
 interface Page {
@@ -76,12 +76,12 @@ const pages: readonly Page[] = [
   },
 ];
 
-/** Schemas get a table instead of a section each; `docs/formats.md` lists their fields. */
+/** Schemas get a table instead of a section each; `docs/internals/formats.md` lists their fields. */
 const SCHEMA_FOLDERS = ["src/protocol/messages", "src/protocol/records"];
 const SCHEMAS = `## Schemas
 
 Each message and stored record has a schema \`name\`, the type \`Name\` that it decodes to, and the type \`NameInput\` that it
-encodes. [formats.md](../formats.md) lists them with their versions; their fields are in the files.
+encodes. [formats.md](../../internals/formats.md) lists them with their versions; their fields are in the files.
 `;
 
 const kinds: readonly (readonly [kind: ExportedName["kind"], title: string])[] = [
@@ -182,7 +182,7 @@ function index(names: readonly NameWithEntries[], pageIndex: PageIndex): string 
   const parts = [
     "# API\n",
     "<!-- Made by `npm run docs` from the sources; do not edit. -->\n",
-    "This index lists every name that the package exports. Each link leads to its signature and description.\nFor examples, begin with [the client](../client.md) or [the test kit](../testing.md).\n",
+    "This index lists every name that the package exports. Each link leads to its signature and description.\nFor examples, begin with [the client](../../develop/client.md) or [the test kit](../../develop/testing.md).\n",
   ];
   for (const page of pages) {
     const own = names.filter(([name]) => pageIndex.pageOf(name) === page && !isSchema(name));

@@ -21,15 +21,17 @@ for (const [path, make] of generatedDocuments) {
   test(`${path} agrees with the sources`, () => checkDocument(path, make()));
 }
 
-test("docs/api agrees with the sources", async () => {
+test("docs/reference/api agrees with the sources", async () => {
   const made = await apiDocuments();
   for (const [path, text] of made) checkDocument(path, text);
-  const there = fs.readdirSync(join(root, "docs", "api")).map((name) => `docs/api/${name}`);
+  const there = fs
+    .readdirSync(join(root, "docs/reference/api"))
+    .map((name) => `docs/reference/api/${name}`);
   assert.deepEqual(there.sort(), [...made.keys()].sort());
 });
 
-test("docs/architecture.md describes the modules in scripts/layers.json", () => {
-  const page = fs.readFileSync(join(root, "docs", "architecture.md"), "utf8");
+test("docs/internals/architecture.md describes the modules in scripts/layers.json", () => {
+  const page = fs.readFileSync(join(root, "docs/internals/architecture.md"), "utf8");
   const rows = Array.from(page.matchAll(/^\| `(\w+)` \|/gm), ([, name]) => name);
   assert.deepEqual(rows.sort(), Object.keys(readLayers().modules).sort());
 });

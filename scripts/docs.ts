@@ -10,7 +10,7 @@ import { extendList } from "./public-names/public-names.ts";
 const documents = await apiDocuments();
 for (const [path, make] of generatedDocuments) documents.set(path, make());
 
-fs.rmSync(join(root, "docs", "api"), { recursive: true, force: true });
+fs.rmSync(join(root, "docs/reference/api"), { recursive: true, force: true });
 for (const [path, text] of documents) {
   fs.mkdirSync(dirname(join(root, path)), { recursive: true });
   fs.writeFileSync(join(root, path), text);

@@ -1,4 +1,4 @@
-/** Makes `docs/formats.md` from the schemas in `src/protocol`, and from the pages about formats in this folder. */
+/** Makes `docs/internals/formats.md` from the schemas in `src/protocol`, and from the pages about formats in this folder. */
 import { readFileSync } from "node:fs";
 import { backupSchemas } from "../src/backup/format/schemas.ts";
 import { storedRecords } from "../src/protocol/all-records.ts";

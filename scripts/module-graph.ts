@@ -1,4 +1,4 @@
-/** The modules of `src/` and their imports, arranged in levels for the picture in `docs/architecture.md`. */
+/** The modules of `src/` and their imports, arranged in levels for the picture in `docs/internals/architecture.md`. */
 import { importsOf, moduleOf, type Layers, type SourceFile } from "./check-layers.ts";
 
 /** A place in a level: a module, or a bend of an arrow that crosses the level. */

@@ -25,7 +25,7 @@ function programOf(folder: string, pattern: string): string {
   return join(folder, "node_modules", found);
 }
 
-/** Writes the bundles with the commands of docs/client.md, into a folder from which no `node_modules` is found. */
+/** Writes the bundles with the commands of docs/develop/client.md, into a folder from which no `node_modules` is found. */
 async function bundle(folder: string, away: string, env: NodeJS.ProcessEnv): Promise<string> {
   const commands = markedBlock("bundling").replaceAll("=dist/", `=${away}/`);
   const { code, output } = await run("sh", ["-ec", commands], { cwd: folder, env });

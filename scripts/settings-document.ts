@@ -1,4 +1,4 @@
-/** Makes `docs/settings.md` from the declarations in `src/config`. */
+/** Makes `docs/reference/settings.md` from the declarations in `src/config`. */
 import { groupsSettings } from "../src/config/settings/broker-settings-groups.ts";
 import { logSettings } from "../src/config/settings/broker-settings-log.ts";
 import { networkSettings } from "../src/config/settings/broker-settings-network.ts";
@@ -60,7 +60,7 @@ Settings marked *not implemented* have no effect in Moldau yet. If such a settin
 policies and quota callbacks do, a node refuses every value but the default. It accepts the other ones in files,
 environment variables and flags, and names them in one warning at its start. A running cluster refuses to change them.
 
-[Buckets](buckets.md#settings) has the settings that start with \`rsm.config.\` and \`rlmm.config.\`.
+[Buckets](../operate/buckets.md#settings) has the settings that start with \`rsm.config.\` and \`rlmm.config.\`.
 `;
 
 export function settingsDocument(): string {

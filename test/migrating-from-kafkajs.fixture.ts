@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 
 export const page = readFileSync(
-  new URL("../docs/migrating-from-kafkajs.md", import.meta.url),
+  new URL("../docs/start/moving-from-kafkajs.md", import.meta.url),
   "utf8",
 );
 

@@ -13,7 +13,7 @@ export interface Metric {
   readonly name: string;
   readonly unit: string;
   readonly goal?: Goal;
-  /** The row is printed, but left out of `docs/performance.md`. */
+  /** The row is printed, but left out of `docs/reference/performance.md`. */
   readonly isDetail?: boolean;
 }
 

@@ -9,7 +9,7 @@ export interface Options {
   readonly rounds: number;
   readonly quick: boolean;
   readonly keep: boolean;
-  /** Whether the table goes into `docs/performance.md`. */
+  /** Whether the table goes into `docs/reference/performance.md`. */
   readonly save: boolean;
   readonly isChosen: (load: Load) => boolean;
   readonly products: readonly [Product, ...Product[]];

@@ -14,7 +14,7 @@ import { create, wire, wireLatency } from "./wire-loads.ts";
 
 /** The loads of one table. */
 export interface Suite {
-  /** Its section in `docs/performance.md`. */
+  /** Its section in `docs/reference/performance.md`. */
   readonly section: string;
   readonly nodeCount: number;
   /** These loads need no warm nodes, and may restart them. */

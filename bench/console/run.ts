@@ -11,7 +11,7 @@ import { firstLoad, idle, large, liveness, messages, throughput, type Note } fro
 const parts = ["load", "live", "messages", "large", "idle", "throughput"] as const;
 type Part = (typeof parts)[number];
 
-/** The figures that `docs/performance.md` shows, each with its words there. */
+/** The figures that `docs/reference/performance.md` shows, each with its words there. */
 const SAVED: ReadonlyMap<string, string> = new Map([
   ["first load, console not loaded yet", "open the page for the first time after the start"],
   ["first load", "open the page with an empty browser cache"],

@@ -1,4 +1,4 @@
-/** Measures the costs from which `docs/sizing.md` computes how far a cluster goes. */
+/** Measures the costs from which `docs/operate/sizing.md` computes how far a cluster goes. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -74,6 +74,6 @@ export async function measureSizing(args: string[]): Promise<void> {
     ]);
     const table = [["measured", ...Object.keys(measured)], ...rows];
     printTable(table);
-    if (values.save) saveTable(name, table, "sizing.md");
+    if (values.save) saveTable(name, table, "operate/sizing.md");
   }
 }

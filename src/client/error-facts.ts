@@ -418,7 +418,7 @@ const rows = {
   INVALID_ADDRESS: { cause: "request" },
   INVALID_ARGUMENT: {
     cause: "request",
-    remedy: "Compare the call with its description in docs/api.",
+    remedy: "Compare the call with its description in docs/reference/api.",
   },
   TOPIC_MISMATCH: { cause: "request" },
   INVALID_REQUEST: { cause: "request" },

@@ -1,5 +1,5 @@
 /**
- * Declares settings as values. Their TypeScript types, validation, DescribeConfigs and `docs/settings.md`
+ * Declares settings as values. Their TypeScript types, validation, DescribeConfigs and `docs/reference/settings.md`
  * follow from the declarations.
  */
 import { type Bounds, type Parsed, type ValueType } from "./value-type.ts";

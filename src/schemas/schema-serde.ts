@@ -121,7 +121,8 @@ export class SchemaSerde {
     } catch (cause) {
       if (cause instanceof SchemaProblem) throw cause;
       const message = `the library for ${schemaType} schemas has failed: ${messageOf(cause)}`;
-      const remedy = 'If the program is a bundle, see "Bundling" in docs/client.md of the package.';
+      const remedy =
+        'If the program is a bundle, see "Bundling" in docs/develop/client.md of the package.';
       throw new UnusableSchema(message, { code: "INVALID_SCHEMA", cause, remedy });
     }
   }

@@ -74,8 +74,11 @@ test("--schema prints the fields of every command without a cluster", async () =
   assert.ok(count > 40);
 });
 
-test("docs/command-line.md names every command", async () => {
-  const page = fs.readFileSync(new URL("../../docs/command-line.md", import.meta.url), "utf8");
+test("docs/reference/command-line.md names every command", async () => {
+  const page = fs.readFileSync(
+    new URL("../../docs/reference/command-line.md", import.meta.url),
+    "utf8",
+  );
   for (const { name } of await allCommands()) {
     const [noun = "", verb] = name.split(" ");
     const row = page.split("\n").find((line) => line.startsWith(`| \`${noun}\` |`));

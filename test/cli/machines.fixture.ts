@@ -24,7 +24,7 @@ type CommandLine = string | readonly string[];
 export const STATIC = "controller.quorum.voters=1@one:9093,2@two:9093,3@three:9093";
 export const DYNAMIC = "controller.quorum.bootstrap.servers=one:9093,two:9093,three:9093";
 
-/** The machines `one` to `four` of docs/clusters.md with their disks, and commands that run on them, on virtual time. */
+/** The machines `one` to `four` of docs/operate/clusters.md with their disks, and commands that run on them, on virtual time. */
 export class Machines implements Disposable {
   readonly time = new VirtualTime({ startMs: 1_800_000_000_000, flows: true });
   /** The errors with which nodes have ended, by node id. */

@@ -4,7 +4,7 @@ import { markedBlock } from "../../scripts/marked-blocks.ts";
 import { runProgram } from "./documented-program.ts";
 import { startTarget, uniqueName } from "./target.ts";
 
-test("the transaction in docs/client.md runs", async () => {
+test("the transaction in docs/develop/client.md runs", async () => {
   await using target = await startTarget();
   const block = markedBlock("transaction");
   const [orders, invoices] = [uniqueName("documented-orders"), uniqueName("documented-invoices")];

@@ -1,4 +1,4 @@
-/** Compares `docs/metrics.md` with the metrics of the console. */
+/** Compares `docs/reference/metrics.md` with the metrics of the console. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
@@ -9,7 +9,7 @@ import { ConsoleCluster, WITH_AUTHORIZER } from "./console.fixture.ts";
 
 const documented = new Map(
   Array.from(
-    readFileSync(new URL("../../docs/metrics.md", import.meta.url), "utf8")
+    readFileSync(new URL("../../docs/reference/metrics.md", import.meta.url), "utf8")
       .replace(/^[^]*?^## At the console's address$/m, "")
       .matchAll(/^\| `(moldau_\w+)` \| (\w+) \|([^|]*)\|[^|]+\|$/gm),
     ([, name = "", kind = "", labels = ""]) => [
@@ -59,7 +59,7 @@ async function scrape(): Promise<{
   return { kinds, labels, text };
 }
 
-test("docs/metrics.md lists exactly the console's metrics, with kind and labels", () => {
+test("docs/reference/metrics.md lists exactly the console's metrics, with kind and labels", () => {
   const families = [...Object.values(clusterFamilies), ...Object.values(brokerFamilies)];
   assert.deepEqual(
     Object.fromEntries(documented),

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/restore.md for several machines. The others are in test/real-time/cli/restore.release.test.ts. */
+/** Runs the commands of docs/operate/restore.md for several machines. The others are in test/real-time/cli/restore.release.test.ts. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { jsonLines } from "../cli/moldau.fixture.ts";

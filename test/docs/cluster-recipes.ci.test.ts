@@ -1,4 +1,4 @@
-/** Runs the commands of docs/clusters.md and docs/recovery.md. Those that need a shell are in test/real-time/docs. */
+/** Runs the commands of docs/operate/clusters.md and docs/operate/recovery.md. Those that need a shell are in test/real-time/docs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { STATIC } from "../cli/machines.fixture.ts";

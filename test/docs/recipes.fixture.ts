@@ -26,7 +26,7 @@ export async function followRecipe(
   return output;
 }
 
-/** The lines of `server.properties` in docs/clusters.md, changed for a node as that page says. */
+/** The lines of `server.properties` in docs/operate/clusters.md, changed for a node as that page says. */
 export function documentedSettings(id: number, quorum: "static" | "dynamic"): string[] {
   return markedBlock("node-settings")
     .replace("node.id=1", `node.id=${id}`)

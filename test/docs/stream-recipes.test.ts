@@ -1,4 +1,4 @@
-/** The programs of docs/streams.md, with the names that they leave to the reader. */
+/** The programs of docs/develop/streams.md, with the names that they leave to the reader. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../scripts/marked-blocks.ts";

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/tiered-storage.md. */
+/** Runs the commands of docs/operate/tiered-storage.md. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../scripts/marked-blocks.ts";

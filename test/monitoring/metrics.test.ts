@@ -5,8 +5,8 @@ import { METRICS_REQUEST_MS_MAX } from "../../src/broker/broker.ts";
 import { nodeFamilies } from "../../src/host/monitor/metrics/node-metrics.ts";
 import { BOTH, MonitoredCluster } from "./monitored-cluster.fixture.ts";
 
-test("docs/metrics.md lists exactly the metrics of the monitoring port", () => {
-  const page = readFileSync(new URL("../../docs/metrics.md", import.meta.url), "utf8");
+test("docs/reference/metrics.md lists exactly the metrics of the monitoring port", () => {
+  const page = readFileSync(new URL("../../docs/reference/metrics.md", import.meta.url), "utf8");
   const rows = page
     .slice(0, page.indexOf("## At the console's address"))
     .matchAll(/^\| `(\w+)` \| (\w+) \|([^|]*)\|/gm);

@@ -1,4 +1,4 @@
-# docs/kubernetes.md has the recipes. A value marked "fixed" cannot change after the installation.
+# docs/operate/kubernetes.md has the recipes. A value marked "fixed" cannot change after the installation.
 
 # The chart reads imageRegistry, imagePullSecrets, storageClass and defaultStorageClass.
 global: {}
@@ -104,7 +104,7 @@ persistence:
   # The default is the global class, or else that of the cluster. "-" means no class.
   storageClass: ""
 
-# Tiered storage and backup; see docs/buckets.md.
+# Tiered storage and backup; see docs/operate/buckets.md.
 tier:
   # As for `moldau start --tier`, such as s3://bucket/prefix?region=eu-west-1. Once it is set, keep the bucket and the prefix.
   url: ""

@@ -1,4 +1,4 @@
-/** The objects of a backup. docs/formats.md says how they fit together. */
+/** The objects of a backup. docs/internals/formats.md says how they fit together. */
 import { historyEvent } from "../../protocol/backup-request.ts";
 import {
   array,

@@ -141,7 +141,7 @@ export class PartitionFills {
       `${name} was elected with an empty disk, and continues at offset ${offset} behind its records in the bucket; later records are lost`,
       {
         code: "PARTITION_REFILLED",
-        remedy: "Produce the lost records again; see docs/topic-restore.md#lost-disks.",
+        remedy: "Produce the lost records again; see docs/operate/topic-restore.md#lost-disks.",
       },
     );
   }

@@ -236,7 +236,7 @@ export const brokerFamilies = {
 } as const;
 
 /**
- * The metrics in Prometheus' text format, line by line. `docs/metrics.md` lists their names and labels; a test compares
+ * The metrics in Prometheus' text format, line by line. `docs/reference/metrics.md` lists their names and labels; a test compares
  * both.
  */
 export function* metricLines(

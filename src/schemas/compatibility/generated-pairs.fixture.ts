@@ -403,7 +403,7 @@ function compoundKinds({
       allOf: [inner("0", "object"), inner("1", "object")],
       ...oneOf("unevaluatedProperties", 3, [false]),
     }),
-    // Several objects in a oneOf may overlap: see the rules in docs/schema-formats.md.
+    // Several objects in a oneOf may overlap: see the rules in docs/develop/schema-formats.md.
     oneOf: () => ({
       oneOf: [
         inner("0"),

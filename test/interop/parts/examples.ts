@@ -7,7 +7,7 @@ import { run, start } from "../processes.ts";
 
 const folder = join(root, "examples", "python");
 
-/** The Python examples of docs/other-clients.md: a consumer, then two orders. */
+/** The Python examples of docs/develop/other-clients.md: a consumer, then two orders. */
 async function quickStart(context: Context): Promise<void> {
   const program = await python();
   const bootstrap = context.broker.bootstrap;
@@ -52,7 +52,7 @@ async function quickStart(context: Context): Promise<void> {
 
 export const examplesPart: Part = {
   name: "examples",
-  about: "examples/python, the programs of docs/other-clients.md",
+  about: "examples/python, the programs of docs/develop/other-clients.md",
   async run(context) {
     await python();
     await context.report.test("examples", "producer.py and consumer.py", () => quickStart(context));

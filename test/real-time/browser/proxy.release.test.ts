@@ -44,7 +44,7 @@ after(() => scratch.remove());
 
 /** Only the ports, the host name and the folder of the certificate differ from the manual. */
 function documentedServer(): string {
-  const manual = fs.readFileSync(join(root, "docs/console-sharing.md"), "utf8");
+  const manual = fs.readFileSync(join(root, "docs/reference/console-sharing.md"), "utf8");
   return (/```nginx\n([^]*?)```/.exec(manual)?.[1] ?? assert.fail("the manual must have the block"))
     .replace("listen 443", `listen 127.0.0.1:${ports.proxy}`)
     .replace(":8080", `:${ports.console}`)

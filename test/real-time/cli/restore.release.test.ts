@@ -1,4 +1,4 @@
-/** Runs the commands of docs/restore.md for one machine, as processes. */
+/** Runs the commands of docs/operate/restore.md for one machine, as processes. */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -6,7 +6,7 @@ import { runWith } from "../../client/documented-program.ts";
 import { passwords } from "../../client/secured-target.ts";
 import { startSecuredBroker } from "./secured-broker.fixture.ts";
 
-test("the login in docs/client.md works", async (t) => {
+test("the login in docs/develop/client.md works", async (t) => {
   const broker = await startSecuredBroker();
   t.after(() => broker.close());
   const login = markedBlock("login")

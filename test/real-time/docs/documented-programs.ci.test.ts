@@ -19,7 +19,7 @@ test("the block for the command line runs", async () => {
   assert.match(output, /"key":"ada","value":"\{\\"text\\":\\"hello\\"\}"/);
 });
 
-test("the first commands of docs/schemas.md run", async () => {
+test("the first commands of docs/develop/schemas.md run", async () => {
   const commands = blocks.text("first-schema").replace("http://127.0.0.1:8081", blocks.registry);
   const script = blocks.write("first-schema.sh", `cd "$(dirname "$0")"\n${commands}`);
   assert.match(await blocks.run("sh", ["-e", script]), /^\{"id":1,"total":"12.50"\}$/m);

@@ -1,4 +1,4 @@
-/** Follows docs/moving-from-kafka.md with a real Apache Kafka. */
+/** Follows docs/start/moving-from-kafka.md with a real Apache Kafka. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markedBlock } from "../../../scripts/marked-blocks.ts";

@@ -1,4 +1,4 @@
-/** Runs the recipes of docs/tls.md for one node. `cli/secure.release.test.ts` runs the one for several machines. */
+/** Runs the recipes of docs/security/tls.md for one node. `cli/secure.release.test.ts` runs the one for several machines. */
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";

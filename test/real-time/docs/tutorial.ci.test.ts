@@ -1,4 +1,4 @@
-/** Follows docs/tutorial.md step by step, with its programs as processes. */
+/** Follows docs/start/tutorial.md step by step, with its programs as processes. */
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";

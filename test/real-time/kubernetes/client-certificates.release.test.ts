@@ -1,4 +1,4 @@
-/** The recipes for client certificates in docs/kubernetes.md, on a running pod. */
+/** The recipes for client certificates in docs/operate/kubernetes.md, on a running pod. */
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { markedBlock } from "../../../scripts/marked-blocks.ts";

@@ -1,4 +1,4 @@
-/** The recipes of docs/kubernetes.md, on running pods. The steps share one cluster, in their order. */
+/** The recipes of docs/operate/kubernetes.md, on running pods. The steps share one cluster, in their order. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import * as fs from "node:fs";

@@ -17,7 +17,7 @@ test("promtool accepts the rules, and their tests pass", () => {
 
 test("each alert has a test and a row in the manual, and uses only metrics that exist", () => {
   const alert = /Moldau[A-Z]\w+/g;
-  for (const file of ["alerts.test.yaml", "../../docs/monitoring.md"]) {
+  for (const file of ["alerts.test.yaml", "../../docs/operate/monitoring.md"]) {
     assert.deepEqual(namesIn(file, alert), namesIn("alerts.yaml", alert), file);
   }
   const known = new Set(nodeFamilies.map(({ name }) => name));

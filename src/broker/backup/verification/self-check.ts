@@ -183,7 +183,7 @@ export class SelfCheck {
         {
           code: "BACKUP_DAMAGED",
           remedy:
-            "Check that no lifecycle rule and no other program changes objects there. Brokers upload again what they still have; see docs/backup-verification.md#repair.",
+            "Check that no lifecycle rule and no other program changes objects there. Brokers upload again what they still have; see docs/operate/backup-verification.md#repair.",
         },
       );
     } else if (this.#damaged.length > 0) logger.info(`the backup in ${store.url} is whole again`);
@@ -206,7 +206,7 @@ export class SelfCheck {
     logger.warn(`${store.url} keeps the versions of deleted objects`, {
       code: "BUCKET_VERSIONED",
       remedy:
-        "Make sure that a lifecycle rule expires them; see docs/buckets.md#versioning-and-object-lock.",
+        "Make sure that a lifecycle rule expires them; see docs/operate/buckets.md#versioning-and-object-lock.",
     });
   }
 }

@@ -54,7 +54,7 @@ function tieringHealth(reports: readonly Report[], facts: ClusterFacts): HealthC
       title: "The bucket has records that the replicas have lost",
       why: `After an unclean election or the loss of disks, consumers no longer get the records that were at ${offsetsText(lost)}.`,
       remedy:
-        "Copy them back before retention deletes them; see docs/tiered-storage.md#lost-disks.",
+        "Copy them back before retention deletes them; see docs/operate/tiered-storage.md#lost-disks.",
     }),
     ...warnIf(missing.length > 0, {
       title: "Tiered records are missing",
@@ -127,7 +127,7 @@ function damagedBackup(reports: readonly Report[]): HealthProblem[] {
       title: "The backup is damaged",
       why: `${countText(worst.damagedPoints.length, "recovery point")} cannot be restored in full because of ${countText(worst.damagedObjects, "object")}: ${worst.example}.`,
       remedy:
-        "List the objects with moldau backup verify BUCKET, and see docs/backup-verification.md#repair.",
+        "List the objects with moldau backup verify BUCKET, and see docs/operate/backup-verification.md#repair.",
     }),
     ...warnIf(retained.length > 0, {
       title: "Disks have the last copies of tiered records",

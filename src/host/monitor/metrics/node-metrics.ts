@@ -16,7 +16,7 @@ import { addTiering, tieringFamilies } from "./tiering-metrics.ts";
 import { addTraffic, trafficFamilies } from "./traffic-metrics.ts";
 import { watchNode, type WatchedNode } from "./watched-node.ts";
 
-/** The metrics that only the monitoring port has. A test compares them with `docs/metrics.md`. */
+/** The metrics that only the monitoring port has. A test compares them with `docs/reference/metrics.md`. */
 export const nodeFamilies: readonly MetricFamily[] = [
   statusFamilies,
   quorumFamilies,

@@ -42,7 +42,7 @@ const MEANINGS: readonly (readonly [RegExp, ObjectStoreErrorKind, string])[] = [
   [
     / MaxVersionsExceeded$/,
     "denied",
-    "Add a lifecycle rule that expires noncurrent versions; see docs/buckets.md#versioning-and-object-lock.",
+    "Add a lifecycle rule that expires noncurrent versions; see docs/operate/buckets.md#versioning-and-object-lock.",
   ],
   [/ InvalidStorageClass$/, "invalid", "Correct rsm.config.storage.s3.storage.class."],
   [
