@@ -58,7 +58,7 @@ const pages: readonly Page[] = [
     name: "testing",
     title: "Test kit",
     about: "`moldau/testing` runs a real broker in the process of a test.",
-    folders: ["src/testing", "src/simulator"],
+    folders: ["src/testing", "src/platform/simulated"],
   },
   {
     name: "protocol",

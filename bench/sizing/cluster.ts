@@ -7,7 +7,7 @@ import {
   createTopicsResponse,
 } from "../../src/protocol/messages/create-topics.ts";
 import { metadataRequest, metadataResponse } from "../../src/protocol/messages/metadata.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { valueText } from "../report.ts";
 import { threadCpuMs, type Figures } from "./figures.ts";
 import { CLIENT_HOST, MeteredCluster, TOPIC_PREFIX } from "./metered-cluster.ts";

@@ -1,6 +1,6 @@
-import type { SimWorld } from "../../src/simulator/sim-platform.ts";
-import type { SimProcessLife } from "../../src/simulator/sim-process-life.ts";
-import { SimTrace, type TraceValue } from "../../src/simulator/sim-trace.ts";
+import type { SimWorld } from "../../src/platform/simulated/platform.ts";
+import type { SimProcessLife } from "../../src/platform/simulated/process-life.ts";
+import { SimTrace, type TraceValue } from "../../src/platform/simulated/trace.ts";
 import { threadCpuMs } from "./figures.ts";
 
 const SIZE_BYTES = 4;

@@ -11,9 +11,9 @@ import { MetadataImage, type PartitionImage } from "../../src/metadata/image.ts"
 import { decodeClusterRecord, encodeClusterRecord } from "../../src/metadata/record-codec.ts";
 import { randomUuid } from "../../src/platform/random.ts";
 import { buildBatch } from "../../src/records/build.ts";
-import { liveMemory } from "../../src/simulator/live-memory.fixture.ts";
-import { SimClock } from "../../src/simulator/sim-clock.ts";
-import { SimRandom } from "../../src/simulator/sim-random.ts";
+import { liveMemory } from "../../src/core/live-memory.fixture.ts";
+import { SimClock } from "../../src/platform/simulated/clock.ts";
+import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { SegmentState } from "../../src/tiering/catalogue/remote-segment.ts";
 import { encodeSegmentEvent } from "../../src/tiering/catalogue/segment-event.ts";
 import { eventOf, segmentOf } from "../../src/tiering/catalogue/segments.fixture.ts";

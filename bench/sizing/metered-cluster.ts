@@ -10,8 +10,8 @@ import {
   nodeAddresses,
   type NodeAddress,
 } from "../../src/simulator/cluster/node-settings.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
-import { SimWorld } from "../../src/simulator/sim-platform.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../../src/platform/simulated/platform.ts";
 import { KAFKA_CLUSTER_ID } from "../../test/interop/kafka.ts";
 import { median } from "../report.ts";
 import { EmptyLogsDisk } from "./empty-logs-disk.ts";

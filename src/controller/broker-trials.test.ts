@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../logging/logger.ts";
-import { pause } from "../simulator/eventually.fixture.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { pause } from "../platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { WireError } from "../wire/wire-error.ts";
 import { BrokerTrials } from "./broker-trials.ts";
 import { stateWith } from "./cluster-state.fixture.ts";

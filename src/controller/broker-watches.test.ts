@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../simulator/eventually.fixture.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { pause } from "../platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { ProcessWatch } from "../wire/process-watch.ts";
 import { BrokerWatches, DOUBT_MS_MAX, JUST_ENDED_MS } from "./broker-watches.ts";
 import { Machine } from "./machine.fixture.ts";

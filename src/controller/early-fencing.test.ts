@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../simulator/eventually.fixture.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { pause } from "../platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { stateWith } from "./cluster-state.fixture.ts";
 import { CONFIRMATION_MS, DISTRUST_MS, EarlyFencing, LAST_HEARTBEAT_MS } from "./early-fencing.ts";
 

@@ -9,7 +9,7 @@ import { nodeDisk } from "../platform/node/disk.ts";
 import { readControlRecords } from "../raft/log/control-records.ts";
 import { BOOTSTRAP_SNAPSHOT, readSnapshot } from "../raft/log/snapshot.ts";
 import { batchesIn } from "../records/record-batch.ts";
-import { SimClock } from "../simulator/sim-clock.ts";
+import { SimClock } from "../platform/simulated/clock.ts";
 import {
   formatStorage,
   parseInitialControllers,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DIRECTORY_LOST } from "../core/uuid.ts";
-import { pause } from "../simulator/eventually.fixture.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { pause } from "../platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { WAITING_REMEDY, type ReportedLog } from "../protocol/recovery-report.ts";
 import { WireError } from "../wire/wire-error.ts";

@@ -11,8 +11,8 @@ import {
   PORT,
   serveQuorum,
 } from "../raft/driver.fixture.ts";
-import { ANY_HOST } from "../simulator/sim-network.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { ANY_HOST } from "../platform/simulated/network.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { LogManager } from "../storage/log-manager.ts";
 import { storageSettingsOf } from "../storage/storage-settings.ts";
 import { silentLogger } from "../logging/logger.ts";

@@ -11,7 +11,7 @@ import { readControlRecords, buildControlRecords } from "../raft/log/control-rec
 import { decodeQuorumState, encodeQuorumState } from "../raft/quorum-state.ts";
 import { parseSnapshotFileName, readSnapshot, SnapshotBuilder } from "../raft/log/snapshot.ts";
 import { batchesIn } from "../records/record-batch.ts";
-import { sampleFiles } from "../simulator/sample-archive.fixture.ts";
+import { sampleFiles } from "../storage/sample-archive.fixture.ts";
 
 const fixture = join(import.meta.dirname, "../../test/fixtures/data-directory");
 const files = sampleFiles();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../config/node-config.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { hostNode, type HostedNode, type Service } from "./hosted-node.ts";
 

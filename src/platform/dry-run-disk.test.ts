@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimClock } from "../simulator/sim-clock.ts";
-import { SimDisk } from "../simulator/sim-disk.ts";
-import { SimRandom } from "../simulator/sim-random.ts";
+import { SimClock } from "./simulated/clock.ts";
+import { SimDisk } from "./simulated/disk.ts";
+import { SimRandom } from "./simulated/random.ts";
 import { writeFileAtomically, type Disk } from "./disk.ts";
 import { DryRunDisk } from "./dry-run-disk.ts";
 

@@ -1,6 +1,6 @@
 import { deepEqual, equal, notEqual, ok, throws } from "node:assert/strict";
 import { test } from "node:test";
-import { liveMemory } from "../simulator/live-memory.fixture.ts";
+import { liveMemory } from "../core/live-memory.fixture.ts";
 import { ZERO_UUID } from "../core/uuid.ts";
 import {
   codecOf,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { SimHost, SimWorld } from "../simulator/sim-platform.ts";
+import type { SimHost, SimWorld } from "../platform/simulated/platform.ts";
 import { apiVersionsRequest, apiVersionsResponse } from "../protocol/messages/api-versions.ts";
 import {
   beginQuorumEpochRequest,

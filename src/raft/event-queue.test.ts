@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimClock } from "../simulator/sim-clock.ts";
+import { SimClock } from "../platform/simulated/clock.ts";
 import { EventQueue } from "./event-queue.ts";
 
 test("an event runs at once, and one that it causes runs after it", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MoldauError } from "../core/errors.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { Quorum, type QuorumMember } from "./driver.fixture.ts";
 import { staticVoters } from "./node.fixture.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { RECOVERY_EPOCHS } from "./history-check.ts";
 import { MetadataDirectory } from "./log/metadata-directory.ts";
 import type { RaftError, RaftRequest } from "./messages.ts";

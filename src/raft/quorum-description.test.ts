@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimClock } from "../simulator/sim-clock.ts";
+import { SimClock } from "../platform/simulated/clock.ts";
 import { catchUp, endpointsOf, fetchRequest, key, nodes, onNewDisk } from "./node.fixture.ts";
 import { describeQuorum } from "./quorum-description.ts";
 import type { ReplicaKey } from "./voters/voter-set.ts";

@@ -1,6 +1,6 @@
 /** Runs of a quorum under random faults. `npm test` has a few seeds of each, and `.ci/run` more. */
 import assert from "node:assert/strict";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { Quorum } from "./driver.fixture.ts";
 import { Cluster } from "./quorum.fixture.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { liveMemory } from "../simulator/live-memory.fixture.ts";
-import { promisesSettled } from "../simulator/sim-clock.ts";
+import { liveMemory } from "../core/live-memory.fixture.ts";
+import { promisesSettled } from "../platform/simulated/clock.ts";
 import * as zlib from "node:zlib";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { buildBatch, type NewRecord } from "./build.ts";

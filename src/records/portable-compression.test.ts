@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import fc from "fast-check";
-import { SimRandom } from "../simulator/sim-random.ts";
+import { SimRandom } from "../platform/simulated/random.ts";
 import { decompress } from "./compression.ts";
 import { portableLz4Frame, portableSnappyBlock } from "./portable-compression.ts";
 import { XERIAL_BLOCK_BYTES } from "./snappy.ts";

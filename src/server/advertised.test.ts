@@ -4,7 +4,7 @@ import { nodeListeners } from "../config/listeners.ts";
 import { loadNodeConfig, type NodeFlags } from "../config/node-config.ts";
 import { metadataRequest, metadataResponse } from "../protocol/messages/metadata.ts";
 import { SimulatedCluster } from "../simulator/simulated-cluster.fixture.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { startNode } from "./node.ts";
 import { RawClient } from "./raw-client.fixture.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../config/node-config.ts";
 import { stateWith } from "../controller/cluster-state.fixture.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { brokerQuestions } from "./broker-questions.ts";
 
 const listener = (name: string, securityProtocol: number) => ({

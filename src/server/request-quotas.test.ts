@@ -5,7 +5,7 @@ import { ANONYMOUS, type RequestContext } from "../broker/request/request-contex
 import { loadNodeConfig } from "../config/node-config.ts";
 import { MetadataDelta } from "../metadata/delta.ts";
 import { MetadataImage } from "../metadata/image.ts";
-import { SimClock } from "../simulator/sim-clock.ts";
+import { SimClock } from "../platform/simulated/clock.ts";
 import { ApiKey } from "../protocol/apis.ts";
 import { throttleMsOf } from "./request-quotas.ts";
 

@@ -16,7 +16,7 @@ import {
 } from "../protocol/layout.ts";
 import { ProtocolError } from "../protocol/protocol-error.ts";
 import { buildBatch } from "../records/build.ts";
-import type { SimRandom } from "../simulator/sim-random.ts";
+import type { SimRandom } from "../platform/simulated/random.ts";
 
 /** Names and ids that exist in the node. */
 export interface Vocabulary {

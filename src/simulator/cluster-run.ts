@@ -9,7 +9,7 @@ import { IN_SYNC_MIN, type ClusterPlan } from "./knobs/cluster-plan.ts";
 import { playStory, watchPromises } from "./play-story.ts";
 import { STEPS, type RunOptions } from "./run-options.ts";
 import { runLogger } from "./run-logger.ts";
-import type { SimWorld } from "./sim-platform.ts";
+import type { SimWorld } from "../platform/simulated/platform.ts";
 import { StreamProgram } from "./stream-program/stream-program.ts";
 import { TieredPrograms } from "./tiered-storage/tiered-programs.ts";
 import { ClientPrograms } from "./workloads/client-programs.ts";

@@ -3,7 +3,7 @@ import type { SeedPlan } from "./knobs/seed-plan.ts";
 import { playStory, watchPromises } from "./play-story.ts";
 import { STEPS, type RunOptions } from "./run-options.ts";
 import { runLogger } from "./run-logger.ts";
-import type { SimWorld } from "./sim-platform.ts";
+import type { SimWorld } from "../platform/simulated/platform.ts";
 import type { Actor } from "./workloads/actor.ts";
 import { Admin } from "./workloads/admin.ts";
 import { Auditor } from "./workloads/auditor.ts";

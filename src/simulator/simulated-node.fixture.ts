@@ -7,7 +7,7 @@ import { produceRequest, produceResponse } from "../protocol/messages/produce.ts
 import { SimulatedCluster, type SimulatedClusterOptions } from "./simulated-cluster.fixture.ts";
 import type { RunningNode } from "../server/node.ts";
 import type { RawClient } from "../server/raw-client.fixture.ts";
-import type { SimHost, SimWorld } from "./sim-platform.ts";
+import type { SimHost, SimWorld } from "../platform/simulated/platform.ts";
 
 type SimulatedNodeOptions = Omit<SimulatedClusterOptions, "roles" | "voters">;
 

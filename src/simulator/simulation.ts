@@ -11,8 +11,8 @@ import { reduced } from "./knobs/reductions.ts";
 import { planOf, type SeedPlan } from "./knobs/seed-plan.ts";
 import { NodeRun } from "./node-run.ts";
 import type { RunOptions } from "./run-options.ts";
-import { SimWorld } from "./sim-platform.ts";
-import { SimTrace } from "./sim-trace.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
+import { SimTrace } from "../platform/simulated/trace.ts";
 
 const RECENT_EVENTS = 40;
 

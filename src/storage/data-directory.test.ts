@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import type { LogConfig } from "../config/log-config.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
 import { batchesIn, type RecordBatchView } from "../records/record-batch.ts";
-import { unpackSamples } from "../simulator/sample-archive.fixture.ts";
+import { unpackSamples } from "./sample-archive.fixture.ts";
 import { OffsetIndex } from "./indexes/offset-index.ts";
 import { decodeProducerSnapshot } from "./producers/producer-snapshot.ts";
 import { readMetaProperties } from "./directories/meta-properties.ts";

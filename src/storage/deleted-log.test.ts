@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { pause } from "../simulator/eventually.fixture.ts";
+import { pause } from "../platform/simulated/eventually.fixture.ts";
 import type { Platform } from "../platform/platform.ts";
-import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
+import { SimWorld, type SimHost } from "../platform/simulated/platform.ts";
 import type { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
 import { batchOf, logConfig, openManager, TOPIC_ID } from "./storage.fixture.ts";

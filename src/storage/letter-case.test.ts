@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { batchOf, logConfig, openManager, TOPIC_ID } from "./storage.fixture.ts";
 
 test("on a disk that ignores letter case, a new log does not take the folder of another", async (t) => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { buildBatch } from "../records/build.ts";
 import { batchesIn } from "../records/record-batch.ts";
-import { SimWorld, type SimHost } from "../simulator/sim-platform.ts";
+import { SimWorld, type SimHost } from "../platform/simulated/platform.ts";
 import type { LogConfig } from "../config/log-config.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { LogManager } from "./log-manager.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { nodeDisk } from "../platform/node/disk.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { silentLogger } from "../logging/logger.ts";
 import { formatCheckpoint, OffsetCheckpoint, parseCheckpoint } from "./checkpoint-file.ts";
 import {

@@ -4,11 +4,11 @@ import { MoldauError } from "../core/errors.ts";
 import { hostNode, type HostedNode } from "../host/hosted-node.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { RunningNode } from "../server/node.ts";
-import { SimProcessClock } from "../simulator/sim-clock.ts";
-import type { SimNetwork, SimProcessNetwork } from "../simulator/sim-network.ts";
-import type { SimObjectStore } from "../simulator/sim-object-store.ts";
-import { SimProcessLife } from "../simulator/sim-process-life.ts";
-import type { SimRandom } from "../simulator/sim-random.ts";
+import { SimProcessClock } from "../platform/simulated/clock.ts";
+import type { SimNetwork, SimProcessNetwork } from "../platform/simulated/network.ts";
+import type { SimObjectStore } from "../platform/simulated/object-store.ts";
+import { SimProcessLife } from "../platform/simulated/process-life.ts";
+import type { SimRandom } from "../platform/simulated/random.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { TestTime } from "./test-time.ts";
 

@@ -7,8 +7,8 @@ import {
   type FileStatus,
 } from "../platform/disk.ts";
 import { nodeDisk } from "../platform/node/disk.ts";
-import { DiskFaults, type DiskOperation } from "../simulator/sim-faults.ts";
-import { SimProcessDisk } from "../simulator/sim-process-disk.ts";
+import { DiskFaults, type DiskOperation } from "../platform/simulated/disk-faults.ts";
+import { SimProcessDisk } from "../platform/simulated/process-disk.ts";
 import type { TestTime } from "./test-time.ts";
 
 /** Open files and locks, which a real process would lose at its end. */

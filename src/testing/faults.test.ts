@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Kafka } from "../client/kafka.ts";
 import { topic } from "../client/topics/topic.ts";
-import { eventually } from "../simulator/eventually.fixture.ts";
+import { eventually } from "../platform/simulated/eventually.fixture.ts";
 import { testBroker, type TestBroker, type TestBrokerOptions } from "./test-broker.ts";
 
 const orders = topic("orders", { value: "json", partitions: 1 });

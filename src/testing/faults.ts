@@ -5,8 +5,8 @@ import { MoldauError } from "../core/errors.ts";
 import { nearestName } from "../core/nearest-name.ts";
 import { apis, type ApiKey } from "../protocol/apis.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import type { DiskFaults } from "../simulator/sim-faults.ts";
-import { ANY_HOST, type LinkConditions, type SimNetwork } from "../simulator/sim-network.ts";
+import type { DiskFaults } from "../platform/simulated/disk-faults.ts";
+import { ANY_HOST, type LinkConditions, type SimNetwork } from "../platform/simulated/network.ts";
 import { OBSERVER_CLIENT_ID, type PlannedAnswers } from "./planned-answers.ts";
 
 type PascalCase<S extends string> = S extends `${infer Head}_${infer Tail}`

@@ -1,7 +1,7 @@
 import { MoldauError } from "../core/errors.ts";
 import type { Timer } from "../platform/clock.ts";
 import { nodeClock } from "../platform/node/clock.ts";
-import { promisesSettled, TIMER } from "../simulator/sim-clock.ts";
+import { promisesSettled, TIMER } from "../platform/simulated/clock.ts";
 import type { TestTime } from "./test-time.ts";
 
 /** Turns of the event loop without new work after which everything is settled. */

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { topic } from "../client/topics/topic.ts";
-import { eventually } from "../simulator/eventually.fixture.ts";
+import { eventually } from "../platform/simulated/eventually.fixture.ts";
 import { testBroker, type TestBroker, type TestBrokerOptions } from "./test-broker.ts";
 
 /** A broker that is closed after the test, however that ends. */

@@ -1,10 +1,10 @@
 import type { Route } from "../broker/handlers/route.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
-import { SimDisk } from "../simulator/sim-disk.ts";
-import type { DiskFaults } from "../simulator/sim-faults.ts";
-import type { SimNetwork } from "../simulator/sim-network.ts";
-import type { SimObjectStore } from "../simulator/sim-object-store.ts";
-import type { SimRandom } from "../simulator/sim-random.ts";
+import { SimDisk } from "../platform/simulated/disk.ts";
+import type { DiskFaults } from "../platform/simulated/disk-faults.ts";
+import type { SimNetwork } from "../platform/simulated/network.ts";
+import type { SimObjectStore } from "../platform/simulated/object-store.ts";
+import type { SimRandom } from "../platform/simulated/random.ts";
 import type { Logger } from "../logging/logger.ts";
 import { BrokerProcess } from "./broker-process.ts";
 import { DirectoryDisk } from "./directory-disk.ts";

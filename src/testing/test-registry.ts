@@ -9,7 +9,7 @@ import { comparableSchema } from "../schemas/compare-schemas.ts";
 import { parseSchema } from "../schemas/parse-schema.ts";
 import { RegistryClient } from "../schemas/registry-client.ts";
 import type { SchemaReference, SchemaType } from "../schemas/schema-format.ts";
-import { SimHttp } from "../simulator/sim-http.ts";
+import { SimHttp } from "../platform/simulated/http.ts";
 import type { TestTime } from "./test-time.ts";
 import type { TestLogin } from "./test-users.ts";
 

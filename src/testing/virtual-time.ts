@@ -1,7 +1,7 @@
 import process from "node:process";
 import type { Timer } from "../platform/clock.ts";
 import { nodeClock } from "../platform/node/clock.ts";
-import { promisesSettled, SimClock, TIMER } from "../simulator/sim-clock.ts";
+import { promisesSettled, SimClock, TIMER } from "../platform/simulated/clock.ts";
 import type { TestTime } from "./test-time.ts";
 
 /** Node's names of pending calls to files and name servers. */

@@ -14,7 +14,7 @@ import {
 } from "../protocol/messages/sasl-handshake.ts";
 import type { SaslOptions } from "../security/sasl/sasl-options.ts";
 import { authMessage, scramKeys, serverSignature } from "../security/sasl/scram.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { apiCall } from "./api-call.ts";
 import { ConnectionSecurity } from "./authentication.ts";
 import { BrokerConnection } from "./connection.ts";

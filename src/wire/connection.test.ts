@@ -6,7 +6,7 @@ import { fetchRequest, fetchResponse } from "../protocol/messages/fetch.ts";
 import { heartbeatRequest, heartbeatResponse } from "../protocol/messages/heartbeat.ts";
 import { produceRequest, produceResponse } from "../protocol/messages/produce.ts";
 import type { Network } from "../platform/network.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { apiCall } from "./api-call.ts";
 import { BrokerConnection, type ConnectOptions } from "./connection.ts";
 import { FakeBroker } from "./fake-broker.fixture.ts";

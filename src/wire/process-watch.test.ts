@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Connection } from "../platform/network.ts";
-import { SimWorld } from "../simulator/sim-platform.ts";
+import { SimWorld } from "../platform/simulated/platform.ts";
 import { ProcessWatch } from "./process-watch.ts";
 
 const PORT = 9092;

@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { nodeClock } from "../../src/platform/node/clock.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { Product } from "../interop/broker.ts";
 import { javaClassPath } from "../interop/cache.ts";
 import { MixedNodes } from "../interop/mixed-nodes.ts";

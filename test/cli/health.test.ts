@@ -7,7 +7,7 @@ import { hostConsole } from "../../src/host/console/console-host.ts";
 // The host loads it with the first request, and virtual time would run on meanwhile.
 import "../../src/host/console/open-console.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
-import { simHostPlatform } from "../../src/simulator/sim-host-platform.ts";
+import { simHostPlatform } from "../../src/platform/simulated/host-platform.ts";
 import { ConsoleClient } from "../console/console-client.fixture.ts";
 import { Machines, STATIC } from "./machines.fixture.ts";
 import { jsonLines } from "./moldau.fixture.ts";

@@ -6,8 +6,11 @@ import { main } from "../../src/cli/main.ts";
 import { offlinePlatform } from "../../src/cli/terminal/terminal.fixture.ts";
 import type { HostPlatform } from "../../src/platform/host-platform.ts";
 import type { ClientPlatform } from "../../src/client/cluster/cluster.ts";
-import { simHostPlatform, type SimHostPlatform } from "../../src/simulator/sim-host-platform.ts";
-import type { SimHttp } from "../../src/simulator/sim-http.ts";
+import {
+  simHostPlatform,
+  type SimHostPlatform,
+} from "../../src/platform/simulated/host-platform.ts";
+import type { SimHttp } from "../../src/platform/simulated/http.ts";
 
 export interface CommandOutcome {
   readonly code: number;

@@ -1,9 +1,9 @@
 import { loadNodeConfig } from "../../src/config/node-config.ts";
-import { SimProcessClock } from "../../src/simulator/sim-clock.ts";
-import type { SimHostPlatform } from "../../src/simulator/sim-host-platform.ts";
-import { SimNetwork } from "../../src/simulator/sim-network.ts";
-import { SimProcessLife } from "../../src/simulator/sim-process-life.ts";
-import { SimRandom } from "../../src/simulator/sim-random.ts";
+import { SimProcessClock } from "../../src/platform/simulated/clock.ts";
+import type { SimHostPlatform } from "../../src/platform/simulated/host-platform.ts";
+import { SimNetwork } from "../../src/platform/simulated/network.ts";
+import { SimProcessLife } from "../../src/platform/simulated/process-life.ts";
+import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { createLogger } from "../../src/logging/logger.ts";
 import { TestMachine } from "../../src/testing/test-machine.ts";
 import { VirtualTime } from "../../src/testing/virtual-time.ts";

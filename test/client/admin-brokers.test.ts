@@ -3,7 +3,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { test } from "node:test";
 import type { RequestTrace } from "../../src/client/diagnostics/channels.ts";
 import { isKafkaError, valuesOf, type Admin, type Kafka } from "../../src/index.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { rackOf } from "./cluster-target.ts";
 import type { Target } from "./target.ts";
 import { withThreeBrokers, type ThreeNodes } from "./three-brokers.ts";

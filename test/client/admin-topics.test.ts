@@ -3,7 +3,7 @@ import { after, before, test } from "node:test";
 import { TopicMismatch } from "../../src/client/admin/ensure.ts";
 import { KafkaError } from "../../src/client/errors.ts";
 import { topic } from "../../src/client/topics/topic.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { startAdmin, type AdminScene } from "./admin-scene.ts";
 import { uniqueName } from "./target.ts";
 

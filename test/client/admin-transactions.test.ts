@@ -9,7 +9,7 @@ import {
 } from "../../src/protocol/messages/add-partitions-to-txn.ts";
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../src/records/build.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { startAdmin, type AdminScene } from "./admin-scene.ts";
 import { uniqueName } from "./target.ts";
 

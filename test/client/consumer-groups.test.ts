@@ -7,7 +7,7 @@ import type { Consumer } from "../../src/client/consumer/consumer.ts";
 import type { Rebalance } from "../../src/client/consumer/group/rebalance-events.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { silentLogger, type LogFields, type Logger } from "../../src/logging/logger.ts";
-import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { ConsumerScene, take, textOf, values } from "./consumer-scene.ts";
 import { uniqueName } from "./target.ts";
 

@@ -5,7 +5,7 @@ import {
   fetchOffsets,
   OffsetCommitError,
 } from "../../src/client/group/group-offsets.ts";
-import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { GroupScene, partitionsOf } from "./group-scene.ts";
 import { startTarget, uniqueName, type Target } from "./target.ts";
 

@@ -6,7 +6,7 @@ import { codecOf } from "../../src/protocol/codec.ts";
 import { errorName } from "../../src/protocol/error-code.ts";
 import { consumerProtocolAssignment } from "../../src/protocol/records/common/consumer-protocol-assignment.ts";
 import { Writer } from "../../src/protocol/writer.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import {
   GroupScene,
   partitionsOf,

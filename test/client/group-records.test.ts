@@ -4,8 +4,8 @@ import type { ConsumeOptions } from "../../src/client/consumer/consumer-options.
 import type { Consumer } from "../../src/client/consumer/consumer.ts";
 import { isKafkaError } from "../../src/client/errors.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
-import { SimRandom } from "../../src/simulator/sim-random.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { SimRandom } from "../../src/platform/simulated/random.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { ConsumerScene } from "./consumer-scene.ts";
 import { uniqueName } from "./target.ts";
 

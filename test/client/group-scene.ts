@@ -25,7 +25,7 @@ import {
   incrementalAlterConfigsResponse,
 } from "../../src/protocol/messages/incremental-alter-configs.ts";
 import type { Clock } from "../../src/platform/clock.ts";
-import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { createServedTopic } from "./served-topic.ts";
 import { uniqueName, type Target } from "./target.ts";
 

@@ -4,8 +4,8 @@ import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { ModelCoordinator } from "../../src/client/group/epoch/model-coordinator.fixture.ts";
 import type { MembershipOptions } from "../../src/client/group/membership.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
-import { SimWorld } from "../../src/simulator/sim-platform.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../../src/platform/simulated/platform.ts";
 import { partitionsOf } from "./group-scene.ts";
 import { BROKER, BROKER_PORT, GroupWorld, type WorldMember } from "./group-world.ts";
 

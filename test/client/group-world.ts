@@ -6,9 +6,9 @@ import type {
   MembershipOptions,
   RevocationReason,
 } from "../../src/client/group/membership.ts";
-import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
-import type { SimHost, SimWorld } from "../../src/simulator/sim-platform.ts";
-import { SimRandom } from "../../src/simulator/sim-random.ts";
+import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import type { SimHost, SimWorld } from "../../src/platform/simulated/platform.ts";
+import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { silentLogger, type LogFields, type Logger } from "../../src/logging/logger.ts";
 
 /** The host of the first node of a `SimulatedCluster`. */

@@ -1,7 +1,11 @@
 import { connect, type ConnectOptions } from "../../src/client/connect.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { testBroker, type TestBroker, type TestBrokerOptions } from "../../src/testing/index.ts";
-import { eventually, pause, type WaitClock } from "../../src/simulator/eventually.fixture.ts";
+import {
+  eventually,
+  pause,
+  type WaitClock,
+} from "../../src/platform/simulated/eventually.fixture.ts";
 import { configureShareGroup } from "./share-group.ts";
 
 /** The numbers from 0 up to `count`, without it. */

@@ -16,7 +16,7 @@ import type { RawRecord } from "../../src/client/producer/records/producer-recor
 import { Producer } from "../../src/client/producer/producer.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic } from "../../src/client/topics/topic.ts";
-import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { createServedTopic } from "./served-topic.ts";
 import { startTarget, uniqueName, type Target } from "./target.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { countLogs } from "../../src/client/admin/counting/count-logs.ts";
 import { RecordCounter } from "../../src/client/admin/counting/record-counter.ts";
 import { countRecords, UNCOUNTED } from "../../src/client/admin/counting/record-counts.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { Features, jobs } from "../console/pairs/features.fixture.ts";
 
 const PLACE = { topic: "orders", partition: 0 };

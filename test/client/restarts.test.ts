@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsumeOptions } from "../../src/client/consumer/consumer-options.ts";
-import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { textOf, values } from "./consumer-scene.ts";
 import { startRestarting, type RestartingBroker } from "./restarting-broker.ts";
 

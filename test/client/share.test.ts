@@ -7,7 +7,7 @@ import type { ShareConsumer } from "../../src/client/share/share-consumer.ts";
 import { ShareRecord } from "../../src/client/share/share-record.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic as declare } from "../../src/client/topics/topic.ts";
-import { eventually, pause } from "../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { ConsumerScene, textOf, values } from "./consumer-scene.ts";
 import { configureShareGroup } from "./share-group.ts";
 import { uniqueName } from "./target.ts";

@@ -13,7 +13,7 @@ import {
   streamsGroupTopologyDescriptionUpdateResponse,
   type StreamsGroupTopologyDescriptionUpdateRequestInput,
 } from "../../src/protocol/messages/streams-group-topology-description-update.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { apiCall } from "../../src/wire/api-call.ts";
 import type { BrokerConnection, RequestOptions } from "../../src/wire/connection.ts";
 

@@ -4,7 +4,7 @@ import type { Cluster } from "../../src/client/cluster/cluster.ts";
 import { clientError } from "../../src/client/errors.ts";
 import { Consumer } from "../../src/client/consumer/consumer.ts";
 import { TransactionalProducer } from "../../src/client/producer/transactional-producer.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { startTarget, uniqueName, type Target } from "./target.ts";
 
 let target: Target;

@@ -7,7 +7,7 @@ import { stateRoutes } from "../../src/console/console-app.ts";
 import type { AuditList } from "../../src/console/shared/audit-api.ts";
 import { ConsoleState } from "../../src/console/state/console-state.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { jsonRequest } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 

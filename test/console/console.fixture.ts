@@ -20,8 +20,8 @@ import type { Clock } from "../../src/platform/clock.ts";
 import type { HostPlatform } from "../../src/platform/host-platform.ts";
 import { nodeDisk } from "../../src/platform/node/disk.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
-import { simHostPlatform } from "../../src/simulator/sim-host-platform.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { simHostPlatform } from "../../src/platform/simulated/host-platform.ts";
 import { silentLogger, type Logger } from "../../src/logging/logger.ts";
 import {
   runningNodeOf,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterInfo } from "../../src/console/shared/api.ts";
 import { StandardAuthorizer } from "../../src/security/authorizer/standard-authorizer.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { jsonRequest } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 import { AS_ADA, loginAccessOf, WITH_LOGINS } from "./logins.fixture.ts";

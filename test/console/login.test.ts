@@ -9,7 +9,7 @@ import type { AuditEntry } from "../../src/console/shared/audit-api.ts";
 import type { ConsoleAccess } from "../../src/host/console/console-access.ts";
 import type { ConsoleHostOptions } from "../../src/host/console/console-options.ts";
 import { RegistryClient } from "../../src/schemas/registry-client.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { type ConsoleClient, jsonRequest } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 import { AS_ADA, loginAccessOf, WITH_LOGINS } from "./logins.fixture.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { brokerFamilies, clusterFamilies } from "../../src/console/metrics/metrics.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { ConsoleClient } from "./console-client.fixture.ts";
 import { ConsoleCluster, WITH_AUTHORIZER } from "./console.fixture.ts";
 

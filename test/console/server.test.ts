@@ -18,8 +18,8 @@ import type {
   TopicDetail,
 } from "../../src/console/shared/api.ts";
 import type { FlowSample } from "../../src/console/shared/flow-api.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
-import { SIM_PROCESS_USAGE } from "../../src/simulator/sim-host-platform.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import { SIM_PROCESS_USAGE } from "../../src/platform/simulated/host-platform.ts";
 import { StreamsMember } from "../client/streams-member.ts";
 import { type ConsoleClient, jsonRequest } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { GroupDetail, TopicDetail } from "../../src/console/shared/api.ts";
 import type { FlowSample } from "../../src/console/shared/flow-api.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { Features, groupRow, jobs, metric } from "./pairs/features.fixture.ts";
 
 const at = (offset: number) => [{ topic: "orders", partition: 0, offset, leaderEpoch: -1 }];

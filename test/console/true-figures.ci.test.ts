@@ -8,7 +8,7 @@ import type {
   TopicRows,
 } from "../../src/console/shared/api.ts";
 import { isUpperBound } from "../../src/console/shared/upper-bounds.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { jsonLines } from "../cli/moldau.fixture.ts";
 import { commandsOf } from "../cli/pairs/commands.fixture.ts";
 import type { ConsoleClient } from "./console-client.fixture.ts";

@@ -13,7 +13,7 @@ import { silentLogger } from "../../src/logging/logger.ts";
 import type { Clock } from "../../src/platform/clock.ts";
 import type { HttpAnswer, HttpCall } from "../../src/platform/http.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { DYNAMIC, Machines } from "../cli/machines.fixture.ts";
 import { scratchFolder } from "../cli/moldau.fixture.ts";
 import { commandsOf } from "../cli/pairs/commands.fixture.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { recordsOfImage } from "../../src/metadata/image-writer.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { Clock } from "../../src/platform/clock.ts";
 
 /** The virtual time in which a change reaches all nodes. */

@@ -5,7 +5,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../src/client/index.ts";
 import { nodeClock } from "../../src/platform/node/clock.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { javaStreams } from "./cache.ts";
 import { QUICK_JVM } from "./jvm.ts";
 import { start, type Running } from "./processes.ts";

@@ -4,9 +4,12 @@ import { hostMonitor } from "../../src/host/monitor/monitor-host.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { startNode, type RunningNode } from "../../src/server/node.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
-import { simHostPlatform, type SimHostPlatform } from "../../src/simulator/sim-host-platform.ts";
-import { SimWorld, type SimHost } from "../../src/simulator/sim-platform.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import {
+  simHostPlatform,
+  type SimHostPlatform,
+} from "../../src/platform/simulated/host-platform.ts";
+import { SimWorld, type SimHost } from "../../src/platform/simulated/platform.ts";
 import { Scrape } from "./scrape.fixture.ts";
 
 export const BOTH = "broker,controller";

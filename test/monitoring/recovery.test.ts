@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { MonitoredCluster } from "./monitored-cluster.fixture.ts";
 
 test("behind a firewall the metrics warn, name the awaited broker, and the complete log is elected", () =>

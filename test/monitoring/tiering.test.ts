@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { backupFamilies } from "../../src/host/monitor/metrics/backup-metrics.ts";
 import { tieringFamilies } from "../../src/host/monitor/metrics/tiering-metrics.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { BOTH, MonitoredCluster } from "./monitored-cluster.fixture.ts";
 
 const REMOTE = "kafka_server_brokertopicmetrics_remote";

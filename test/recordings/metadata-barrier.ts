@@ -1,6 +1,6 @@
 import * as p from "../../src/protocol/index.ts";
 import { RawClient } from "../../src/server/raw-client.fixture.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { HOST, type Surroundings } from "./surroundings.ts";
 
 /**

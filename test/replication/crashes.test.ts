@@ -21,7 +21,7 @@ import {
 import { PeerConnections } from "../../src/raft/peers/peer-connections.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
 import { BROKERS, Orders } from "./orders.fixture.ts";
 

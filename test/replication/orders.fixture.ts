@@ -17,7 +17,7 @@ import {
 } from "../../src/protocol/messages/elect-leaders.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { batchOf } from "../../src/storage/storage.fixture.ts";
 
 export const BROKERS = [1, 2, 3];

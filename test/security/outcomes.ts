@@ -3,7 +3,7 @@ import { pbkdf2Sync } from "node:crypto";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import * as p from "../../src/protocol/index.ts";
 import { RawClient } from "../../src/server/raw-client.fixture.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { MetadataBarrier } from "../recordings/metadata-barrier.ts";
 import { HOST, type Surroundings } from "../recordings/surroundings.ts";
 import { Wire } from "../recordings/wire.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { json, topic, type Kafka } from "../../src/client/index.ts";
 import { MoldauError } from "../../src/core/errors.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import {
   streams,
   type Running,

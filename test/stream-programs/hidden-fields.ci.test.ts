@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { consoleMasks } from "../../src/cli/console/console-masks.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic } from "../../src/client/topics/topic.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { streams } from "../../src/streams/index.ts";
 import { Features } from "../console/pairs/features.fixture.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { json, topic } from "../../src/client/index.ts";
 import { partitionOfKey } from "../../src/client/producer/batches/partitioner.ts";
-import { pause } from "../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { session, sliding, streams } from "../../src/streams/index.ts";
 import { ConsoleCluster } from "../console/console.fixture.ts";
 import { allOf } from "../console/pairs/features.fixture.ts";

@@ -2,7 +2,7 @@
 import type { ConnectOptions } from "../../src/client/connect.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic } from "../../src/client/topics/topic.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { streams, tumbling, type StartOptions } from "../../src/streams/index.ts";
 import type { ConsoleCluster } from "../console/console.fixture.ts";
 

@@ -5,7 +5,7 @@ import {
   listOffsetsRequest,
   listOffsetsResponse,
 } from "../../src/protocol/messages/list-offsets.ts";
-import { SimRandom } from "../../src/simulator/sim-random.ts";
+import { SimRandom } from "../../src/platform/simulated/random.ts";
 import {
   batchAt,
   DENSE_INDEX,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseBucketLocation } from "../../src/core/bucket-location.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
-import { SimRandom } from "../../src/simulator/sim-random.ts";
+import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { TieredReader } from "../../src/tiering/reading/tiered-reader.ts";
 import {
   changeObject,

@@ -23,8 +23,8 @@ import {
 import type { AnyMessage, InputOf, ValueOf } from "../../src/protocol/schema.ts";
 import { buildBatch } from "../../src/records/build.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { eventually } from "../../src/simulator/eventually.fixture.ts";
-import type { SimObjectStore } from "../../src/simulator/sim-object-store.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import type { SimObjectStore } from "../../src/platform/simulated/object-store.ts";
 import {
   SimulatedCluster,
   type SimulatedClusterOptions,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writeFileAtomically } from "../../platform/disk.ts";
 import { randomUuid } from "../../platform/random.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { newestClaims, readHeartbeats } from "../format/claims.ts";
 import type { BucketClaim } from "./bucket-claim.ts";
 import { BUCKET, ClaimWorld, HEARTBEAT_MS, OWNER, TestCluster } from "./claims.fixture.ts";

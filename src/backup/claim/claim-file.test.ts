@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writeFileAtomically } from "../../platform/disk.ts";
-import { HeldCalls } from "../../simulator/held-calls.fixture.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { HeldCalls } from "../../platform/simulated/held-calls.fixture.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { parseBinding } from "./binding.ts";
 import { ClaimFile, type ClaimNote } from "./claim-file.ts";
 

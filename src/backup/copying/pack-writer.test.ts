@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { BucketScene } from "../points/bucket-scene.fixture.ts";
 import { PACK_BYTES, PackWriter } from "./pack-writer.ts";
 

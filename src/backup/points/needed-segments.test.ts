@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { ORDERS, segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { BucketScene, keyOf } from "./bucket-scene.fixture.ts";
 import { NeededSegments } from "./needed-segments.ts";

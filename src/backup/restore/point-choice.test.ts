@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { InputOf } from "../../protocol/schema.ts";
-import { HeldCalls } from "../../simulator/held-calls.fixture.ts";
+import { HeldCalls } from "../../platform/simulated/held-calls.fixture.ts";
 import { ClaimWorld, OWNER } from "../claim/claims.fixture.ts";
 import { encodeObject } from "../format/framing.ts";
 import { pointKey } from "../format/keys.ts";

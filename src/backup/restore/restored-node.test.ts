@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { parentOf, writeFileAtomically } from "../../platform/disk.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { checkRestoreMarks } from "./directory-marks.ts";
 import { beginNode, finishNode, type RestoreNode } from "./restored-node.ts";
 

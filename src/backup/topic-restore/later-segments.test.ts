@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseBucketLocation } from "../../core/bucket-location.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
 import {
   epochEntries,

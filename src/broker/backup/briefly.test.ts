@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BucketScene } from "../../backup/points/bucket-scene.fixture.ts";
 import { MoldauError } from "../../core/errors.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { briefly } from "./briefly.ts";
 
 test("a step that is slow or fails is logged and stopped, but a bug is not hidden", () =>

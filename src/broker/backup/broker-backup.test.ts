@@ -5,7 +5,7 @@ import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
 import { PAYMENTS, topicRecords } from "../../backup/points/saved-topics.fixture.ts";
 import { Machine } from "../../controller/machine.fixture.ts";
 import { recordsOfImage } from "../../metadata/image-writer.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { ORDERS, segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import type { BucketPolicy } from "../../tiering/tasks/bucket-policy.ts";
 import { appendRecords } from "../partition/replica-host.fixture.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatEvent } from "../../backup/history/events.ts";
 import { MoldauError } from "../../core/errors.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { CoordinatorScene, PERIOD_MS } from "./coordinator-scene.fixture.ts";
 import { Step, StepStatus, type StepResult } from "./step-messages.ts";
 

@@ -4,7 +4,7 @@ import { Reason } from "../../backup/history/events.ts";
 import { PAYMENTS, topicRecords } from "../../backup/points/saved-topics.fixture.ts";
 import { imageOf } from "../../backup/restore/saved-image.fixture.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { judgeCut, type CutVerdict } from "./cut-verdict.ts";
 import { resultOf, StepStatus, type PartitionReport, type StepResult } from "./step-messages.ts";

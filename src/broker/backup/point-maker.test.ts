@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { holdPoint } from "../../backup/history/holds.ts";
 import { ID, keyOf } from "../../backup/points/bucket-scene.fixture.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { CoordinatorScene } from "./coordinator-scene.fixture.ts";
 import { StepStatus } from "./step-messages.ts";

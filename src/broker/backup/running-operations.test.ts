@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MoldauError } from "../../core/errors.ts";
 import { BackupStatus } from "../../protocol/backup-request.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { sleep } from "../../tiering/tasks/sleep.ts";
 import { RunningOperations } from "./running-operations.ts";
 

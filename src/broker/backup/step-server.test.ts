@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { CoordinatorScene } from "./coordinator-scene.fixture.ts";
 import { Step, StepStatus, type StepRequest } from "./step-messages.ts";
 import { SILENCE_MS_MAX, StepServer } from "./step-server.ts";

@@ -5,7 +5,7 @@ import { registerBroker } from "../../metadata/image-writer.ts";
 import { METADATA_VERSION_LATEST } from "../../metadata/features.ts";
 import type { FetchRequest, FetchResponseInput } from "../../protocol/messages/fetch.ts";
 import type { Access } from "../../security/authorizer/access.ts";
-import { SimRandom } from "../../simulator/sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { TOPIC_ID } from "../../storage/storage.fixture.ts";
 import { fetch } from "../handlers/fetch.ts";
 import type { BrokerParts } from "../handlers/route.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { SimRandom } from "../../simulator/sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import type { FetchPartition } from "./fetch-partition.ts";
 import {
   EVICTION_MS,

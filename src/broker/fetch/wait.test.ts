@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { randomUuid } from "../../platform/random.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import type { LogManager } from "../../storage/log-manager.ts";
 import { batchOf, logConfig, openManager } from "../../storage/storage.fixture.ts";
 import { Partition, type PartitionState } from "../partition/partition.ts";

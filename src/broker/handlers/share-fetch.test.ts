@@ -5,7 +5,7 @@ import {
   shareFetchResponse,
   type ShareFetchRequestInput,
 } from "../../protocol/messages/share-fetch.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import {

@@ -4,7 +4,7 @@ import type { LogConfig } from "../../config/log-config.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import type { AllowedBatches } from "../../records/batch-rules.ts";
 import type { BatchOptions } from "../../records/build.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import type { LeaderAppend, Partition, PartitionState } from "./partition.ts";
 import { alone, appendRecords, leading, NODE, ReplicaHost } from "./replica-host.fixture.ts";

@@ -5,7 +5,7 @@ import { loadNodeConfig } from "../../config/node-config.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import { batchesIn } from "../../records/record-batch.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import type { LogDirectory } from "../../storage/directories/log-directory.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";

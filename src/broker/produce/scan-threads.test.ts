@@ -5,7 +5,7 @@ import { produceRequest, produceResponse } from "../../protocol/messages/produce
 import { buildBatch } from "../../records/build.ts";
 import type { CompressionCodec } from "../../records/compression.ts";
 import { RecordBatchView } from "../../records/record-batch.ts";
-import { SimComputeThreads } from "../../simulator/sim-compute-threads.ts";
+import { SimComputeThreads } from "../../platform/simulated/compute-threads.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
 import { crc32c } from "../../core/crc32c.ts";
 import type { Partition } from "../partition/partition.ts";

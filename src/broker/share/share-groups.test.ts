@@ -8,7 +8,7 @@ import {
   deleteTopicsResponse,
 } from "../../protocol/messages/delete-topics.ts";
 import { batchesIn } from "../../records/record-batch.ts";
-import { eventually } from "../../simulator/eventually.fixture.ts";
+import { eventually } from "../../platform/simulated/eventually.fixture.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
 import type { PartitionState } from "../partition/partition.ts";
 import {

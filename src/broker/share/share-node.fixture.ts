@@ -7,7 +7,7 @@ import {
   incrementalAlterConfigsResponse,
 } from "../../protocol/messages/incremental-alter-configs.ts";
 import { buildBatch } from "../../records/build.ts";
-import { eventually } from "../../simulator/eventually.fixture.ts";
+import { eventually } from "../../platform/simulated/eventually.fixture.ts";
 import type { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
 import { SharePartition } from "./share-partition.ts";
 

@@ -5,8 +5,8 @@ import type { WrittenState } from "../../coordinator/share/share-coordinator.ts"
 import { batchesOf, textOfBatches } from "../../coordinator/share/state-batches.fixture.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { buildBatch, buildControlBatch } from "../../records/build.ts";
-import { promisesSettled } from "../../simulator/sim-clock.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { promisesSettled } from "../../platform/simulated/clock.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { logConfig, openManager, TOPIC_ID } from "../../storage/storage.fixture.ts";
 import { Partition } from "../partition/partition.ts";
 import {

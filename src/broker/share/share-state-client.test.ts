@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { batchesOf } from "../../coordinator/share/state-batches.fixture.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { eventually } from "../../simulator/eventually.fixture.ts";
+import { eventually } from "../../platform/simulated/eventually.fixture.ts";
 import { SimulatedCluster } from "../../simulator/simulated-cluster.fixture.ts";
 import type { Route } from "../handlers/route.ts";
 import { ONE_STATE_PARTITION } from "./share-node.fixture.ts";

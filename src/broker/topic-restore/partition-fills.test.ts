@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
 import { savePack, savePoint } from "../../backup/points/saved-topics.fixture.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { TaskGroup } from "../../tiering/tasks/task-group.ts";
 import { Partition, type PartitionState } from "../partition/partition.ts";

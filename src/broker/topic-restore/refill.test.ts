@@ -6,7 +6,7 @@ import { ID, keyOf } from "../../backup/points/bucket-scene.fixture.ts";
 import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
 import { savePack, savePoint, saveSegmentKeys } from "../../backup/points/saved-topics.fixture.ts";
 import type { LogConfig } from "../../config/log-config.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { ORDERS, segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { Partition } from "../partition/partition.ts";
 import { alone, appendRecords, storedBatches } from "../partition/replica-host.fixture.ts";

@@ -5,7 +5,7 @@ import { ConfigOperation } from "../../controller/rules/config-change.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { RESTORE_SETTING } from "../../metadata/restore-order.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { ORDER, RestoreScene, restoringRecords } from "./restore-scene.fixture.ts";
 import { RestoreSupervisor } from "./restore-supervisor.ts";
 

@@ -5,7 +5,7 @@ import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
 import { settingRecord, topicRecords } from "../../backup/points/saved-topics.fixture.ts";
 import { RESTORE_SETTING } from "../../metadata/restore-order.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SegmentState } from "../../tiering/catalogue/remote-segment.ts";
 import { eventOf, ORDERS, segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { Partition } from "../partition/partition.ts";

@@ -8,7 +8,7 @@ import {
   addPartitionsToTxnResponse,
   type AddPartitionsToTxnRequest,
 } from "../../protocol/messages/add-partitions-to-txn.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { ending, transactional } from "../../storage/producers/producer-batches.fixture.ts";
 import { ProducerState } from "../../storage/producers/producer-state.ts";
 import { TransactionCheck, type BatchProducer } from "./transaction-check.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { promisesSettled } from "../../simulator/sim-clock.ts";
+import { promisesSettled } from "../../platform/simulated/clock.ts";
 import { TaskLimit } from "./task-limit.ts";
 
 test("a limited number of tasks runs at a time, and the others follow in their order", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { LineSplitter } from "./lines.ts";
-import { promisesSettled } from "../../simulator/sim-clock.ts";
+import { promisesSettled } from "../../platform/simulated/clock.ts";
 
 /** Splits a text that arrives in pieces of this size. */
 function split(text: string, size: number, delimiter?: string): string[] {

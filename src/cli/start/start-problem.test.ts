@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { NetworkError } from "../../platform/network.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { startProblem } from "./start-problem.ts";
 
 for (const code of ["EAI_AGAIN", "ENOTFOUND"]) {

@@ -1,8 +1,8 @@
 import { nodeDisk } from "../../platform/node/disk.ts";
 import { nodeRandom } from "../../platform/node/random.ts";
 import { NetworkError } from "../../platform/network.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
-import { simHostPlatform } from "../../simulator/sim-host-platform.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
+import { simHostPlatform } from "../../platform/simulated/host-platform.ts";
 
 function unreachable(): Promise<never> {
   const message = "this test has no network";

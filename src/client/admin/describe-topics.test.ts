@@ -6,7 +6,7 @@ import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
 } from "../../protocol/messages/describe-topic-partitions.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { FakeCluster } from "./fake-cluster.fixture.ts";
 
 /** Serves pages as brokers do: topics in order, as many partitions as fit, and a cursor. */

@@ -9,7 +9,7 @@ import {
 import { topic } from "../topics/topic.ts";
 import type { ConfigType } from "./config-values.ts";
 import { isSameValue, TopicMismatch } from "./ensure.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { FakeCluster } from "./fake-cluster.fixture.ts";
 
 test("config values that Kafka treats as equal are no difference", () => {

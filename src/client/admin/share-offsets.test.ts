@@ -5,7 +5,7 @@ import {
   describeShareGroupOffsetsRequest,
   describeShareGroupOffsetsResponse,
 } from "../../protocol/messages/describe-share-group-offsets.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { FakeCluster } from "./fake-cluster.fixture.ts";
 
 test("a partition whose share coordinator is not ready is asked for again", async () => {

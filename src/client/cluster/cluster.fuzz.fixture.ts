@@ -13,8 +13,8 @@ import {
   metadataResponse,
   type MetadataRequest,
 } from "../../protocol/messages/metadata.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
-import { SimRandom } from "../../simulator/sim-random.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { isRetriableError, KafkaError } from "../errors.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { Cluster } from "./cluster.ts";

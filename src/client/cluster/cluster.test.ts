@@ -11,7 +11,7 @@ import {
   metadataResponse,
   type MetadataRequest,
 } from "../../protocol/messages/metadata.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import type { MetadataEvent } from "../diagnostics/channels.ts";
 import { brokerError, KafkaError } from "../errors.ts";
 import { silentLogger } from "../../logging/logger.ts";

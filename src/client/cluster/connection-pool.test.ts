@@ -5,7 +5,7 @@ import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { apiVersionsRequest, apiVersionsResponse } from "../../protocol/messages/api-versions.ts";
 import { heartbeatRequest, heartbeatResponse } from "../../protocol/messages/heartbeat.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { ConnectionSecurity } from "../../wire/authentication.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimRandom } from "../../simulator/sim-random.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { clientError } from "../errors.ts";
 import { backoffMs, RECONNECT_BACKOFF } from "../../wire/backoff.ts";
 import { Deadline } from "./deadline.ts";

@@ -1,8 +1,8 @@
 import { test } from "node:test";
 import { silentLogger } from "../../logging/logger.ts";
 import { ApiKey } from "../../protocol/apis.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import type { TopicsToRead } from "../reading/topic-selection.ts";
 import type { ConsumeOptions } from "./consumer-options.ts";

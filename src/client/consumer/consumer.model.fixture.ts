@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { baseOffsetAt, batchSizeAt } from "../../records/record-batch.ts";
-import { SimRandom } from "../../simulator/sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerRecord } from "../reading/consumer-record.ts";
 import { Consumer } from "./consumer.ts";

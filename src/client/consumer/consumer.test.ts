@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { Consumer } from "./consumer.ts";
 import type { ConsumeOptions } from "./consumer-options.ts";
 import { ModelCluster } from "./model-cluster.fixture.ts";

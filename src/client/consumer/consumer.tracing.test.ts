@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { tracingChannel } from "node:diagnostics_channel";
 import { after, test } from "node:test";
 import * as api from "@opentelemetry/api";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { loadTracing } from "../diagnostics/open-telemetry.ts";
 import { Consumer } from "./consumer.ts";

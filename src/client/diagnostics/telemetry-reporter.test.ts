@@ -14,7 +14,7 @@ import {
   type PushTelemetryRequest,
 } from "../../protocol/messages/push-telemetry.ts";
 import { codecId, codecOfId, decompress } from "../../records/compression.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { Cluster, type ClusterOptions } from "../cluster/cluster.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { startFakeLogs, topicId, type FakeLogCluster } from "./fake-logs.fixture.ts";
 import type { ProducerOptions } from "./producer-options.ts";

@@ -24,8 +24,8 @@ import {
   txnOffsetCommitResponse,
 } from "../../protocol/messages/txn-offset-commit.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../protocol/schema.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
 import { Cluster } from "../cluster/cluster.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
-import { SimRandom } from "../../simulator/sim-random.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { KafkaError } from "../errors.ts";
 import { startFakeLogs, type FakeLogCluster } from "./fake-logs.fixture.ts";

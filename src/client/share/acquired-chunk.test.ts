@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BatchBuilder } from "../../records/build.ts";
 import { KafkaError } from "../errors.ts";
-import { promisesSettled } from "../../simulator/sim-clock.ts";
+import { promisesSettled } from "../../platform/simulated/clock.ts";
 import { AcknowledgeType, type Acknowledgement } from "./acknowledgements.ts";
 import { AcquiredChunk, type AcquiredRange, type Acquirer } from "./acquired-chunk.ts";
 import { SharePartition } from "./share-partition.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { SimRandom } from "../../simulator/sim-random.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { ModelCluster } from "../consumer/model-cluster.fixture.ts";
 import { KafkaError } from "../errors.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { assertMode } from "../../platform/file-mode.fixture.ts";
 import { nodeDisk } from "../../platform/node/disk.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import type { AuditEntry } from "../shared/audit-api.ts";
 import { AuditLog } from "./audit-log.ts";
 import { describeChange } from "./recorded-changes.ts";

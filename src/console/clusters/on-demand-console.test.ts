@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Hono } from "hono";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import type { UserConsole } from "../sessions/session.ts";
 import { OnDemandConsole, UNUSED_MAX_MS } from "./on-demand-console.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { HttpAnswer, HttpCall } from "../../platform/http.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { ConnectClient } from "./connect-client.ts";
 import { Connectors } from "./connectors.ts";
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { sampleFiles } from "../../simulator/sample-archive.fixture.ts";
+import { sampleFiles } from "../../storage/sample-archive.fixture.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { batchesIn, stampBatch } from "../../records/record-batch.ts";
 import { endMarkerBatch } from "../runtime/end-marker.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { CommitGate, HOLD_MS_MAX } from "./commit-gate.ts";
 import { newTransactionalId, type TransactionState } from "./transaction-metadata.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { silentLogger, type Logger } from "../../logging/logger.ts";
 import { MarkerSender, type TransactionMarker } from "./marker-sender.ts";
 import { EPOCH, idIn, INVOICES, ORDERS, PRODUCER } from "./transaction-machine.fixture.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { buildBatch } from "../../records/build.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { MemoryLog } from "../runtime/memory-log.fixture.ts";
 import type { TransactionMarker } from "./marker-sender.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writeFileAtomically } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { writeMetaProperties } from "../../storage/directories/meta-properties.ts";
 import { brokersIn, openClusterFolder, type ClusterFolder } from "./cluster-folder.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { FreePorts } from "./free-ports.ts";
 
 test("no port is given out twice, although nothing listens on it yet", async () => {

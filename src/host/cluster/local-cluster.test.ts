@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../simulator/eventually.fixture.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { LocalCluster, type StartedNode } from "./local-cluster.ts";
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import type { Sharing } from "../../console/http/sharing.ts";
-import { simHostPlatform } from "../../simulator/sim-host-platform.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { simHostPlatform } from "../../platform/simulated/host-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { consoleAccess } from "./console-access.ts";
 
 const platform = simHostPlatform(new SimWorld({ seed: 1 }).host("console").start().platform);

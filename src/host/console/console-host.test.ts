@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { simHostPlatform } from "../../simulator/sim-host-platform.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { simHostPlatform } from "../../platform/simulated/host-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { RENEW_EVERY_MS } from "../certificate-renewal.ts";
 import { hostConsole } from "./console-host.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { ScrapeBodies, UNREAD_SCRAPES_MAX } from "./scrape-bodies.ts";
 
 test("beyond the limit the oldest unread response fails instead of ending early, and the others are whole", async () => {

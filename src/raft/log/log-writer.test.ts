@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { DiskFault } from "../../simulator/sim-faults.ts";
+import type { DiskFault } from "../../platform/simulated/disk-faults.ts";
 import { LogWriter } from "./log-writer.ts";
 import { batchAt, MetadataLog, TIMESTAMP_MS } from "./metadata-log.fixture.ts";
 

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import type { Platform } from "../../platform/platform.ts";
 import { buildBatch } from "../../records/build.ts";
-import type { SimClock } from "../../simulator/sim-clock.ts";
-import type { SimDisk } from "../../simulator/sim-disk.ts";
-import { SimWorld, type SimHost } from "../../simulator/sim-platform.ts";
+import type { SimClock } from "../../platform/simulated/clock.ts";
+import type { SimDisk } from "../../platform/simulated/disk.ts";
+import { SimWorld, type SimHost } from "../../platform/simulated/platform.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import type { Log } from "../../storage/log.ts";
 import { logConfig, settings } from "../../storage/storage.fixture.ts";

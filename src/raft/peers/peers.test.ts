@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { apiVersionsRequest, apiVersionsResponse } from "../../protocol/messages/api-versions.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
 import { ProcessWatch } from "../../wire/process-watch.ts";

@@ -15,7 +15,7 @@ import {
   updateRaftVoterRequest,
   updateRaftVoterResponse,
 } from "../../protocol/messages/update-raft-voter.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
 import { CLUSTER_ID, hostOf, peersOf, PORT } from "../driver.fixture.ts";
 import { loggerInto } from "../log/metadata-log.fixture.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { nodeRandom } from "../../platform/node/random.ts";
 import type { Random } from "../../platform/random.ts";
 import { oauthBearerMessage } from "./oauth-bearer.ts";

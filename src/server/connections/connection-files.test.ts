@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileBudget } from "../../platform/file-budget.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { ConnectionFiles } from "./connection-files.ts";
 
 test("connections leave enough open files to the logs, also after the limit is lowered", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { IncomingFrames } from "./incoming-frames.ts";
 import { frameOf } from "../raw-client.fixture.ts";
 import { ReceiveBuffers, SHARED_BUFFER_BYTES } from "./receive-buffers.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { ReceiveBuffers, type MemoryHolder } from "./receive-buffers.ts";
 
 const KIB = 1024;

@@ -4,8 +4,8 @@ import { loadNodeConfig } from "../../config/node-config.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { writeFileAtomically } from "../../platform/disk.ts";
 import { makeAuthority } from "../../platform/node/certificates.fixture.ts";
-import { pause } from "../../simulator/eventually.fixture.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { renewOwnConnections } from "./certificate-changes.ts";
 import { nodeSecurityOf } from "./node-security.ts";
 

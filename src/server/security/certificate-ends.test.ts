@@ -4,7 +4,7 @@ import { loadNodeConfig } from "../../config/node-config.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { writeFileAtomically } from "../../platform/disk.ts";
 import { makeAuthority } from "../../platform/node/certificates.fixture.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { ConnectionSecurity } from "../../wire/authentication.ts";
 import { certificateEnds, expiryWarnings, type CertificateEnd } from "./certificate-ends.ts";
 import { ListenerTls } from "./listener-tls.ts";

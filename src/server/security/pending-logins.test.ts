@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { LOGIN_MS_MAX, LOGINS_PER_ADDRESS_MAX, PendingLogins } from "./pending-logins.ts";
 
 /** Logins whose time is over when `expire` is called. */

@@ -1,5 +1,5 @@
 import type { MetadataImage } from "../../metadata/image.ts";
-import type { SimWorld } from "../sim-platform.ts";
+import type { SimWorld } from "../../platform/simulated/platform.ts";
 import type { ClusterUnderTest } from "./cluster-under-test.ts";
 
 const LOOK_MS = 50;

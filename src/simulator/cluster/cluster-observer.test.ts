@@ -5,7 +5,7 @@ import { silentLogger } from "../../logging/logger.ts";
 import { stampBatch } from "../../records/record-batch.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import { TestRun } from "../checkers/checked-run.fixture.ts";
-import { SimWorld } from "../sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { ClusterObserver, logEndOnDisk } from "./cluster-observer.ts";
 import { ClusterUnderTest } from "./cluster-under-test.ts";
 

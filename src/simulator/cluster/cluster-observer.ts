@@ -13,7 +13,7 @@ import {
 import type { ClientPlace } from "../history/client-history.ts";
 import type { StoredBatch } from "../history/cluster-history.ts";
 import type { History } from "../history/history.ts";
-import type { SimDisk } from "../sim-disk.ts";
+import type { SimDisk } from "../../platform/simulated/disk.ts";
 import { CleanedRanges } from "./cleaned-ranges.ts";
 import type { ClusterUnderTest } from "./cluster-under-test.ts";
 import { CommittedGroups } from "./committed-groups.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../../logging/logger.ts";
 import { TestRun } from "../checkers/checked-run.fixture.ts";
-import { SimWorld } from "../sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { ClusterObserver } from "./cluster-observer.ts";
 import { ClusterUnderTest } from "./cluster-under-test.ts";
 

@@ -3,8 +3,8 @@ import type { Logger } from "../../logging/logger.ts";
 import type { Excuses } from "../history/excuses.ts";
 import type { History } from "../history/history.ts";
 import type { MachineNames } from "../knobs/seed-plan.ts";
-import type { SimWorld } from "../sim-platform.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimWorld } from "../../platform/simulated/platform.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import { CLIENT_PORT, clusterSettings, nodeAddresses } from "./node-settings.ts";
 import { NodeUnderTest } from "./node-under-test.ts";
 

@@ -1,5 +1,5 @@
 import type { Excuse, Excuses } from "../history/excuses.ts";
-import type { SimClock } from "../sim-clock.ts";
+import type { SimClock } from "../../platform/simulated/clock.ts";
 
 const LOOK_MS = 50;
 

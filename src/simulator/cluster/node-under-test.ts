@@ -5,7 +5,7 @@ import { startNode, type RunningNode } from "../../server/node.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { directoryOn, NODE_ENDS, type Excuses } from "../history/excuses.ts";
 import type { History, RestartKind } from "../history/history.ts";
-import type { SimHost, SimWorld } from "../sim-platform.ts";
+import type { SimHost, SimWorld } from "../../platform/simulated/platform.ts";
 import type { NodeAddress } from "./node-settings.ts";
 
 /** Bounds of a start and of a clean stop in virtual time. */

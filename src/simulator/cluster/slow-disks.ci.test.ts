@@ -12,10 +12,10 @@ import { buildBatch } from "../../records/build.ts";
 import type { RunningNode } from "../../server/node.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
-import { eventually } from "../eventually.fixture.ts";
-import { CACHED_MS, type DiskDelays } from "../sim-disk.ts";
-import { SimWorld } from "../sim-platform.ts";
-import { SimProcessLife } from "../sim-process-life.ts";
+import { eventually } from "../../platform/simulated/eventually.fixture.ts";
+import { CACHED_MS, type DiskDelays } from "../../platform/simulated/disk.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
+import { SimProcessLife } from "../../platform/simulated/process-life.ts";
 import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
 
 const SLOW: DiskDelays = { syncMs: [5000, 5000], readMs: [3000, 3000], blocks: true };

@@ -1,6 +1,6 @@
 import type { Excuse } from "../history/excuses.ts";
-import type { SimHost } from "../sim-platform.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimHost } from "../../platform/simulated/platform.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 
 const STEP_MS_MAX = 20 * 60_000;

@@ -2,8 +2,8 @@ import { SPACE_RESERVE_BYTES, SPACE_RESERVE_FILE } from "../../storage/disk-spac
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { ClusterFaultKind, ClusterPlan } from "../knobs/cluster-plan.ts";
 import type { Incident } from "../knobs/incident-plan.ts";
-import { CAPACITY_BYTES } from "../sim-disk.ts";
-import type { SimRandom } from "../sim-random.ts";
+import { CAPACITY_BYTES } from "../../platform/simulated/disk.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { losePowerBesideAbsentNode } from "./absent-node.ts";
 import { ClockSteps } from "./clock-steps.ts";

@@ -1,6 +1,6 @@
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { ClientPartition } from "../history/client-history.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 
 const WAIT_MS_MAX = 1000;

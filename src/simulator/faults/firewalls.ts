@@ -1,5 +1,5 @@
 import { CLIENT_PORT, CONTROLLER_PORT } from "../cluster/node-settings.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { between, type Direction } from "./network-cuts.ts";
 

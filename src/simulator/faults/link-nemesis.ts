@@ -2,8 +2,8 @@ import { ApiKey, apiOf } from "../../protocol/apis.ts";
 import { CLIENT_PORT, CONTROLLER_PORT } from "../cluster/node-settings.ts";
 import type { ClusterPlan } from "../knobs/cluster-plan.ts";
 import { lateRequests } from "../knobs/link-plan.ts";
-import type { RequestWatcher, SimConnection } from "../sim-network.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { RequestWatcher, SimConnection } from "../../platform/simulated/network.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { between } from "./network-cuts.ts";
 

@@ -1,5 +1,5 @@
 import type { FaultKind } from "../knobs/fault-plan.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Auditor } from "../workloads/auditor.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { StorageFaults } from "./storage-faults.ts";

@@ -1,4 +1,4 @@
-import type { SimNetwork } from "../sim-network.ts";
+import type { SimNetwork } from "../../platform/simulated/network.ts";
 
 /** One direction between two hosts. */
 export type Direction = readonly [from: string, to: string];

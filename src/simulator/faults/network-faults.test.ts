@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import type { Connection, Receiver } from "../../platform/network.ts";
-import { SimWorld } from "../sim-platform.ts";
-import { SimRandom } from "../sim-random.ts";
-import { SimTrace } from "../sim-trace.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
+import { SimTrace } from "../../platform/simulated/trace.ts";
 import { loseAnswers } from "./network-faults.ts";
 
 class End implements Receiver {

@@ -1,6 +1,6 @@
 import { LATE_ANSWER } from "../history/excuses.ts";
-import type { SimNetwork } from "../sim-network.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimNetwork } from "../../platform/simulated/network.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 
 /** Shorter than any timeout of a client. */

@@ -1,7 +1,7 @@
 import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import type { RestartKind } from "../history/history.ts";
-import { CAPACITY_BYTES } from "../sim-disk.ts";
-import type { SimRandom } from "../sim-random.ts";
+import { CAPACITY_BYTES } from "../../platform/simulated/disk.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Auditor } from "../workloads/auditor.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { resetAll } from "./network-faults.ts";

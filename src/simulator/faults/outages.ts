@@ -4,7 +4,7 @@ import type { NodeUnderTest } from "../cluster/node-under-test.ts";
 import { NODE_ENDS } from "../history/excuses.ts";
 import type { RestartKind } from "../history/history.ts";
 import type { ClusterPlan } from "../knobs/cluster-plan.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 import type { FaultTargets } from "./fault-targets.ts";
 

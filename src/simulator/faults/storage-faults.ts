@@ -6,7 +6,7 @@ import {
   NODE_ENDS,
   type Excuse,
 } from "../history/excuses.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 import type { NodeKeeper } from "./node-keeper.ts";
 

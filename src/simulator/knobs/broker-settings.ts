@@ -1,4 +1,4 @@
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 /** The log directories of a node. */
 export interface DirectoryPlan {

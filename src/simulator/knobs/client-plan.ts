@@ -1,5 +1,5 @@
 import type { TransactionVersion } from "../../client/producer/transactions/transaction-coordinator.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 /** A topic that only client programs use. */
 export interface ClientTopicPlan {

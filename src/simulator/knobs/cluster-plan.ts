@@ -1,4 +1,4 @@
-import { SimRandom } from "../sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { planIncidents, type Incident } from "./incident-plan.ts";
 import { planLinkFaults, type LinkFaultKind } from "./link-plan.ts";
 import { withOperator } from "./operator-plan.ts";

@@ -1,4 +1,4 @@
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 const firstFaultKinds = [
   "kill",

@@ -1,4 +1,4 @@
-import { SimRandom } from "../sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import type { SeedPlan } from "./seed-plan.ts";
 
 /** Faults that happen once in a run or last for all of it, beside those that come at random. */

@@ -1,4 +1,4 @@
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 /** Values for a setting that change how a node works, but not what it promises. */
 type Knob = readonly [name: string, values: readonly (string | number)[]];

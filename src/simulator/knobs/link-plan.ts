@@ -1,5 +1,5 @@
 import { ApiKey } from "../../protocol/apis.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 /** Requests between nodes that a fault delays. */
 export interface LateRequests {

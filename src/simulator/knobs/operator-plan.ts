@@ -1,4 +1,4 @@
-import { SimRandom } from "../sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import type { ClientsPlan } from "./client-plan.ts";
 import type { SeedPlan } from "./seed-plan.ts";
 

@@ -1,5 +1,5 @@
 import type { CompressionCodec } from "../../records/compression.ts";
-import { SimRandom } from "../sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { planDirectories, planSettings, type DirectoryPlan } from "./broker-settings.ts";
 import { planClients, type ClientsPlan } from "./client-plan.ts";
 import { planFaults, type FaultKind } from "./fault-plan.ts";

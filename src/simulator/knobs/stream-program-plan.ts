@@ -1,4 +1,4 @@
-import { SimRandom } from "../sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 
 const instanceFaultKinds = [
   "killed instance",

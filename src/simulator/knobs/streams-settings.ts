@@ -1,4 +1,4 @@
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 /** `group.streams.session.timeout.ms` of all runs: a killed member holds its tasks for so long. */
 export const STREAMS_SESSION_MS = 2000;

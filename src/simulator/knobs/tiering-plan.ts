@@ -1,5 +1,5 @@
-import type { BucketConditions } from "../sim-object-store.ts";
-import { SimRandom } from "../sim-random.ts";
+import type { BucketConditions } from "../../platform/simulated/object-store.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import type { OperatorPart } from "./operator-plan.ts";
 
 export const BUCKET = "s3://bucket/cluster";

@@ -1,5 +1,5 @@
 import type { SeedPlan } from "./seed-plan.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 /** The partitions and settings of a new topic. */
 export interface TopicPlan {

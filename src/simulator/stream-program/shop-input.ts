@@ -1,7 +1,7 @@
 import type { Kafka } from "../../client/kafka.ts";
 import { partitionOfKey } from "../../client/producer/batches/partitioner.ts";
 import type { Producer } from "../../client/producer/producer.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import {
   contracts,
   customers,

@@ -1,6 +1,6 @@
 import type { TieringFault, TieringPlan } from "../knobs/tiering-plan.ts";
-import type { BucketFault } from "../sim-object-store.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { BucketFault } from "../../platform/simulated/object-store.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 
 const PAUSE_MS_MAX = 4000;

@@ -3,7 +3,7 @@ import { messageOf } from "../../core/errors.ts";
 import { partitionKey, SegmentState } from "../../tiering/catalogue/remote-segment.ts";
 import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
 import { BUCKET } from "../knobs/tiering-plan.ts";
-import type { BucketCall } from "../sim-object-store.ts";
+import type { BucketCall } from "../../platform/simulated/object-store.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { tieredReplicas } from "./replicas.ts";
 import { SegmentJournal } from "./segment-journal.ts";

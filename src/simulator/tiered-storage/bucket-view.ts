@@ -1,6 +1,6 @@
 import { missingError, type ObjectStore } from "../../platform/object-store.ts";
 import { BUCKET } from "../knobs/tiering-plan.ts";
-import type { SimObject } from "../sim-object-store.ts";
+import type { SimObject } from "../../platform/simulated/object-store.ts";
 
 /** A store that reads the objects of these maps, by their URLs, without faults or delays. */
 export function bucketView(...sources: readonly ReadonlyMap<string, SimObject>[]): ObjectStore {

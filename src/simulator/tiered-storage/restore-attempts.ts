@@ -7,9 +7,9 @@ import { parseBucketLocation } from "../../core/bucket-location.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { BUCKET } from "../knobs/tiering-plan.ts";
-import type { BucketFault } from "../sim-object-store.ts";
-import type { SimHost } from "../sim-platform.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { BucketFault } from "../../platform/simulated/object-store.ts";
+import type { SimHost } from "../../platform/simulated/platform.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";
 
 const DISK_CALLS_MAX = 500;

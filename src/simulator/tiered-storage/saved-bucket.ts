@@ -1,6 +1,6 @@
 import { isComplete } from "../../backup/format/schemas.ts";
 import type { TieringPlan } from "../knobs/tiering-plan.ts";
-import type { SimObject } from "../sim-object-store.ts";
+import type { SimObject } from "../../platform/simulated/object-store.ts";
 import type { Scene } from "../workloads/scene.ts";
 import type { StoredPoints } from "./stored-points.ts";
 

@@ -3,7 +3,7 @@ import type { Partition } from "../../broker/partition/partition.ts";
 import { completeBatchSizeAt, RecordBatchView } from "../../records/record-batch.ts";
 import { decodeSegmentEvent } from "../../tiering/catalogue/segment-event.ts";
 import { logEndOnDisk } from "../cluster/cluster-observer.ts";
-import type { SimDisk } from "../sim-disk.ts";
+import type { SimDisk } from "../../platform/simulated/disk.ts";
 import type { Scene } from "../workloads/scene.ts";
 import { SegmentStates, type KnownSegment } from "./segment-states.ts";
 

@@ -19,7 +19,11 @@ import type { ObjectStore } from "../../platform/object-store.ts";
 import { batchesIn, type RecordBatchView } from "../../records/record-batch.ts";
 import { OBJECT_KINDS, objectKey } from "../../tiering/objects/object-keys.ts";
 import { BUCKET } from "../knobs/tiering-plan.ts";
-import type { BucketCall, SimObject, SimObjectStore } from "../sim-object-store.ts";
+import type {
+  BucketCall,
+  SimObject,
+  SimObjectStore,
+} from "../../platform/simulated/object-store.ts";
 import { bucketView } from "./bucket-view.ts";
 import { LEDGER_PREFIX, type SavedLog } from "./operator/ledger.ts";
 import { PointCommits } from "./point-commits.ts";

@@ -6,8 +6,8 @@ import type { Network } from "../../platform/network.ts";
 import { apiOf } from "../../protocol/apis.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../protocol/schema.ts";
 import type { Liveness } from "../checkers/liveness.ts";
-import type { SimClock } from "../sim-clock.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimClock } from "../../platform/simulated/clock.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 const CONNECT_TIMEOUT_MS = 1000;
 /** Longer than the checker of liveness allows, so that it reports first. */

@@ -1,6 +1,6 @@
 import type { Scene } from "./scene.ts";
 import type { ActorConnection } from "./actor-connection.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 import { findCoordinator } from "./find-coordinator.ts";
 
 const RECONNECT_MS = 100;

@@ -13,7 +13,7 @@ import type { NodeState } from "../checkers/replayed-state.ts";
 import type { PartitionHistory, ReadBatch, RestartKind } from "../history/history.ts";
 import type { Scene } from "./scene.ts";
 import type { ActorConnection } from "./actor-connection.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 const NAME = "auditor";
 const RETRY_MS = 100;

@@ -1,7 +1,7 @@
 import { Kafka } from "../../client/kafka.ts";
 import type { Scene } from "./scene.ts";
-import type { SimProcess } from "../sim-platform.ts";
-import type { SimRandom } from "../sim-random.ts";
+import type { SimProcess } from "../../platform/simulated/platform.ts";
+import type { SimRandom } from "../../platform/simulated/random.ts";
 
 /** A running client program. */
 export interface ClientSession {

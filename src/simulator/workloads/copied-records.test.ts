@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
 import { connectTo } from "../cluster/cluster-client.fixture.ts";
 import { ClientTopic } from "../history/client-history.ts";

@@ -4,7 +4,7 @@ import { ClusterUnderTest } from "../cluster/cluster-under-test.ts";
 import { Excuses } from "../history/excuses.ts";
 import { History } from "../history/history.ts";
 import type { SeedPlan } from "../knobs/seed-plan.ts";
-import type { SimWorld } from "../sim-platform.ts";
+import type { SimWorld } from "../../platform/simulated/platform.ts";
 import { Scene } from "./scene.ts";
 
 export interface SceneOptions {

@@ -5,8 +5,8 @@ import type { ClusterUnderTest } from "../cluster/cluster-under-test.ts";
 import type { Excuses } from "../history/excuses.ts";
 import type { History, KnownMarks, PartitionHistory } from "../history/history.ts";
 import type { SeedPlan } from "../knobs/seed-plan.ts";
-import type { SimWorld } from "../sim-platform.ts";
-import { SimRandom } from "../sim-random.ts";
+import type { SimWorld } from "../../platform/simulated/platform.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { ActorConnection } from "./actor-connection.ts";
 
 /** The incarnation while a node is down: no response can come from it, so nothing is compared. */

@@ -3,7 +3,7 @@ import type { LogConfig } from "../../config/log-config.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { buildBatch, type BatchOptions } from "../../records/build.ts";
 import { anyBatchesIn, type AnyBatchView } from "../../records/legacy.ts";
-import { SimWorld, type SimHost } from "../../simulator/sim-platform.ts";
+import { SimWorld, type SimHost } from "../../platform/simulated/platform.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { CompressionCodec } from "../../records/compression.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { CompactedLog } from "./compacted-log.fixture.ts";
 
 const LIVES = 4;

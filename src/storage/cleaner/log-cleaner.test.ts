@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { transactional, ending } from "../producers/producer-batches.fixture.ts";
 import { CompactedLog, compactedLog } from "./compacted-log.fixture.ts";
 import type { CleanerSettings } from "./log-cleaner.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { LogManager } from "../log-manager.ts";
 import { batchOf, logConfig, settings, TOPIC_ID } from "../storage.fixture.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import type { LogManager } from "../log-manager.ts";
 import { batchOf, logConfig, openManager, TOPIC_ID } from "../storage.fixture.ts";
 

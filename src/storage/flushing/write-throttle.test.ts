@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../../logging/logger.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { THROTTLE_IDLE_MS, WriteThrottle } from "./write-throttle.ts";
 
 const MB = Buffer.alloc(1_000_000);

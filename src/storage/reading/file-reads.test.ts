@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Semaphore } from "../../core/semaphore.ts";
 import { DiskError, writeFileAtomically } from "../../platform/disk.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { COLD_READ_BYTES_MAX, fileAt, readCold, type FileReads } from "./file-reads.ts";
 
 for (const [size, shares, atOnce] of [

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import type { Log } from "../log.ts";
 import { batchOf, logConfig, marker, NOW_MS, openManager, TOPIC_ID } from "../storage.fixture.ts";
 import { emptyRead, type ReadResult } from "./log-reader.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../../logging/logger.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";
 import { batchOf, logConfig, settings, TOPIC_ID } from "../storage.fixture.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { LogConfig } from "../../config/log-config.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
-import { SimWorld, type SimHost } from "../../simulator/sim-platform.ts";
+import { SimWorld, type SimHost } from "../../platform/simulated/platform.ts";
 import { LogManager } from "../log-manager.ts";
 import type { Log } from "../log.ts";
 import { transactional } from "../producers/producer-batches.fixture.ts";

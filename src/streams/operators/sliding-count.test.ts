@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimRandom } from "../../simulator/sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { sliding, streams } from "../index.ts";
 import { a, out, show, Task } from "../task/task.fixture.ts";
 import { countCodec, plainCodec } from "./row-codec.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../../logging/logger.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { openEndpoint, type Endpoint, type EndpointOptions } from "./endpoint.ts";
 
 function startWorld() {

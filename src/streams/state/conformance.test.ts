@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test, type TestContext } from "node:test";
 import fc from "fast-check";
-import { SimRandom } from "../../simulator/sim-random.ts";
+import { SimRandom } from "../../platform/simulated/random.ts";
 import { int64 } from "./byte-string.ts";
 import { DUE_PAGE_ENTRIES } from "./due-index.ts";
 import { instanceState, type InstanceStateOptions } from "./instance-state.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { instanceState } from "./instance-state.ts";
 import { MemoryFolder } from "./memory-folder.ts";
 import { commit, sales } from "./state.fixture.ts";

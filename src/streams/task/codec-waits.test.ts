@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SchemaProblem } from "../../schemas/schema-problem.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { CodecWaits } from "./codec-waits.ts";
 
 test("a codec is called again with growing pauses during an outage, until the task is closed", async () => {

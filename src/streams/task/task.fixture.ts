@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { topic } from "../../client/topics/topic.ts";
-import { promisesSettled } from "../../simulator/sim-clock.ts";
+import { promisesSettled } from "../../platform/simulated/clock.ts";
 import { planOf, type App } from "../app.ts";
 import { withoutLimit } from "../operators/stream-time.ts";
 import { memoryTaskState } from "../state/memory-task-state.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import { segmentOf } from "../catalogue/segments.fixture.ts";
 import { Downloads } from "../reading/downloads.ts";
 import { objectKey } from "./object-keys.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { ChunkMemory, type Reservation } from "./chunk-memory.ts";
 
 function setUp(maxBytes = 80) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MoldauError } from "../../core/errors.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { LoggedLines } from "../logged-lines.fixture.ts";
 import type { PendingRead } from "./pending-read.ts";
 import { ReadJobs } from "./read-jobs.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { PendingRead, Wakeup } from "./pending-read.ts";
 import { ReadWait } from "./read-wait.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadNodeConfig } from "../../config/node-config.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { CopyQuota } from "./copy-quota.ts";
 
 test("an upload waits until the earlier ones are paid off, and looks again each second", async () => {

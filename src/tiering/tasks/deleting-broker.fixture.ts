@@ -1,8 +1,8 @@
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { parseBucketLocation } from "../../core/bucket-location.ts";
 import { MoldauError } from "../../core/errors.ts";
-import { HeldCalls } from "../../simulator/held-calls.fixture.ts";
-import { SimWorld } from "../../simulator/sim-platform.ts";
+import { HeldCalls } from "../../platform/simulated/held-calls.fixture.ts";
+import { SimWorld } from "../../platform/simulated/platform.ts";
 import type { RemoteSegment } from "../catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import { LoggedLines } from "../logged-lines.fixture.ts";

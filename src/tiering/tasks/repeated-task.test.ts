@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MoldauError } from "../../core/errors.ts";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { RepeatedTask } from "./repeated-task.ts";
 import { sleep } from "./sleep.ts";
 

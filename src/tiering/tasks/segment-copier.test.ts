@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
 import { loadNodeConfig } from "../../config/node-config.ts";
-import { HeldCalls } from "../../simulator/held-calls.fixture.ts";
+import { HeldCalls } from "../../platform/simulated/held-calls.fixture.ts";
 import { ending } from "../../storage/producers/producer-batches.fixture.ts";
 import { TieredScene } from "../../storage/tiered/tiered-scene.fixture.ts";
 import { SegmentState } from "../catalogue/remote-segment.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../simulator/eventually.fixture.ts";
+import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SegmentState } from "../catalogue/remote-segment.ts";
 import { eventOf } from "../catalogue/segments.fixture.ts";
 import { DeletingBroker } from "./deleting-broker.fixture.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { sleep } from "./sleep.ts";
 
 test("a sleep ends on time or at an abort, and leaves neither a timer nor a listener", async () => {

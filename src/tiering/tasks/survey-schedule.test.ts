@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import { ORDERS } from "../catalogue/segments.fixture.ts";
 import { SurveySchedule } from "./survey-schedule.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimClock } from "../../simulator/sim-clock.ts";
+import { SimClock } from "../../platform/simulated/clock.ts";
 import { segmentOf } from "../catalogue/segments.fixture.ts";
 import { arrange, NOW_MS, tenRecords, type Situation } from "./retained-log.fixture.ts";
 import { retainedStart } from "./total-retention.ts";

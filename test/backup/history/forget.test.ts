@@ -11,7 +11,7 @@ import {
 } from "../../../src/protocol/backup-request.ts";
 import { logDirsAndBucketRequest } from "../../../src/protocol/bucket-report.ts";
 import { decodeMessage, encodeMessage } from "../../../src/protocol/codec.ts";
-import { HeldCalls } from "../../../src/simulator/held-calls.fixture.ts";
+import { HeldCalls } from "../../../src/platform/simulated/held-calls.fixture.ts";
 import type { TieredCluster } from "../../tiering/tiered-cluster.fixture.ts";
 import { UNTIERED, type Backup } from "../points/backed-up-cluster.fixture.ts";
 import { withHistory } from "./history.fixture.ts";

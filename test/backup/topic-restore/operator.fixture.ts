@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Kafka } from "../../../src/client/kafka.ts";
 import { restoreOrderOf } from "../../../src/metadata/restore-order.ts";
-import { SimHttp } from "../../../src/simulator/sim-http.ts";
+import { SimHttp } from "../../../src/platform/simulated/http.ts";
 import {
   commandPlatform,
   moldauHere,

@@ -7,7 +7,7 @@ import { connect } from "../../../src/client/index.ts";
 import type { Kafka } from "../../../src/client/index.ts";
 import { messageOf } from "../../../src/core/errors.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 
 const CONNECT_MS_MAX = 60_000;
 const DELIVERY_MS_MAX = 600_000;

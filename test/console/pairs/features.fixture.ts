@@ -9,7 +9,7 @@ import { hostRegistry, type RegistryHost } from "../../../src/host/registry-host
 import { RegistryClient } from "../../../src/schemas/registry-client.ts";
 import type { SchemaType } from "../../../src/schemas/schema-format.ts";
 import { SchemaSerde } from "../../../src/schemas/schema-serde.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { loadFormats } from "../../../src/testing/test-registry.ts";
 import type { TestAcl } from "../../../src/testing/test-users.ts";
 import { ConsoleClient, jsonRequest } from "../console-client.fixture.ts";

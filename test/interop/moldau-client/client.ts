@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { connect } from "../../../src/client/connect.ts";
 import type { ConsumeOptions } from "../../../src/client/consumer/consumer-options.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { deflateRawSync } from "node:zlib";
 import { compressionCodecs, type CompressionCodec } from "../../../src/records/compression.ts";
-import { SimRandom } from "../../../src/simulator/sim-random.ts";
+import { SimRandom } from "../../../src/platform/simulated/random.ts";
 import { generateBatch } from "../../records/generated-batches.fixture.ts";
 import {
   compareWithJava,

@@ -3,7 +3,7 @@ import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import type { ShareConsumer } from "../../../src/client/share/share-consumer.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { configureShareGroup } from "../../client/share-group.ts";
 import type { Broker } from "../broker.ts";
 import { javaToolArgs } from "../java.ts";

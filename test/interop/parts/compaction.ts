@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually, pause } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 import type { Broker, Product } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { reservePort } from "../../real-time/ports.fixture.ts";

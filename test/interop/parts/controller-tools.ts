@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describeMetadataQuorum } from "../../../src/client/admin/quorum.ts";
 import { Cluster } from "../../../src/client/cluster/cluster.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { updateFeatures } from "../../../src/client/admin/features.ts";
 import { here } from "../cache.ts";
 import { javaTool } from "../java.ts";

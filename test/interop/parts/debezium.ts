@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect, json, topic, type Kafka } from "../../../src/client/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { streams, type App, type Running, type Table } from "../../../src/streams/index.ts";
 import { reservePort } from "../../real-time/ports.fixture.ts";
 import { untilStarted } from "../broker.ts";

@@ -8,7 +8,7 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import { PeerConnections } from "../../../src/raft/peers/peer-connections.ts";
 import { batchesIn } from "../../../src/records/record-batch.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import type { Product } from "../broker.ts";
 import { javaClassPath } from "../cache.ts";
 import { MixedNodes, type MixedNode } from "../mixed-nodes.ts";

@@ -7,7 +7,7 @@ import { decodeClusterRecord } from "../../../src/metadata/record-codec.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { METADATA_FOLDER } from "../../../src/raft/log/metadata-directory.ts";
 import { batchesIn } from "../../../src/records/record-batch.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import {
   asideFolderName,
   SegmentSuffix,

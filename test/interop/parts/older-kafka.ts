@@ -9,7 +9,7 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import { ErrorCode } from "../../../src/protocol/error-code.ts";
 import { PeerConnections } from "../../../src/raft/peers/peer-connections.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { olderKafkaClassPath } from "../cache.ts";
 import { MixedNodes, type MixedNode } from "../mixed-nodes.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";

@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 import type { Broker } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { reservePort } from "../../real-time/ports.fixture.ts";

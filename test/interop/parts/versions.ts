@@ -4,7 +4,7 @@ import { apiOf } from "../../../src/protocol/apis.ts";
 import { decodeResponse, encodeRequest } from "../../../src/protocol/framing.ts";
 import * as p from "../../../src/protocol/index.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../../src/protocol/schema.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import type { Context, Part } from "../part.ts";
 
 const name = "versions";

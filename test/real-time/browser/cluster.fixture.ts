@@ -4,7 +4,7 @@ import type { ClientPlatform } from "../../../src/client/cluster/cluster-options
 import type { ConnectOptions } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
-import { pause } from "../../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 import type { TestBrokerOptions, TestClock } from "../../../src/testing/test-broker.ts";
 import type { ConsoleClient } from "../../console/console-client.fixture.ts";
 import { ConsoleCluster, type Serving } from "../../console/console.fixture.ts";

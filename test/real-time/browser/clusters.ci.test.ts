@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import type { ConsoleCluster } from "../../console/console.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";
 import { cluster, console_, hurry, open, startCluster, useConsole } from "./cluster.fixture.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConnectClient } from "../../../src/console/connect/connect-client.ts";
-import { SimHttp } from "../../../src/simulator/sim-http.ts";
+import { SimHttp } from "../../../src/platform/simulated/http.ts";
 import { cluster, open, useConsole } from "./cluster.fixture.ts";
 import { page, PHONE, useBrowser } from "./windows.fixture.ts";
 

@@ -10,7 +10,7 @@ import { hostConsole, type ConsoleHost } from "../../../src/host/console/console
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { nodeHttp } from "../../../src/platform/node/http.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { silentLogger } from "../../../src/logging/logger.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { violationsIn } from "./accessibility.fixture.ts";

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { outcomeOf } from "../cli/process.fixture.ts";
 
 const NGINX = "/usr/sbin/nginx";

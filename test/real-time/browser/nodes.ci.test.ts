@@ -4,7 +4,7 @@ import { test } from "node:test";
 import type { Locator } from "playwright-core";
 import type { NodesInfo } from "../../../src/console/shared/api.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { cluster, console_, hurry, open, useConsole } from "./cluster.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 

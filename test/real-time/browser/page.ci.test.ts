@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, console_, load, open, startCluster, useConsole } from "./cluster.fixture.ts";
 import { DESKTOP, newPage, page, useBrowser } from "./windows.fixture.ts";

@@ -16,7 +16,7 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { silentLogger } from "../../../src/logging/logger.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { startBroker } from "../cli/process.fixture.ts";

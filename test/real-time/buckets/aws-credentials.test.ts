@@ -9,7 +9,7 @@ import {
 } from "../../../src/platform/node/buckets/aws-credentials.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import type { ObjectStore } from "../../../src/platform/object-store.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import {
   type Answer,

@@ -22,8 +22,8 @@ import { listKeys, type ObjectStore } from "../../../src/platform/object-store.t
 import {
   keysIn,
   objectStoreConformance,
-} from "../../../src/simulator/object-store-conformance.fixture.ts";
-import { SimClock } from "../../../src/simulator/sim-clock.ts";
+} from "../../../src/platform/simulated/object-store-conformance.fixture.ts";
+import { SimClock } from "../../../src/platform/simulated/clock.ts";
 
 const BYTES = Buffer.from("content");
 

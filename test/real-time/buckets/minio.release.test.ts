@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { test } from "node:test";
 import { S3Store } from "../../../src/platform/node/buckets/s3-store.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { patternBytes } from "../../../src/simulator/object-store-conformance.fixture.ts";
+import { patternBytes } from "../../../src/platform/simulated/object-store-conformance.fixture.ts";
 import { loopbackTls } from "./mock-aws.fixture.ts";
 import { startMinio } from "./s3-servers.fixture.ts";
 import { testS3Server } from "./s3-suite.fixture.ts";

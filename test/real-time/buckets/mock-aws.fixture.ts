@@ -13,7 +13,7 @@ import type { Environment } from "../../../src/platform/node/buckets/aws-environ
 import { S3Store } from "../../../src/platform/node/buckets/s3-store.ts";
 import { type Credential, makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { SimClock } from "../../../src/simulator/sim-clock.ts";
+import { SimClock } from "../../../src/platform/simulated/clock.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { DUMMY_KEYS } from "./s3-servers.fixture.ts";
 

@@ -11,7 +11,7 @@ import { messageOf } from "../../../src/core/errors.ts";
 import { S3Client, type S3Request } from "../../../src/platform/node/buckets/s3-client.ts";
 import type { Credential } from "../../../src/platform/node/certificates.fixture.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { reservePorts } from "../ports.fixture.ts";
 
 const root = join(import.meta.dirname, "../../..");

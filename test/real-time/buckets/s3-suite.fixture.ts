@@ -8,7 +8,7 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import {
   objectStoreConformance,
   patternBytes,
-} from "../../../src/simulator/object-store-conformance.fixture.ts";
+} from "../../../src/platform/simulated/object-store-conformance.fixture.ts";
 import { DUMMY_KEYS, type S3Server } from "./s3-servers.fixture.ts";
 import { tierAndReplay } from "./tiered-cluster.fixture.ts";
 

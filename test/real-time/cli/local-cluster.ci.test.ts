@@ -9,7 +9,7 @@ import { makeAuthority } from "../../../src/platform/node/certificates.fixture.t
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { startBroker, type BrokerProcess, type Ready } from "./process.fixture.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 
 const scratch = scratchFolder();
 after(() => scratch.remove());

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { connect, mskIam, type MskIamOptions } from "../../../src/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { environment, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { bin, moldau, outcomeOf } from "../cli/process.fixture.ts";
 import { REGION, SECRETS, startMskBroker, type MskBroker } from "./msk-broker.fixture.ts";

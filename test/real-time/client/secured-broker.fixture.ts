@@ -2,7 +2,7 @@ import { connect } from "../../../src/client/connect.ts";
 import type { Clock } from "../../../src/platform/clock.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import type { Platform } from "../../../src/platform/platform.ts";
-import { eventually, pause } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 import {
   addressesOf,
   createScramUsers,

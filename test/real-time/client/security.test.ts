@@ -14,7 +14,7 @@ import {
   createDelegationTokenResponse,
 } from "../../../src/protocol/messages/create-delegation-token.ts";
 import type { SaslOptions } from "../../../src/security/sasl/sasl-options.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { elsewhere, passwords } from "../../client/secured-target.ts";
 import { uniqueName } from "../../client/target.ts";
 import {

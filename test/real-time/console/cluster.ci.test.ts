@@ -5,7 +5,7 @@ import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import type { ClusterInfo, OverviewSample } from "../../../src/console/shared/api.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { ConsoleClient } from "../../console/console-client.fixture.ts";
 import { startBroker, type BrokerProcess } from "../cli/process.fixture.ts";

@@ -15,8 +15,8 @@ import { silentLogger, type LogFields } from "../../../src/logging/logger.ts";
 import { makeAuthority, type Authority } from "../../../src/platform/node/certificates.fixture.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
-import { SimClock } from "../../../src/simulator/sim-clock.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { SimClock } from "../../../src/platform/simulated/clock.ts";
 import { environment, scratchFolder } from "../../cli/moldau.fixture.ts";
 
 const host = "127.0.0.1";

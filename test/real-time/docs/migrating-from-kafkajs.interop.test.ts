@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import * as moldau from "../../../src/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { nodeClients } from "../../interop/cache.ts";
 import { page } from "../../migrating-from-kafkajs.fixture.ts";
 import { Blocks } from "./blocks.fixture.ts";

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { markedBlock } from "../../../scripts/marked-blocks.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { javaClassPath, olderKafkaClassPath } from "../../interop/cache.ts";
 import { QUICK_JVM } from "../../interop/jvm.ts";
 import { SMALL_HEAP } from "../../interop/kafka.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { CLUSTER_ID, DATA, START } from "../../docs/recipes.fixture.ts";
 import { IDS, RealOperator } from "./real-operator.fixture.ts";
 

@@ -8,7 +8,7 @@ import { after, test, type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 import { connect } from "../../../src/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { outcomeOf, root } from "../cli/process.fixture.ts";
 import { reservePort } from "../ports.fixture.ts";

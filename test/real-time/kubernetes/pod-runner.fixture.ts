@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import * as fs from "node:fs";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { type ControlPlane, MACHINE, NAMESPACE } from "./control-plane.fixture.ts";
 import type { Pod, Probe, Resources } from "./objects.fixture.ts";
 import { containerArguments, updateVolumes } from "./pod-container.fixture.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, before, beforeEach, test, type TestContext } from "node:test";
 import { nodeFamilies } from "../../../src/host/monitor/metrics/node-metrics.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { root } from "../cli/process.fixture.ts";
 import { startPrometheus, type Prometheus } from "./prometheus.fixture.ts";
 import { NODE_IDS, SecureCluster, SMALL_NODE } from "./secure-cluster.fixture.ts";

@@ -7,7 +7,7 @@ import type { HttpListener, HttpService } from "../../../src/platform/http-serve
 import { makeAuthority } from "../../../src/platform/node/certificates.fixture.ts";
 import { nodeHttpServer } from "../../../src/platform/node/http-server.ts";
 import { nodeHttp } from "../../../src/platform/node/http.ts";
-import { testHttpServer } from "../../../src/simulator/http-conformance.fixture.ts";
+import { testHttpServer } from "../../../src/platform/simulated/http-conformance.fixture.ts";
 
 const HOST = "127.0.0.1";
 

@@ -6,7 +6,7 @@ import { makeAuthority } from "../../../src/platform/node/certificates.fixture.t
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { acceptPaused } from "../../../src/platform/node/http-server.ts";
 import { nodeNetwork } from "../../../src/platform/node/network.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 
 const host = "127.0.0.1";
 const ESTABLISHED = "01";

@@ -8,7 +8,7 @@ import { makeAuthority } from "../../../src/platform/node/certificates.fixture.t
 import { nodeNetwork } from "../../../src/platform/node/network.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { reuseReadMemory } from "../../../src/platform/node/receiving.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 
 const HOST = "127.0.0.1";
 const authority = makeAuthority("An authority");

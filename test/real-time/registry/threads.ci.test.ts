@@ -5,7 +5,7 @@ import { nodeThreads } from "../../../src/platform/node/threads.ts";
 import type { Threads } from "../../../src/platform/threads.ts";
 import { SchemaThreads } from "../../../src/registry/work/schema-threads.ts";
 import { SchemaWork } from "../../../src/registry/work/schema-work.ts";
-import { SimClock } from "../../../src/simulator/sim-clock.ts";
+import { SimClock } from "../../../src/platform/simulated/clock.ts";
 import { testBroker } from "../../../src/testing/index.ts";
 
 function start(t: TestContext, heapMb: number) {

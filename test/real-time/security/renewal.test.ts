@@ -14,8 +14,8 @@ import { makeAuthority, type Authority } from "../../../src/platform/node/certif
 import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
 import { startNode } from "../../../src/server/node.ts";
 import { ListenerTls } from "../../../src/server/security/listener-tls.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
-import { SimWorld } from "../../../src/simulator/sim-platform.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../../../src/platform/simulated/platform.ts";
 import { ConnectionSecurity } from "../../../src/wire/authentication.ts";
 import { BrokerConnection } from "../../../src/wire/connection.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import type * as net from "node:net";
 import { test } from "node:test";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import {
   IN_FLIGHT_REQUESTS_MAX,

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { unpackSamples } from "../../../src/simulator/sample-archive.fixture.ts";
+import { unpackSamples } from "../../../src/storage/sample-archive.fixture.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import type { Clock } from "../../../src/platform/clock.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";

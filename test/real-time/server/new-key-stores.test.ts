@@ -14,7 +14,7 @@ import {
 } from "../../../src/protocol/messages/incremental-alter-configs.ts";
 import { metadataRequest, metadataResponse } from "../../../src/protocol/messages/metadata.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { apiCall } from "../../../src/wire/api-call.ts";
 import { ConnectionSecurity } from "../../../src/wire/authentication.ts";
 import { BrokerConnection } from "../../../src/wire/connection.ts";

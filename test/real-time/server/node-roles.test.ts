@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { assertMode } from "../../../src/platform/file-mode.fixture.ts";
-import { unpackSamples } from "../../../src/simulator/sample-archive.fixture.ts";
+import { unpackSamples } from "../../../src/storage/sample-archive.fixture.ts";
 import type { BrokerConfig } from "../../../src/config/broker-config.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
 import type { ClusterRecord } from "../../../src/metadata/cluster-record.ts";

@@ -25,8 +25,8 @@ import {
 } from "../../../src/protocol/messages/list-offsets.ts";
 import { produceRequest, produceResponse } from "../../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../../src/records/build.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
-import { SimWorld } from "../../../src/simulator/sim-platform.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../../../src/platform/simulated/platform.ts";
 import { silentLogger } from "../../../src/logging/logger.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { OpenResources } from "../../../src/server/open-resources.fixture.ts";

@@ -32,8 +32,8 @@ import { metadataRequest, metadataResponse } from "../../../src/protocol/message
 import { produceRequest, produceResponse } from "../../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../../src/records/build.ts";
 import { batchesIn } from "../../../src/records/record-batch.ts";
-import { liveMemory } from "../../../src/simulator/live-memory.fixture.ts";
-import { SimRandom } from "../../../src/simulator/sim-random.ts";
+import { liveMemory } from "../../../src/core/live-memory.fixture.ts";
+import { SimRandom } from "../../../src/platform/simulated/random.ts";
 import { silentLogger, type LogFields } from "../../../src/logging/logger.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { RawClient } from "../../../src/server/raw-client.fixture.ts";

@@ -25,7 +25,7 @@ import { fetchRequest, fetchResponse } from "../../../src/protocol/messages/fetc
 import { metadataRequest, metadataResponse } from "../../../src/protocol/messages/metadata.ts";
 import { produceRequest, produceResponse } from "../../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../../src/records/build.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { silentLogger } from "../../../src/logging/logger.ts";
 import { startNode, type RunningNode } from "../../../src/server/node.ts";
 import { RawClient } from "../../../src/server/raw-client.fixture.ts";

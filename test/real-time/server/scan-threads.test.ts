@@ -4,7 +4,7 @@ import { ScanThreads } from "../../../src/broker/produce/scan-threads.ts";
 import { silentLogger } from "../../../src/logging/logger.ts";
 import { nodeComputeThreads } from "../../../src/platform/node/compute-threads.ts";
 import { buildBatch } from "../../../src/records/build.ts";
-import { SimClock } from "../../../src/simulator/sim-clock.ts";
+import { SimClock } from "../../../src/platform/simulated/clock.ts";
 
 test("a real thread reads a batch in shared memory", async (t) => {
   const ready = Promise.withResolvers<void>();

@@ -10,7 +10,7 @@ import { after, before, test } from "node:test";
 import type { View } from "../../../examples/stream-store/shop-window.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { moldauOnMachine, startBroker, type Ready } from "../cli/process.fixture.ts";
 import {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { OverviewSample, TopicDetail } from "../../../src/console/shared/api.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { ConsoleClient } from "../../console/console-client.fixture.ts";
 import {

@@ -8,7 +8,7 @@ import type { View } from "../../../examples/stream-store/shop-window.ts";
 import type { Order } from "../../../examples/stream-store/topics.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { connect } from "../../../src/client/connect.ts";
 import { topic } from "../../../src/client/topics/topic.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually, pause } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually, pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { testBroker } from "../../../src/testing/test-broker.ts";
 
 const orders = topic("orders", { key: "string", value: "json", partitions: 3 });

@@ -2,7 +2,7 @@ import { ZERO_UUID } from "../../../src/core/uuid.ts";
 import { ErrorCode } from "../../../src/protocol/error-code.ts";
 import * as p from "../../../src/protocol/index.ts";
 import { RawClient } from "../../../src/server/raw-client.fixture.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { MetadataBarrier } from "../metadata-barrier.ts";
 import { HOST, type Surroundings } from "../surroundings.ts";
 import type { Listener, Subject } from "./probe.ts";

@@ -5,7 +5,7 @@ import { encodeMessage } from "../../../src/protocol/codec.ts";
 import { responseHeader } from "../../../src/protocol/messages/header.ts";
 import { ProtocolError } from "../../../src/protocol/protocol-error.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../../src/protocol/schema.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { MetadataBarrier } from "../metadata-barrier.ts";
 import type { Surroundings } from "../surroundings.ts";
 import { Wire, type Reply } from "../wire.ts";

@@ -8,7 +8,7 @@ import {
   encodeMetadata,
 } from "../../../src/streams/runtime/offsets/offset-metadata.ts";
 import { fetchOffsets } from "../../../src/client/group/group-offsets.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
 import { StateError } from "../../../src/streams/state/state-error.ts";
 import type { StateFolder, StoredRows } from "../../../src/streams/state/state-folder.ts";

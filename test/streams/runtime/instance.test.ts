@@ -6,7 +6,7 @@ import {
   statusIn,
 } from "../../../src/client/admin/stream-programs/program-status.ts";
 import { json, topic } from "../../../src/client/index.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { streams, tumbling } from "../../../src/streams/index.ts";
 import { OffsetCopies } from "../../../src/streams/runtime/offsets/offset-copies.ts";
 import { startStreams } from "../../../src/streams/runtime/start.ts";

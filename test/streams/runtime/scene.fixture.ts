@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { json, topic, type ConnectOptions, type Kafka } from "../../../src/client/index.ts";
-import { eventually } from "../../../src/simulator/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { streams, type App, type Running, type StartOptions } from "../../../src/streams/index.ts";
 import type { TestBrokerOptions } from "../../../src/testing/index.ts";
 import { KitScene, numbers } from "../../client/kit-scene.ts";

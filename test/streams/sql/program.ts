@@ -1,6 +1,6 @@
 /** Declares the program of a scenario with the public API. */
 import { json, topic } from "../../../src/client/index.ts";
-import { pause } from "../../../src/simulator/eventually.fixture.ts";
+import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { streams, type App, type GlobalTable } from "../../../src/streams/index.ts";
 import { StreamHandle } from "../../../src/streams/topology/dsl.ts";
 import type { BlockingClock } from "./blocking-clock.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { buildBatch } from "../../../records/build.ts";
-import { SimClock } from "../../../simulator/sim-clock.ts";
+import { SimClock } from "../../../platform/simulated/clock.ts";
 import { ending } from "../../../storage/producers/producer-batches.fixture.ts";
 import { batchOf } from "../../../storage/storage.fixture.ts";
 import type { SegmentCatalogue } from "../../../tiering/catalogue/segment-catalogue.ts";

@@ -29,7 +29,7 @@ import {
   offsetFetchResponse,
 } from "../../../protocol/messages/offset-fetch.ts";
 import { KafkaError } from "../../errors.ts";
-import { SimWorld } from "../../../simulator/sim-platform.ts";
+import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { FakeCluster } from "../fake-cluster.fixture.ts";
 
 function deleteGroupsAt(fake: FakeCluster, id: number, errorCodeOf: (group: string) => number) {

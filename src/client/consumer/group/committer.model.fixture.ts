@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { PassThrough, pipeline } from "node:stream";
 import { test } from "node:test";
-import { SimWorld } from "../../../simulator/sim-platform.ts";
-import { SimRandom } from "../../../simulator/sim-random.ts";
+import { SimWorld } from "../../../platform/simulated/platform.ts";
+import { SimRandom } from "../../../platform/simulated/random.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import { topic } from "../../topics/topic.ts";

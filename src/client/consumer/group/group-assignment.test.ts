@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { SimWorld } from "../../../simulator/sim-platform.ts";
+import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import { brokerError, KafkaError } from "../../errors.ts";
 import { OffsetCommitError } from "../../group/group-offsets.ts";

@@ -1,5 +1,5 @@
-import { pause } from "../../../simulator/eventually.fixture.ts";
-import { SimWorld } from "../../../simulator/sim-platform.ts";
+import { pause } from "../../../platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { silentLogger } from "../../../logging/logger.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";

@@ -8,8 +8,8 @@ import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 } from "../../../protocol/messages/offset-for-leader-epoch.ts";
-import { pause } from "../../../simulator/eventually.fixture.ts";
-import { SimWorld } from "../../../simulator/sim-platform.ts";
+import { pause } from "../../../platform/simulated/eventually.fixture.ts";
+import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { silentLogger } from "../../../logging/logger.ts";
 import type { FakeBroker } from "../../../wire/fake-broker.fixture.ts";
 import { Cluster } from "../../cluster/cluster.ts";

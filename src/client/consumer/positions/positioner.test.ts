@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimWorld } from "../../../simulator/sim-platform.ts";
+import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import { AssignedPartition } from "../state/assigned-partition.ts";
 import { resolveOptions } from "../consumer-options.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { SimRandom } from "../../../simulator/sim-random.ts";
+import { SimRandom } from "../../../platform/simulated/random.ts";
 import { clientError } from "../../errors.ts";
 import { decideClassic } from "./classic-machine.ts";
 import {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { SimRandom } from "../../../simulator/sim-random.ts";
+import { SimRandom } from "../../../platform/simulated/random.ts";
 import { clientError } from "../../errors.ts";
 import { decideEpoch } from "./epoch-machine.ts";
 import {

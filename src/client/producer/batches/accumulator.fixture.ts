@@ -1,6 +1,6 @@
 import type { NewField } from "../../../records/build.ts";
-import { promisesSettled, SimClock } from "../../../simulator/sim-clock.ts";
-import { SimRandom } from "../../../simulator/sim-random.ts";
+import { promisesSettled, SimClock } from "../../../platform/simulated/clock.ts";
+import { SimRandom } from "../../../platform/simulated/random.ts";
 import { resolveOptions, type ResolvedOptions } from "../producer-options.ts";
 import type { Delivery } from "../records/delivery.ts";
 import { recordBound } from "../records/record-size.ts";

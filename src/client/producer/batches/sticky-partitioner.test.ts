@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimRandom } from "../../../simulator/sim-random.ts";
+import { SimRandom } from "../../../platform/simulated/random.ts";
 import { StickyPartitioner } from "./sticky-partitioner.ts";
 
 function loads(...queued: readonly (number | "gone")[]) {

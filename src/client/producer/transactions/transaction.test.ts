@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimWorld } from "../../../simulator/sim-platform.ts";
+import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { startFakeLogs } from "../fake-logs.fixture.ts";
 import { FakeTransactions } from "../fake-transactions.fixture.ts";
 import { TransactionalProducer } from "../transactional-producer.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { promisesSettled } from "../../../simulator/sim-clock.ts";
+import { promisesSettled } from "../../../platform/simulated/clock.ts";
 import { MetadataDelta } from "../../../metadata/delta.ts";
 import { ErrorCode, errorName } from "../../../protocol/error-code.ts";
 import {

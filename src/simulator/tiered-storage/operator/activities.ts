@@ -1,6 +1,6 @@
 import type { Logger } from "../../../logging/logger.ts";
 import type { OperatorPart } from "../../knobs/operator-plan.ts";
-import type { SimRandom } from "../../sim-random.ts";
+import type { SimRandom } from "../../../platform/simulated/random.ts";
 import { runClone } from "./clone.ts";
 import { HistoryCommands } from "./history-commands.ts";
 import { deleteRecords, deleteTopic, setWrongRetention, writeRecords } from "./ledger-commands.ts";

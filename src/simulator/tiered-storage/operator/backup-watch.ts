@@ -1,7 +1,7 @@
 import { messageOf } from "../../../core/errors.ts";
 import { partitionKey } from "../../../tiering/catalogue/remote-segment.ts";
 import { BUCKET } from "../../knobs/tiering-plan.ts";
-import type { BucketCall } from "../../sim-object-store.ts";
+import type { BucketCall } from "../../../platform/simulated/object-store.ts";
 import type { Scene } from "../../workloads/scene.ts";
 import { POINTS_URL, type PointWithObjects, type StoredPoints } from "../stored-points.ts";
 import type { Ledger } from "./ledger.ts";

@@ -1,4 +1,4 @@
-import type { SimObject } from "../../sim-object-store.ts";
+import type { SimObject } from "../../../platform/simulated/object-store.ts";
 
 /** What must leave the bucket. */
 export interface Erased {

@@ -6,7 +6,7 @@ import {
   type BackupResponse,
 } from "../../../protocol/backup-request.ts";
 import { BUCKET } from "../../knobs/tiering-plan.ts";
-import type { SimRandom } from "../../sim-random.ts";
+import type { SimRandom } from "../../../platform/simulated/random.ts";
 import { findRemains, type Erased } from "./erased-records.ts";
 import type { Ledger } from "./ledger.ts";
 import { repeat, report, unlessNotFound, type OperatorContext } from "./operator-context.ts";

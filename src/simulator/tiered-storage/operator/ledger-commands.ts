@@ -2,7 +2,7 @@
 import { only } from "../../../client/admin/outcome.ts";
 import { replicationFactorOf } from "../../knobs/cluster-plan.ts";
 import { tieredTopicConfigs } from "../../knobs/tiering-plan.ts";
-import type { SimRandom } from "../../sim-random.ts";
+import type { SimRandom } from "../../../platform/simulated/random.ts";
 import type { Scene } from "../../workloads/scene.ts";
 import type { Ledger } from "./ledger.ts";
 import { CALL, repeat, report, type OperatorContext } from "./operator-context.ts";

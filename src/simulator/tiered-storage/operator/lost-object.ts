@@ -3,7 +3,7 @@ import { affectedPoints, verifyBackup } from "../../../backup/verification/verif
 import { MoldauError } from "../../../core/errors.ts";
 import type { ObjectStore } from "../../../platform/object-store.ts";
 import { BUCKET } from "../../knobs/tiering-plan.ts";
-import type { SimRandom } from "../../sim-random.ts";
+import type { SimRandom } from "../../../platform/simulated/random.ts";
 import { untilSettled } from "../../workloads/transactional-programs.ts";
 import { bucketView } from "../bucket-view.ts";
 import { LEDGER_PREFIX } from "./ledger.ts";

@@ -1,7 +1,7 @@
 /** Mistakes with the clocks and the settings of brokers. The operator corrects each after a while. */
 import type { NodeUnderTest } from "../../cluster/node-under-test.ts";
 import { BUCKET } from "../../knobs/tiering-plan.ts";
-import type { SimRandom } from "../../sim-random.ts";
+import type { SimRandom } from "../../../platform/simulated/random.ts";
 import { LEDGER_RETENTION_MS } from "./ledger-commands.ts";
 import { report, type OperatorContext } from "./operator-context.ts";
 

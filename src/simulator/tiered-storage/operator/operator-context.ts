@@ -2,7 +2,7 @@ import type { Kafka } from "../../../client/kafka.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import type { Outages } from "../../faults/outages.ts";
 import type { OperatorPart } from "../../knobs/operator-plan.ts";
-import type { SimRandom } from "../../sim-random.ts";
+import type { SimRandom } from "../../../platform/simulated/random.ts";
 import type { Scene } from "../../workloads/scene.ts";
 import { untilSettled } from "../../workloads/transactional-programs.ts";
 import type { StoredPoints } from "../stored-points.ts";

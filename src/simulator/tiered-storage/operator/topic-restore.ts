@@ -2,7 +2,7 @@ import { isComplete } from "../../../backup/format/schemas.ts";
 import { waitForRestore } from "../../../client/admin/restore-wait.ts";
 import { planRestore, startRestore } from "../../../client/admin/topic-restore.ts";
 import type { RestoreChoice, TopicRestorePlan } from "../../../protocol/topic-restore.ts";
-import type { SimRandom } from "../../sim-random.ts";
+import type { SimRandom } from "../../../platform/simulated/random.ts";
 import type { PointWithObjects } from "../stored-points.ts";
 import { deleteTopic, knownTopicIds } from "./ledger-commands.ts";
 import type { Ledger, SavedLog } from "./ledger.ts";

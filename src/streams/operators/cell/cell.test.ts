@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SimRandom } from "../../../simulator/sim-random.ts";
+import { SimRandom } from "../../../platform/simulated/random.ts";
 import { streams, testStreams, type Cell, type MapRange } from "../../index.ts";
 import { a, out, records, show, Task, written } from "../../task/task.fixture.ts";
 import { SWEEP_ROWS } from "./collection-rows.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "../platform/clock.ts";
+import type { Clock } from "../clock.ts";
 
 /** Receives an uncaught error of a process, which would end it on a real machine. */
 export type UncaughtListener = (thrown: unknown) => void;

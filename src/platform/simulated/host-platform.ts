@@ -1,7 +1,7 @@
-import type { HostPlatform } from "../platform/host-platform.ts";
-import type { Platform } from "../platform/platform.ts";
-import type { ProcessUsage } from "../platform/process-meter.ts";
-import { SimHttp } from "./sim-http.ts";
+import type { HostPlatform } from "../host-platform.ts";
+import type { Platform } from "../platform.ts";
+import type { ProcessUsage } from "../process-meter.ts";
+import { SimHttp } from "./http.ts";
 
 /** A simulated process has no memory or CPU of its own, so it always reports these figures. */
 export const SIM_PROCESS_USAGE: ProcessUsage = {

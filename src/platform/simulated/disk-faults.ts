@@ -1,4 +1,4 @@
-import type { DiskErrorKind } from "../platform/disk.ts";
+import type { DiskErrorKind } from "../disk.ts";
 
 /** The kinds of disk calls that can fail. `sync` stands for files and directories. */
 export type DiskOperation = "open" | "read" | "write" | "truncate" | "sync" | "name";

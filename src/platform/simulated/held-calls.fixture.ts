@@ -3,8 +3,8 @@
  * caller waits, and then let the call succeed or fail. It wraps real and simulated ones alike.
  */
 import assert from "node:assert/strict";
-import { DiskError, type Disk, type DiskFile } from "../platform/disk.ts";
-import { ObjectStoreError, type ObjectStore } from "../platform/object-store.ts";
+import { DiskError, type Disk, type DiskFile } from "../disk.ts";
+import { ObjectStoreError, type ObjectStore } from "../object-store.ts";
 
 const BUCKET_METHODS = ["put", "get", "delete", "list"] as const;
 type DiskMethod = "readAsync" | "datasync" | "removeAsync" | "syncDirectoryAsync";

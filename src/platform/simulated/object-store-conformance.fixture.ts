@@ -7,8 +7,8 @@ import {
   type ObjectSource,
   type ObjectStore,
   sourceOf,
-} from "../platform/object-store.ts";
-import { SimRandom } from "./sim-random.ts";
+} from "../object-store.ts";
+import { SimRandom } from "./random.ts";
 
 const MIB = 1024 * 1024;
 const MISSING = { name: "ObjectStoreError", kind: "not-found" };

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { HttpHandler } from "../platform/http-server.ts";
+import type { HttpHandler } from "../http-server.ts";
 import { testHttpServer } from "./http-conformance.fixture.ts";
-import { SimClock } from "./sim-clock.ts";
-import { SimHttp } from "./sim-http.ts";
+import { SimClock } from "./clock.ts";
+import { SimHttp } from "./http.ts";
 
 testHttpServer(() => {
   const http = new SimHttp(new SimClock());

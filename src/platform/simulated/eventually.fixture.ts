@@ -1,6 +1,6 @@
 import { AssertionError } from "node:assert";
 import { inspect } from "node:util";
-import type { Clock } from "../platform/clock.ts";
+import type { Clock } from "../clock.ts";
 
 /** The clock that a test waits on: a virtual one, or the machine's in `test/real-time`. */
 export type WaitClock = Pick<Clock, "monotonicMs" | "setTimer">;

@@ -1,5 +1,5 @@
-import type { SimRandom } from "./sim-random.ts";
-import { SimFileContent } from "./sim-file.ts";
+import type { SimRandom } from "./random.ts";
+import { SimFileContent } from "./disk-file.ts";
 
 /** A file without its names. */
 export class SimFileNode {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { randomUuid } from "../platform/random.ts";
-import { SimRandom } from "./sim-random.ts";
+import { randomUuid } from "../random.ts";
+import { SimRandom } from "./random.ts";
 
 function take(random: SimRandom, count: number): number[] {
   return Array.from({ length: count }, () => random.uint32());

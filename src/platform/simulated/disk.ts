@@ -1,4 +1,4 @@
-import { crc32c } from "../core/crc32c.ts";
+import { crc32c } from "../../core/crc32c.ts";
 import {
   DiskError,
   type Disk,
@@ -6,14 +6,14 @@ import {
   type DiskFile,
   type DiskLock,
   type FileStatus,
-} from "../platform/disk.ts";
-import type { WorldClock } from "./sim-clock.ts";
-import { DiskFaults, type DiskOperation } from "./sim-faults.ts";
-import { PAGE_BYTES, type SyncInFlight } from "./sim-file.ts";
-import { SimProcessDisk } from "./sim-process-disk.ts";
-import type { SimProcessLife } from "./sim-process-life.ts";
-import type { SimRandom } from "./sim-random.ts";
-import type { SimTrace } from "./sim-trace.ts";
+} from "../disk.ts";
+import type { WorldClock } from "./clock.ts";
+import { DiskFaults, type DiskOperation } from "./disk-faults.ts";
+import { PAGE_BYTES, type SyncInFlight } from "./disk-file.ts";
+import { SimProcessDisk } from "./process-disk.ts";
+import type { SimProcessLife } from "./process-life.ts";
+import type { SimRandom } from "./random.ts";
+import type { SimTrace } from "./trace.ts";
 import {
   filesBelow,
   NameJournal,
@@ -21,8 +21,8 @@ import {
   SimDirectoryNode,
   SimFileNode,
   type SimNode,
-} from "./sim-tree.ts";
-import { SimWriteback, type WriteLimits } from "./sim-writeback.ts";
+} from "./disk-tree.ts";
+import { SimWriteback, type WriteLimits } from "./disk-writeback.ts";
 
 /** Durations of a device in milliseconds. */
 export interface DiskDelays {

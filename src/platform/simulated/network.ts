@@ -1,5 +1,5 @@
-import { assert } from "../core/assert.ts";
-import type { Timer } from "../platform/clock.ts";
+import { assert } from "../../core/assert.ts";
+import type { Timer } from "../clock.ts";
 import {
   NetworkError,
   type ConnectAddress,
@@ -7,11 +7,11 @@ import {
   type Listener,
   type Network,
   type Receiver,
-} from "../platform/network.ts";
-import type { WorldClock } from "./sim-clock.ts";
-import { SimProcessLife } from "./sim-process-life.ts";
-import type { SimRandom } from "./sim-random.ts";
-import type { SimTrace } from "./sim-trace.ts";
+} from "../network.ts";
+import type { WorldClock } from "./clock.ts";
+import { SimProcessLife } from "./process-life.ts";
+import type { SimRandom } from "./random.ts";
+import type { SimTrace } from "./trace.ts";
 
 /** The conditions of the whole network; times in milliseconds. */
 export interface NetworkConditions {

@@ -1,4 +1,4 @@
-import type { Clock } from "../platform/clock.ts";
+import type { Clock } from "../clock.ts";
 import type {
   HttpExchange,
   HttpListener,
@@ -6,16 +6,9 @@ import type {
   HttpServer,
   HttpService,
   ServerCertificate,
-} from "../platform/http-server.ts";
-import type {
-  Http,
-  HttpAnswer,
-  HttpCall,
-  HttpCaller,
-  HttpGet,
-  HttpPost,
-} from "../platform/http.ts";
-import { NetworkError } from "../platform/network.ts";
+} from "../http-server.ts";
+import type { Http, HttpAnswer, HttpCall, HttpCaller, HttpGet, HttpPost } from "../http.ts";
+import { NetworkError } from "../network.ts";
 
 const FIRST_FREE_PORT = 40_000;
 const CLIENT_ADDRESS = "127.0.0.1";

@@ -1,5 +1,5 @@
-import { assert } from "../core/assert.ts";
-import type { Random } from "../platform/random.ts";
+import { assert } from "../../core/assert.ts";
+import type { Random } from "../random.ts";
 
 /**
  * Seeded random numbers: xoshiro128** over 32-bit words, with splitmix for the first state. A seed always gives the

@@ -3,15 +3,15 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { writeFileAtomically, type Disk } from "../platform/disk.ts";
-import { nodeDisk } from "../platform/node/disk.ts";
-import { windowsDisk } from "../platform/node/windows-disk.ts";
-import { diskConformance } from "./disk-conformance.ts";
-import { SimClock } from "./sim-clock.ts";
-import { SimDisk, type SimDiskOptions } from "./sim-disk.ts";
-import { PAGE_BYTES } from "./sim-file.ts";
-import { SimRandom } from "./sim-random.ts";
-import { SimTrace } from "./sim-trace.ts";
+import { writeFileAtomically, type Disk } from "../disk.ts";
+import { nodeDisk } from "../node/disk.ts";
+import { windowsDisk } from "../node/windows-disk.ts";
+import { diskConformance } from "./disk-conformance.fixture.ts";
+import { SimClock } from "./clock.ts";
+import { SimDisk, type SimDiskOptions } from "./disk.ts";
+import { PAGE_BYTES } from "./disk-file.ts";
+import { SimRandom } from "./random.ts";
+import { SimTrace } from "./trace.ts";
 
 for (const [name, disk] of [
   ["the machine's disk", nodeDisk],

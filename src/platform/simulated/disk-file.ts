@@ -1,4 +1,4 @@
-import type { SimRandom } from "./sim-random.ts";
+import type { SimRandom } from "./random.ts";
 
 /** Size of a page: the unit of the page cache. */
 export const PAGE_BYTES = 4096;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Connection, NetworkError, Receiver } from "../platform/network.ts";
-import { ANY_HOST, type NetworkConditions } from "./sim-network.ts";
-import { SimWorld } from "./sim-platform.ts";
-import { SimTrace } from "./sim-trace.ts";
+import type { Connection, NetworkError, Receiver } from "../network.ts";
+import { ANY_HOST, type NetworkConditions } from "./network.ts";
+import { SimWorld } from "./platform.ts";
+import { SimTrace } from "./trace.ts";
 
 /** Records the events of one end. */
 class Ear implements Receiver {

@@ -1,10 +1,4 @@
-import {
-  DiskError,
-  type Disk,
-  type DiskFile,
-  type DiskLock,
-  type FileStatus,
-} from "../platform/disk.ts";
+import { DiskError, type Disk, type DiskFile, type DiskLock, type FileStatus } from "../disk.ts";
 
 /** The process that uses a disk. */
 export interface DiskUser {

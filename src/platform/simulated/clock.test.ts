@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { SimClock, SimProcessClock } from "./sim-clock.ts";
-import { SimProcessLife } from "./sim-process-life.ts";
-import { SimTrace } from "./sim-trace.ts";
+import { SimClock, SimProcessClock } from "./clock.ts";
+import { SimProcessLife } from "./process-life.ts";
+import { SimTrace } from "./trace.ts";
 
 test("events run in the order of their times, then of scheduling", async () => {
   await fc.assert(

@@ -1,5 +1,5 @@
-import { type BucketLocation, bucketUrl } from "../core/bucket-location.ts";
-import type { Clock } from "../platform/clock.ts";
+import { type BucketLocation, bucketUrl } from "../../core/bucket-location.ts";
+import type { Clock } from "../clock.ts";
 import {
   abortedError,
   bufferFor,
@@ -18,10 +18,10 @@ import {
   ObjectStoreError,
   type ObjectStores,
   sourceOf,
-} from "../platform/object-store.ts";
-import type { SimProcessLife } from "./sim-process-life.ts";
-import type { SimRandom } from "./sim-random.ts";
-import type { SimTrace } from "./sim-trace.ts";
+} from "../object-store.ts";
+import type { SimProcessLife } from "./process-life.ts";
+import type { SimRandom } from "./random.ts";
+import type { SimTrace } from "./trace.ts";
 
 export type BucketOperation = "put" | "get" | "delete" | "list";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import type { HttpHandler, HttpListener, HttpServer } from "../platform/http-server.ts";
+import type { HttpHandler, HttpListener, HttpServer } from "../http-server.ts";
 
 /** A server with a client that reaches it. */
 export interface HttpUnderTest {

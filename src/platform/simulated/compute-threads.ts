@@ -1,11 +1,11 @@
-import type { Clock, Timer } from "../platform/clock.ts";
+import type { Clock, Timer } from "../clock.ts";
 import type {
   ComputeListener,
   ComputeThread,
   ComputeThreads,
   ThreadProgram,
-} from "../platform/compute-threads.ts";
-import type { SimRandom } from "./sim-random.ts";
+} from "../compute-threads.ts";
+import type { SimRandom } from "./random.ts";
 
 /** Threads whose jobs take a time that the seed chooses. They cost nothing, so that even small jobs go to them. */
 export class SimComputeThreads implements ComputeThreads {

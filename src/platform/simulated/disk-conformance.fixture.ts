@@ -7,7 +7,7 @@ import {
   writeFileAtomicallyAsync,
   type Disk,
   type DiskErrorKind,
-} from "../platform/disk.ts";
+} from "../disk.ts";
 
 /** A disk under test, with an empty folder. */
 export interface DiskUnderTest {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PAGE_BYTES, SimFileContent } from "./sim-file.ts";
-import { SimRandom } from "./sim-random.ts";
+import { PAGE_BYTES, SimFileContent } from "./disk-file.ts";
+import { SimRandom } from "./random.ts";
 
 function write(file: SimFileContent, text: string, position: number): void {
   file.write(Buffer.from(text), 0, text.length, position);

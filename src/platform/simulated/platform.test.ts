@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Platform } from "../platform/platform.ts";
-import { SimWorld } from "./sim-platform.ts";
+import type { Platform } from "../platform.ts";
+import { SimWorld } from "./platform.ts";
 
 /**
  * A server that appends received bytes to a file and answers each after its sync, and a client that counts the

@@ -1,7 +1,7 @@
-import type { Clock, Timer } from "../platform/clock.ts";
-import { nodeClock } from "../platform/node/clock.ts";
-import { SimProcessLife } from "./sim-process-life.ts";
-import type { SimTrace } from "./sim-trace.ts";
+import type { Clock, Timer } from "../clock.ts";
+import { nodeClock } from "../node/clock.ts";
+import { SimProcessLife } from "./process-life.ts";
+import type { SimTrace } from "./trace.ts";
 
 /** Label of the timers of programs, to tell them from pending events of the network and disks. */
 export const TIMER = "timer";

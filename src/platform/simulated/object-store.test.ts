@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ObjectStore } from "../platform/object-store.ts";
+import type { ObjectStore } from "../object-store.ts";
 import { objectStoreConformance } from "./object-store-conformance.fixture.ts";
-import { SimWorld } from "./sim-platform.ts";
+import { SimWorld } from "./platform.ts";
 
 function open(world: SimWorld, name: string, prefix = ""): ObjectStore {
   const host = world.host(name);

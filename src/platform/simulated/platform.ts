@@ -1,15 +1,15 @@
-import type { Clock } from "../platform/clock.ts";
-import type { Disk } from "../platform/disk.ts";
-import type { ObjectStores } from "../platform/object-store.ts";
-import type { Platform } from "../platform/platform.ts";
-import { SimClock, SimProcessClock } from "./sim-clock.ts";
-import { SimComputeThreads } from "./sim-compute-threads.ts";
-import { SimDisk, type DiskDelays } from "./sim-disk.ts";
-import { SimNetwork, type NetworkConditions, type SimProcessNetwork } from "./sim-network.ts";
-import { SimObjectStore } from "./sim-object-store.ts";
-import { SimProcessLife, type UncaughtListener } from "./sim-process-life.ts";
-import { SimRandom } from "./sim-random.ts";
-import { SimTrace } from "./sim-trace.ts";
+import type { Clock } from "../clock.ts";
+import type { Disk } from "../disk.ts";
+import type { ObjectStores } from "../object-store.ts";
+import type { Platform } from "../platform.ts";
+import { SimClock, SimProcessClock } from "./clock.ts";
+import { SimComputeThreads } from "./compute-threads.ts";
+import { SimDisk, type DiskDelays } from "./disk.ts";
+import { SimNetwork, type NetworkConditions, type SimProcessNetwork } from "./network.ts";
+import { SimObjectStore } from "./object-store.ts";
+import { SimProcessLife, type UncaughtListener } from "./process-life.ts";
+import { SimRandom } from "./random.ts";
+import { SimTrace } from "./trace.ts";
 
 export interface SimWorldOptions {
   readonly seed: number;
