@@ -14,6 +14,7 @@ const layers: Layers = {
   modules: { core: [], storage: ["core"], raft: ["core"], cli: ["core", "storage"] },
   files: { "src/raft/driver.ts": ["storage"] },
   tests: ["raft"],
+  testsOfModules: { storage: ["cli"] },
   reserved: { "src/storage/node": ["cli"] },
   catalogues: ["src/storage/messages"],
   entryPoints: ["src/index.ts"],
@@ -46,6 +47,15 @@ test("single files and tests may import more", () => {
   assert.deepEqual(checkLayers(layers, [...base, driver, probe]), []);
   const other = { path: "src/raft/raft.ts", text: 'import "../storage/log.ts";\n' };
   assert.equal(checkLayers(layers, [...base, other]).length, 1);
+});
+
+test("a module that is open to the tests of one module is closed to all other files", () => {
+  const cli = { path: "src/cli/start.ts", text: "export const start = 1;\n" };
+  const complaintsAbout = (path: string): string[] =>
+    checkLayers(layers, [...base, cli, { path, text: 'import "../cli/start.ts";\n' }]);
+  assert.deepEqual(complaintsAbout("src/storage/log.test.ts"), []);
+  assert.match(complaintsAbout("src/storage/segment.ts").join(), /storage may not import cli/);
+  assert.match(complaintsAbout("src/core/a.test.ts").join(), /core may not import cli/);
 });
 
 test("fixtures may import what tests may, and only tests may import fixtures", () => {

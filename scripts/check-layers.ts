@@ -15,6 +15,8 @@ export interface Layers {
   readonly files: Readonly<Record<string, readonly string[]>>;
   /** More modules that every test and fixture may import. */
   readonly tests: readonly string[];
+  /** More modules that the tests and fixtures of single modules may import. */
+  readonly testsOfModules: Readonly<Record<string, readonly string[]>>;
   /** Folders that only these modules and files, and tests, may import. */
   readonly reserved: Readonly<Record<string, readonly string[]>>;
   /** Folders with one file for each API of Kafka, which stay flat so that a file is found by the name of its API. */
@@ -94,6 +96,7 @@ function mayImport(layers: Layers, from: string, to: string): string | undefined
   if (below === undefined) return `the module "${fromModule}" is not in scripts/layers.json`;
   if (below.includes(toModule) || layers.files[from]?.includes(toModule) === true) return undefined;
   if (isTest && layers.tests.includes(toModule)) return undefined;
+  if (isTest && layers.testsOfModules[fromModule]?.includes(toModule) === true) return undefined;
   return `${fromModule} may not import ${toModule}`;
 }
 

@@ -4,7 +4,8 @@ import { isAtOrBelow } from "../test-runner/suites.ts";
 /** Every source file in `src/` counts for `npm run mutate`, unless it is listed here with a reason. */
 export const EXCLUDED_PATHS: Readonly<Record<string, string>> = {
   "src/simulator": "It is test code. `npm run scenarios` shows that its checkers notice bugs.",
-  "src/platform/simulated": "It is test code. The conformance suites compare it with the real platform.",
+  "src/platform/simulated":
+    "It is test code. The conformance suites compare it with the real platform.",
   "src/console/page": "It runs in the browser, where the test process cannot switch a mutant on.",
 };
 
