@@ -26,6 +26,8 @@ export function addExports(list: NameList): void {
         exported.map(({ name }) => name),
       );
       for (const symbol of exported) {
+        // The type of `version` is its value, which each release changes.
+        if (symbol.name === "version") continue;
         const members = membersOf(checker, symbol);
         if (members.length > 0) addNames(list, `members of ${symbol.name}`, members);
       }
