@@ -3,7 +3,7 @@ import { parseSync, Visitor } from "rolldown/utils";
 import type { SourceFile } from "./check-layers.ts";
 
 /** Tests and the simulator know the lengths of their lists. */
-const EXEMPT = /^src\/simulator\/|\.(?:test|fixture|fuzz|bench)\.ts$/;
+const EXEMPT = /^src\/(?:simulator|platform\/simulated)\/|\.(?:test|fixture|fuzz|bench)\.ts$/;
 /** The built-in functions that usually get data in this way. */
 const CALLEE = /^Math\.(?:max|min)$|\.(?:push|unshift|splice|toSpliced|concat)$/;
 /** Other files need not be parsed. */
