@@ -9,7 +9,10 @@ export class AssertionError extends Error {
   }
 }
 
-/** Throws {@link AssertionError} when an invariant does not hold. */
+/**
+ * Throws {@link AssertionError} when an invariant does not hold.
+ * @param message states the invariant with "must", as in "the index must not be full"
+ */
 export function assert(
   condition: boolean,
   message: string,
@@ -18,7 +21,7 @@ export function assert(
   if (!condition) throw new AssertionError(message, details);
 }
 
-/** Marks a branch that no value of a union can reach. */
+/** Marks a branch that no value of a union can reach. The message says "must", too. */
 export function unreachable(value: never, message: string): never {
   throw new AssertionError(message, { value });
 }

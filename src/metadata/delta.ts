@@ -200,7 +200,7 @@ export class MetadataDelta {
         this.#tokens.delete(record.value.tokenId);
         return;
       default:
-        return unreachable(record, "a record kind without effect");
+        return unreachable(record, "a metadata record must be of a known kind");
     }
   }
 

@@ -9,7 +9,10 @@ import { assert } from "../core/assert.ts";
  */
 export function* recordsOfImage(image: MetadataImage): IterableIterator<ClusterRecord> {
   const { metadataVersion } = image.features;
-  assert(metadataVersion !== undefined, "an image without metadata.version has no snapshot");
+  assert(
+    metadataVersion !== undefined,
+    "an image must have a metadata.version to be written as a snapshot",
+  );
   yield* featureRecords(image, metadataVersion);
   for (const broker of sortedById(image.brokers)) yield registerBroker(broker, metadataVersion);
   if (supports(metadataVersion, "controllerRegistration")) {

@@ -81,7 +81,7 @@ export class MetadataState {
   /** The end of the log is reached. */
   replayed(): void {
     const replay = this.#replay;
-    assert(replay !== undefined, "the log is replayed twice");
+    assert(replay !== undefined, "the initial replay of the metadata log must end only once");
     this.#replay = undefined;
     const { delta, image, transaction } = replay.finish();
     this.#head = image;
@@ -104,7 +104,11 @@ export class MetadataState {
       return;
     }
     const headOffset = this.#head.provenance.offset;
-    assert(batch.lastOffset > headOffset, "a batch is replayed twice", { headOffset });
+    assert(
+      batch.lastOffset > headOffset,
+      "a metadata batch must end after the last replayed offset",
+      { headOffset },
+    );
     const provenance = provenanceOf(batch);
     if (this.#transaction === undefined && batch.records.every(saysNothing)) {
       // oxlint-disable-next-line typescript/no-misused-spread -- its fields are what its constructor takes

@@ -146,7 +146,9 @@ class TieredCodec implements AnyCodec {
       reader.offset = from;
       reader.heapBytesLeft = heap;
       interpretDecode(this.#layout, this.#options, reader);
-      assert(false, "generated and interpreted decoder agree", { reason: error.message });
+      assert(false, "the generated and the interpreted decoder must agree", {
+        reason: error.message,
+      });
     }
   }
 
@@ -156,7 +158,9 @@ class TieredCodec implements AnyCodec {
     } catch (error) {
       if (!(error instanceof ProtocolError) || error.path !== "") throw error;
       interpretEncode(this.#layout, this.#options, new Writer(), value);
-      assert(false, "generated and interpreted encoder agree", { reason: error.message });
+      assert(false, "the generated and the interpreted encoder must agree", {
+        reason: error.message,
+      });
     }
   }
 

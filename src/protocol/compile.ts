@@ -490,7 +490,7 @@ class Program {
 }
 
 function key(field: FieldLayout): string {
-  assert(/^[a-zA-Z][a-zA-Z0-9]*$/.test(field.name), "a field has a plain name", {
+  assert(/^[a-zA-Z][a-zA-Z0-9]*$/.test(field.name), "a field name must be a plain identifier", {
     name: field.name,
   });
   return field.name;
@@ -585,5 +585,5 @@ function fixedWrite(
 }
 
 function assertNever(type: TypeLayout): never {
-  assert(false, "a type of fixed size", { kind: type.kind });
+  assert(false, "the type must have a fixed size", { kind: type.kind });
 }

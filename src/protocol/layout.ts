@@ -24,7 +24,7 @@ export function parseVersions(range: string): Versions {
 function readVersions(range: string): Versions {
   if (range === "none") return NO_VERSIONS;
   const match = /^(\d+)(?:-(\d+)|(\+))?$/.exec(range);
-  assert(match !== null, "a version range reads like 2, 0-3, 4+ or none", { range });
+  assert(match !== null, "a version range must look like 2, 0-3, 4+ or none", { range });
   const min = Number(match[1]);
   if (match[3] !== undefined) return { min, max: MAX_VERSION };
   return { min, max: match[2] === undefined ? min : Number(match[2]) };
@@ -134,11 +134,11 @@ function fieldLayout(
 
 function typeLayout(field: Field<unknown, unknown>, resolving: Resolving): TypeLayout {
   if (field.kind === "struct") {
-    assert(field.struct !== undefined, "a struct field names its struct");
+    assert(field.struct !== undefined, "a struct field must name its struct");
     return { kind: "struct", struct: structLayout(field.struct, resolving) };
   }
   if (field.kind === "array") {
-    assert(field.element !== undefined, "an array field names its element");
+    assert(field.element !== undefined, "an array field must name its element");
     return { kind: "array", element: elementLayout(field.element, resolving) };
   }
   return { kind: field.kind, saturates: field.options.saturates === true };

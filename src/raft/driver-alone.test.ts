@@ -195,7 +195,7 @@ test("an empty proposal and one above 8 MiB are refused, and the node goes on", 
   const { driver, failures } = await leading(new MetadataLog(), {
     codec: { ...textCodec, encode },
   });
-  assert.throws(() => driver.propose([]), /a proposal without records/);
+  assert.throws(() => driver.propose([]), /a proposal must have records/);
   // The batch and its record take 74 bytes besides the value.
   const fitting = 8 * 1024 * 1024 - 74;
   assert.throws(() => driver.propose([`${fitting + 1}`]), {
@@ -342,7 +342,7 @@ test("no snapshot is written of uncommitted records, or twice", async () => {
   const write = (offset: number, text: string) =>
     node.clock.wait(driver.writeSnapshot({ offset, epoch: 1 }, 0, [text]));
   await assert.rejects(write(2, "early"), {
-    message: /^a snapshot of records that may be lost/,
+    message: /^a snapshot must contain only committed records/,
     details: { offset: 2, epoch: 1 },
   });
   await Promise.all([

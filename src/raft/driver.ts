@@ -335,7 +335,7 @@ export class RaftDriver<T> implements AnsweringReplica {
    * @throws NotLeaderError, MetadataLogFullError, MetadataLogError, and what the listener throws
    */
   propose(records: readonly T[]): RaftBatch<T> {
-    assert(records.length > 0, "a proposal without records");
+    assert(records.length > 0, "a proposal must have records");
     if (this.#failure !== undefined) throw this.#failure;
     if (!this.isLeader) throw new NotLeaderError("this node does not lead the quorum");
     const nowMs = this.#clock.nowMs();
@@ -391,7 +391,9 @@ export class RaftDriver<T> implements AnsweringReplica {
     timestampMs: number,
     records: Iterable<T>,
   ): Promise<void> {
-    assert(id.offset <= this.highWatermark, "a snapshot of records that may be lost", { ...id });
+    assert(id.offset <= this.highWatermark, "a snapshot must contain only committed records", {
+      ...id,
+    });
     if ((this.latestSnapshot?.offset ?? 0) >= id.offset) return;
     const offset = id.offset - 1;
     const header = {
@@ -422,7 +424,9 @@ export class RaftDriver<T> implements AnsweringReplica {
       const response =
         refuseOtherQuorum(this.#replica, request) ??
         this.#raft.receive(request, this.#clock.monotonicMs());
-      assert(response !== undefined, "only fetches wait", { kind: request.kind });
+      assert(response !== undefined, "a request other than a fetch must be answered at once", {
+        kind: request.kind,
+      });
       this.#pump();
       if (!this.#isOver) answer(response);
     });
@@ -656,7 +660,7 @@ export class RaftDriver<T> implements AnsweringReplica {
 
   #send(request: OutboundRequest): void {
     const sender = this.#historyCheck;
-    assert(sender !== undefined, "a quorum of one sends requests", { to: request.to });
+    assert(sender !== undefined, "a quorum of one node must not send requests", { to: request.to });
     sender.send(request).then(
       (answer) => {
         this.#events.run(() => {

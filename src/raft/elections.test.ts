@@ -356,7 +356,7 @@ for (const [name, known] of [
 ] as const) {
   test(`a node that is ${name} ends when it hears of a second leader of its epoch`, () => {
     assert.throws(() => nodes[name]().receive(beginRequest({ leaderId: 3 }), NOW), {
-      message: /^an epoch has two leaders/,
+      message: /^an epoch must have only one leader/,
       details: { epoch: 5, known, claimed: 3 },
     });
   });

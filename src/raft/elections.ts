@@ -319,7 +319,7 @@ export class Elections {
     const state = this.#state;
     const known = this.leaderId;
     // The logs of two leaders differ at the same offset and epoch, so no truncation could repair them.
-    assert(known === undefined || known === leaderId, "an epoch has two leaders", {
+    assert(known === undefined || known === leaderId, "an epoch must have only one leader", {
       epoch: state.epoch,
       known,
       claimed: leaderId,
@@ -352,7 +352,10 @@ export class Elections {
     const { election, isVoter } = this;
     const transition: Transition = { from, to: next.kind, epoch: next.epoch, reason };
     const rule = brokenRule({ kind: from, election, self: this.#self, isVoter }, next);
-    assert(rule === undefined, "a transition of the quorum is refused", { rule, ...transition });
+    assert(rule === undefined, "a state transition must follow the rules of the quorum", {
+      rule,
+      ...transition,
+    });
     if (next.kind === "leader" || next.kind === "follower") this.#candidacies = 0;
     this.#state = next;
     this.#hasStarted = true;

@@ -45,7 +45,7 @@ test("the first append after a snapshot begins an epoch, which must not be older
   const log = twentyRecords();
   log.restartAt({ offset: 50, epoch: 4 });
   assert.throws(() => log.appended(3, 51), {
-    message: /^an append of an older epoch/,
+    message: /^the epoch of an append must not be older than the log's last epoch/,
     details: { epoch: 3 },
   });
   log.appended(4, 51);

@@ -47,7 +47,11 @@ export class LogOutline {
 
   /** Records of `epoch` were appended; the log now ends at `endOffset`. */
   appended(epoch: number, endOffset: number): void {
-    assert(epoch >= this.lastEpoch, "an append of an older epoch", { epoch });
+    assert(
+      epoch >= this.lastEpoch,
+      "the epoch of an append must not be older than the log's last epoch",
+      { epoch },
+    );
     if (this.#epochs.at(-1)?.epoch !== epoch) {
       this.#epochs.push({ epoch, startOffset: this.endOffset });
     }

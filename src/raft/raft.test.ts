@@ -76,9 +76,12 @@ test("a new leader gets the content of its first record once, and no other node 
 });
 
 test("only the leader appends, and no more is durable than was appended", () => {
-  assert.throws(() => nodes.follower().appended(21), /only the leader appends by itself/);
+  assert.throws(
+    () => nodes.follower().appended(21),
+    /a node must be the leader to append its own records/,
+  );
   assert.throws(() => nodes.leader().persisted(22), {
-    message: /^more is durable than was appended/,
+    message: /^the durable offset must not exceed the log end offset/,
     details: { endOffset: 22 },
   });
 });
@@ -420,7 +423,7 @@ for (const [what, commit] of [
     const raft = nodes.follower();
     commit(raft);
     assert.throws(() => diverge(raft, 3, 14), {
-      message: /^committed records would be truncated/,
+      message: /^committed records must not be truncated/,
       details: { target: 14 },
     });
     diverge(raft, 3, 15);
@@ -526,7 +529,7 @@ test("a snapshot below the high watermark is an assertion, and one at it moves n
   raft.snapshotLoaded({ offset: 15, epoch: 3 });
   assert.equal(raft.takeReady(NOW).highWatermark, undefined);
   assert.throws(() => raft.snapshotLoaded({ offset: 14, epoch: 3 }), {
-    message: /^the high watermark goes back/,
+    message: /^the high watermark must not decrease/,
     details: { offset: 14, current: 15 },
   });
 });

@@ -123,7 +123,7 @@ export class Raft {
 
   /** The leader appended records of its epoch; the log now ends at `endOffset`. They are not durable yet. */
   appended(endOffset: number): void {
-    assert(this.state.kind === "leader", "only the leader appends by itself");
+    assert(this.state.kind === "leader", "a node must be the leader to append its own records");
     this.log.appended(this.state.epoch, endOffset);
   }
 
@@ -144,7 +144,11 @@ export class Raft {
 
   /** The own log is on disk up to `endOffset`. */
   persisted(endOffset: number): void {
-    assert(endOffset <= this.log.endOffset, "more is durable than was appended", { endOffset });
+    assert(
+      endOffset <= this.log.endOffset,
+      "the durable offset must not exceed the log end offset",
+      { endOffset },
+    );
     this.#durableEnd = Math.max(this.#durableEnd, endOffset);
     if (this.state.kind === "leader") this.#advanceHighWatermark(this.state);
   }
@@ -302,7 +306,7 @@ export class Raft {
     const state = this.state;
     const refusal = checkFetch(this, request);
     if (refusal !== undefined) return refusal;
-    assert(state.kind === "leader", "a fetch passed the checks of a node that does not lead");
+    assert(state.kind === "leader", "a node that accepts a fetch must be the leader");
     const answer = answerFetchOf(this, request);
     const valid = answer.diverging === undefined && answer.snapshot === undefined;
     const moved = this.#noteFetch(state, request, valid, nowMs);
@@ -365,7 +369,7 @@ export class Raft {
 
   #moveHighWatermark(offset: number): void {
     const current = this.#highWatermark;
-    assert(offset >= (current ?? 0), "the high watermark goes back", { offset, current });
+    assert(offset >= (current ?? 0), "the high watermark must not decrease", { offset, current });
     if (current === offset) return;
     this.#highWatermark = offset;
     this.#movedHighWatermark = offset;
@@ -422,7 +426,7 @@ export class Raft {
     const own = this.log.endOfEpoch(diverging.epoch);
     const target = Math.min(own.offset, diverging.offset);
     const committed = Math.max(this.#highWatermark ?? 0, this.log.startOffset);
-    assert(target >= committed, "committed records would be truncated", { target });
+    assert(target >= committed, "committed records must not be truncated", { target });
     this.log.truncateTo(target);
     this.voters.truncateTo(target);
     this.#durableEnd = Math.min(this.#durableEnd, target);

@@ -99,7 +99,7 @@ test("a refused transition is an assertion that names it, and the state stays", 
   raft.voters.add({ offset: 19, voters: voterSet(2), kraftVersion: undefined });
   assert.throws(() => raft.answered(2, voteRequest({ preVote: true }), voteResponse(), NOW), {
     name: "AssertionError",
-    message: /^a transition of the quorum is refused/,
+    message: /^a state transition must follow the rules of the quorum/,
     details: {
       rule: "only a voter stands for election",
       from: "prospective",
@@ -162,7 +162,8 @@ function happen(event: Event, raft: Raft, nowMs: number): void {
     event(raft, nowMs);
   } catch (thrown) {
     const isSecondLeader =
-      thrown instanceof AssertionError && thrown.message.startsWith("an epoch has two leaders");
+      thrown instanceof AssertionError &&
+      thrown.message.startsWith("an epoch must have only one leader");
     if (!isSecondLeader) throw thrown;
   }
 }

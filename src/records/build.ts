@@ -137,7 +137,9 @@ export class BatchBuilder {
     value: NewField,
     headers: readonly NewHeader[] = NO_HEADERS,
   ): void {
-    assert(offsetDelta > this.#lastOffsetDelta, "offsets of a batch rise", { offsetDelta });
+    assert(offsetDelta > this.#lastOffsetDelta, "the offsets within a batch must increase", {
+      offsetDelta,
+    });
     if (this.#count === 0 && this.#options.deleteHorizonMs === undefined) {
       this.#baseTimestamp = timestamp;
     }

@@ -87,7 +87,7 @@ export function validateBatch(
   allowed?: AllowedBatches,
 ): ValidBatch | InvalidBatch {
   const result = validateInOneStep(bytes, start, end, rules, nowMs, Infinity, allowed);
-  assert(result !== "large", "a step without a bound is never too long");
+  assert(result !== "large", "a validation without a size limit must finish in one step");
   return result;
 }
 

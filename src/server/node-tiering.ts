@@ -37,7 +37,10 @@ export function tieringMakerOf(
   const settings = tieringConfigOf(config);
   if (settings === undefined || !config.get("process.roles").includes("broker")) return undefined;
   const { objectStores } = platform;
-  assert(objectStores !== undefined, "a node has a bucket on a platform without object stores");
+  assert(
+    objectStores !== undefined,
+    "the platform of a node with a bucket must have object stores",
+  );
   return ({ nodeId, clusterId, controller, metadata, replicas, producerIds, topicCreator }) =>
     new BrokerTiering({
       ...platform,

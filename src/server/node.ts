@@ -690,7 +690,10 @@ class Node implements RunningNode {
       mechanisms,
       users: {
         verifyToken: (token) => {
-          assert(tokens !== undefined, "a token on a listener without tokens");
+          assert(
+            tokens !== undefined,
+            "a listener that gets a token must be configured for OAUTHBEARER",
+          );
           return tokens.verify(token);
         },
         tokenCredential: (mechanism, tokenId) => credentials.find(mechanism, tokenId),
@@ -744,7 +747,7 @@ function formatOptions({ platform, config, clusterId }: NodeOptions): FormatOpti
   return {
     ...clusterOptions,
     prepare: ({ path, id }) => {
-      assert(id !== undefined, "a directory is formatted without an id", { path });
+      assert(id !== undefined, "a directory must have an id when it is formatted", { path });
       writeBootstrapSnapshot(
         platform,
         path,

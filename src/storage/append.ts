@@ -231,7 +231,10 @@ export class AppendValidator {
   #prepareClient(batches: Buffer, options: AppendOptions): Buffer | RefusedAppend {
     const { nowMs } = options;
     const result = options.checked ?? this.check(batches, nowMs, true);
-    assert(!(result instanceof LargeBatch), "a batch is checked whole");
+    assert(
+      !(result instanceof LargeBatch),
+      "a batch that is checked in one step must not be deferred as large",
+    );
     return result.errorCode === ErrorCode.NONE ? this.#stamp(result, nowMs) : result;
   }
 
@@ -331,6 +334,6 @@ export function stampAll(batches: Buffer, firstOffset: number, leaderEpoch: numb
     offset = nextOffsetAt(batches, at);
   }
   const facts = factsOf(batches);
-  assert(facts !== undefined, "checked batches are no batches");
+  assert(facts !== undefined, "the checked bytes must contain at least one batch");
   return facts;
 }

@@ -111,7 +111,11 @@ export class LeaderEpochCache {
    * Entries that contradict it are removed, because their records are gone.
    */
   assign(epoch: number, startOffset: number): void {
-    assert(epoch >= 0 && startOffset >= 0, "a leader epoch is below zero", { epoch, startOffset });
+    assert(
+      epoch >= 0 && startOffset >= 0,
+      "a leader epoch and its start offset must not be negative",
+      { epoch, startOffset },
+    );
     const latest = this.#entries.at(-1);
     if (latest !== undefined && latest.epoch === epoch && startOffset >= latest.startOffset) return;
     const kept = this.#entries.filter(

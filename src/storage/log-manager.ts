@@ -283,7 +283,7 @@ export class LogManager {
    * before the first damaged batch. `logStartOffset` is that of its earliest snapshot.
    */
   openMetadataLog(options: { readonly config: LogConfig; readonly logStartOffset?: number }): Log {
-    assert(this.#metadataLog === undefined, "the metadata log is open already");
+    assert(this.#metadataLog === undefined, "the metadata log must be opened only once");
     const log = {
       topicPartition: METADATA_PARTITION,
       topicId: METADATA_TOPIC_ID,
@@ -389,7 +389,7 @@ export class LogManager {
   ): Log {
     const { topic, partition } = topicPartition;
     const name = topicPartitionName(topic, partition);
-    assert(!this.#logs.has(name), "the log is there already", { name });
+    assert(!this.#logs.has(name), "a new log must not exist yet", { name });
     let refusal: LogDirectoryError | undefined;
     for (const directory of this.#directoriesFor(options.directoryId, options.isNew ?? true)) {
       try {

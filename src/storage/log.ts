@@ -226,7 +226,7 @@ export class Log implements TopicPartition {
   /** Raises the high watermark. It never moves back, nor beyond the log end. */
   advanceHighWatermark(offset: number): void {
     if (offset <= this.#highWatermark) return;
-    assert(offset <= this.#logEndOffset, "the high watermark is beyond the log", {
+    assert(offset <= this.#logEndOffset, "the high watermark must not exceed the log end offset", {
       offset,
       logEndOffset: this.#logEndOffset,
     });
@@ -460,7 +460,11 @@ export class Log implements TopicPartition {
    */
   advanceLogStartOffset(offset: number): void {
     if (this.isOffline || offset <= this.#logStartOffset) return;
-    assert(offset <= this.#logEndOffset, "the log would start beyond its end", { offset });
+    assert(
+      offset <= this.#logEndOffset,
+      "the log start offset must not exceed the log end offset",
+      { offset },
+    );
     this.#logStartOffset = offset;
     this.#highWatermark = Math.max(this.#highWatermark, offset);
     this.#epochs.truncateFromStart(offset);

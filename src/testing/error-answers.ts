@@ -479,7 +479,7 @@ export function errorAnswerTo(
   const found = byApi.get(key);
   if (found !== undefined)
     return { answer: found.answer(request, errorCode, version), saysIt: true };
-  assert(response.fields["errorCode"] !== undefined, "an answer with a place for an error", {
+  assert(response.fields["errorCode"] !== undefined, "the response must have an error code field", {
     key,
   });
   return { answer: { errorCode }, saysIt: true };

@@ -21,7 +21,7 @@ export function apiCall<Request extends Fields, Response extends Fields>(
   maxVersion = Infinity,
 ): ApiCall<Request, Response> {
   const api = apiOf(key);
-  assert(api !== undefined, "an API that is called exists", { key });
+  assert(api !== undefined, "a call must be for a known API", { key });
   return {
     api,
     request,

@@ -70,7 +70,7 @@ export abstract class Exchange {
 type Waiter<T> = PromiseWithResolvers<T> | undefined;
 
 function promiseOf<T>(waiter: Waiter<T>): Promise<T> {
-  assert(waiter !== undefined, "a promise is taken before it settles");
+  assert(waiter !== undefined, "the promise of a response must be taken before it settles");
   return waiter.promise;
 }
 

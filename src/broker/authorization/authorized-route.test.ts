@@ -95,7 +95,7 @@ test("a rule for a response is a mistake of the program", () => {
   };
   assert.throws(
     () => rule(noRequest, voteResponse, () => undefined),
-    /a message that is no request/,
+    /an authorization rule must be for a request/,
   );
 });
 

@@ -22,6 +22,6 @@ export function rule<Q extends AnyMessage, R extends AnyMessage>(
   judge: (request: ValueOf<Q>, access: Access, scope: RuleScope) => Verdict<ValueOf<Q>, InputOf<R>>,
 ): Rule {
   const key = request.traits.apiKey;
-  assert(key !== undefined, "a rule for a message that is no request", { name: request.name });
+  assert(key !== undefined, "an authorization rule must be for a request", { name: request.name });
   return { key, judge };
 }

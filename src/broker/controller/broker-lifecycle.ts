@@ -236,7 +236,7 @@ export class BrokerLifecycle {
    */
   async unfence(): Promise<void> {
     const registration = this.#registration;
-    assert(registration !== undefined, "a broker is unfenced before it registers");
+    assert(registration !== undefined, "a broker must register before it is unfenced");
     if (this.#options.heartbeats !== undefined) return this.#unfenceElsewhere();
     const { nodeId, metadata } = this.#options;
     const known = metadata().brokers.get(nodeId);
@@ -303,7 +303,10 @@ export class BrokerLifecycle {
 
   async #pause(): Promise<void> {
     const { heartbeats } = this.#options;
-    assert(heartbeats !== undefined, "a broker waits for the controller in its own process");
+    assert(
+      heartbeats !== undefined,
+      "a broker that waits for its controller must be one that sends heartbeats",
+    );
     await new Promise<void>((resolve) => void heartbeats.clock.setTimer(RETRY_MS, resolve));
     if (this.#isStopped) {
       throw new MoldauError("the broker stopped before it joined", { code: "START_ABORTED" });

@@ -263,7 +263,7 @@ class Appends {
     const checked = yield* this.#checkLarge(large, topicIndex, partitionIndex);
     if (checked === undefined) return false;
     const answer = this.#append(topicIndex, partitionIndex, checked);
-    assert(!("large" in answer), "a batch is checked once");
+    assert(!("large" in answer), "a large batch must be checked only once");
     this.#add(partitionResponses, answer);
     return true;
   }

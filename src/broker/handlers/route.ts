@@ -124,7 +124,7 @@ export function route<Q extends AnyMessage, R extends AnyMessage>(
   ) => Answer<InputOf<R> | "none" | "close">,
 ): Route {
   const api = apiOf(request.traits.apiKey ?? -1);
-  assert(api !== undefined, "a route to an API that does not exist", { name: request.name });
+  assert(api !== undefined, "a route must be for a known API", { name: request.name });
   const { key, advertised, minVersion: lowestVersion, listeners } = api;
   const [minVersion, maxVersion] = advertised;
   return { key, minVersion, maxVersion, lowestVersion, request, response, listeners, handle };

@@ -272,7 +272,7 @@ test("a batch that the log refuses gets that error, and wakes no follower", () =
 
 test("an append to a follower is a broken invariant", () => {
   const setting = new Setting({}, { ...leading, leader: 2 });
-  const message = 'append to a partition that is led elsewhere {"topic":"orders"}';
+  const message = 'a broker must lead a partition to append as its leader {"topic":"orders"}';
   assert.throws(() => setting.append(ACKS_LEADER), { message });
 });
 

@@ -33,7 +33,10 @@ export function valuesOf<Value>(settled: Iterable<Settled<Value>>): Value[] {
 /** Returns the value of a single item, or throws its error. */
 export function only<Value>(outcomes: readonly Settled<Value>[]): Value {
   const [one] = outcomes;
-  assert(one !== undefined && outcomes.length === 1, "one outcome for one item");
+  assert(
+    one !== undefined && outcomes.length === 1,
+    "a call for one item must have exactly one outcome",
+  );
   return valueOf(one);
 }
 

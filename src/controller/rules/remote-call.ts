@@ -34,7 +34,7 @@ export function remoteCall<Req extends Fields, Res extends Fields>(
   response: Message<Res>,
 ) {
   const api = apiOf(request.traits.apiKey ?? -1);
-  assert(api !== undefined, "a call of an API that does not exist", { name: request.name });
+  assert(api !== undefined, "a call must be for a known API", { name: request.name });
   const call = apiCall(api.key, request, response);
   return {
     api,

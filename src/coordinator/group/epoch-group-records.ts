@@ -77,7 +77,9 @@ export function memberPart<V extends AnyMessage>(key: MemberKey, value: V): Part
 
 /** The number with which keys of a type begin. */
 export function recordTypeOf({ name, traits }: AnyMessage): number {
-  assert(traits.apiKey !== undefined, "a record without a type", { name });
+  assert(traits.apiKey !== undefined, "the key of a group record must have a record type", {
+    name,
+  });
   return traits.apiKey;
 }
 
@@ -106,7 +108,9 @@ export class PartRecordCodec<Kind extends string, Schemas extends PartSchemas> {
   ): PartRecord<Kind, ValuesOfParts<Schemas>> {
     const part = this.#parts.get(recordType);
     const schema = part === undefined ? undefined : this.#schemas[part];
-    assert(schema !== undefined, "a record type of no part", { recordType });
+    assert(schema !== undefined, "a record type must belong to a part of the group", {
+      recordType,
+    });
     // The part and its value come from one schema.
     return {
       kind: this.#kind,
@@ -119,7 +123,7 @@ export class PartRecordCodec<Kind extends string, Schemas extends PartSchemas> {
 
   encode({ part, groupId, entry, value }: PartRecord<Kind, ValuesOfParts<Schemas>>): StoredRecord {
     const schema = this.#schemas[part];
-    assert(schema !== undefined, "a record of no part");
+    assert(schema !== undefined, "each part of a group must have a schema");
     const key = new Writer(INITIAL_BYTES);
     key.writeInt16(schema.recordType);
     schema.encodeKey(key, groupId, entry);

@@ -147,7 +147,7 @@ export function encodeGroupRecord(record: GroupRecord): StoredRecord {
     case "streams-group":
       return streamsGroupRecords.encode(record);
     default:
-      return unreachable(record, "a record of no kind");
+      return unreachable(record, "a group record must be of a known kind");
   }
 }
 

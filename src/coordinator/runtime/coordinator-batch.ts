@@ -53,7 +53,7 @@ export class CoordinatorBatch {
   /** Returns the batch, with offsets from 0 for the log to stamp, and begins an empty one. */
   take(): Buffer {
     const builder = this.#builder;
-    assert(builder !== undefined, "an empty batch");
+    assert(builder !== undefined, "a batch must have records when it is taken");
     this.#builder = undefined;
     return builder.finish();
   }

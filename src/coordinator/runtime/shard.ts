@@ -80,7 +80,7 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
 
   /** Only while active. Requests that read use the committed views of its state. */
   get machine(): M {
-    assert(this.#state === "active", "the shard is not active", { state: this.#state });
+    assert(this.#state === "active", "the shard must be active", { state: this.#state });
     return this.#loaded.machine;
   }
 
@@ -100,7 +100,10 @@ export class Shard<M extends CoordinatorMachine<R>, R> {
 
   /** Replays the log piece by piece, then serves requests. */
   load(): void {
-    assert(this.#state === "initial" || this.#state === "failed", "the shard is loaded already");
+    assert(
+      this.#state === "initial" || this.#state === "failed",
+      "a shard must be new or failed when it begins to load",
+    );
     this.#state = "loading";
     const { log, logger, clock, settings } = this.#parts;
     const { machine, timeline } = this.#loaded;

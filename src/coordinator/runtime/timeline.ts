@@ -54,7 +54,7 @@ export class Timeline {
   set tracking(tracking: boolean) {
     assert(
       this.#sealed.length === 0 || tracking,
-      "uncommitted epochs when tracking was turned off",
+      "all epochs must be committed before tracking is turned off",
     );
     this.#tracking = tracking;
   }
@@ -69,7 +69,7 @@ export class Timeline {
    * until {@link join}, because the batch may have to be appended first to make space.
    */
   mark(): void {
-    assert(this.#operation === undefined, "an operation within another");
+    assert(this.#operation === undefined, "an operation must end before the next one begins");
     this.#operation = { touched: [] };
   }
 
@@ -98,7 +98,7 @@ export class Timeline {
   /** The oldest sealed batch is committed. */
   commitOldest(): void {
     const oldest = this.#sealed.shift();
-    assert(oldest !== undefined, "nothing to commit");
+    assert(oldest !== undefined, "a commit must have a sealed epoch");
     for (const structure of oldest.touched) structure.dropOldest();
   }
 
@@ -207,7 +207,7 @@ export class TimelineMap<K, V extends NonNullable<unknown>> implements Layered {
 
   joinNewest(epoch: Epoch): void {
     const newest = this.#layers.at(-1);
-    assert(newest !== undefined, "no layer to join");
+    assert(newest !== undefined, "a timeline value must have a layer to join");
     const before = this.#layers.at(-2);
     if (before === undefined || before.epoch !== epoch) {
       newest.epoch = epoch;
@@ -222,7 +222,7 @@ export class TimelineMap<K, V extends NonNullable<unknown>> implements Layered {
 
   restoreNewest(): void {
     const layer = this.#layers.pop();
-    assert(layer !== undefined, "no layer to restore");
+    assert(layer !== undefined, "a timeline value must have a layer to restore");
     for (const [key, value] of layer.before) {
       if (value === undefined) this.#latest.delete(key);
       else this.#latest.set(key, value);
@@ -282,7 +282,7 @@ export class TimelineCell<T> implements Layered {
 
   joinNewest(epoch: Epoch): void {
     const newest = this.#layers.at(-1);
-    assert(newest !== undefined, "no layer to join");
+    assert(newest !== undefined, "a timeline value must have a layer to join");
     if (this.#layers.at(-2)?.epoch === epoch) {
       this.#layers.pop();
       return;
@@ -293,7 +293,7 @@ export class TimelineCell<T> implements Layered {
 
   restoreNewest(): void {
     const layer = this.#layers.pop();
-    assert(layer !== undefined, "no layer to restore");
+    assert(layer !== undefined, "a timeline value must have a layer to restore");
     this.#latest = layer.before;
   }
 }

@@ -223,7 +223,7 @@ export class TransactionCoordinator {
         decide(machine, newProducerId),
       );
       if (value !== NEEDS_PRODUCER_ID) return { error, value };
-      assert(newProducerId === undefined, "a decision needs one producer id at most");
+      assert(newProducerId === undefined, "a decision must need at most one new producer id");
       newProducerId = await this.#options.newProducerId();
       if (newProducerId === undefined) return { error: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS };
     }

@@ -482,7 +482,7 @@ export class SimConnection implements Connection {
   }
 
   get peer(): SimConnection {
-    assert(this.#peer !== undefined, "an end has another end");
+    assert(this.#peer !== undefined, "a connection must have a peer");
     return this.#peer;
   }
 
@@ -697,7 +697,7 @@ export class SimConnection implements Connection {
     }
     const { resetProbability, chunkBytesMax, splitProbability } = network.conditions;
     const target = receiver.receiveBuffer();
-    assert(target.length > 0, "a receiver offers a place that is not empty");
+    assert(target.length > 0, "a receive buffer must not be empty");
     const most = this.#dueBytes(target.length);
     if (most === 0) {
       this.#scheduleDelivery();

@@ -41,7 +41,7 @@ export class SimRandom implements Random {
   }
 
   below(bound: number): number {
-    assert(bound >= 1 && bound <= 0x1_0000_0000, "a bound from 1 to 2^32", { bound });
+    assert(bound >= 1 && bound <= 0x1_0000_0000, "the bound must be from 1 to 2^32", { bound });
     return Math.floor((this.uint32() / 0x1_0000_0000) * bound);
   }
 

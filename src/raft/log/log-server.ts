@@ -85,7 +85,10 @@ export class LogServer {
     maxBytes: number,
   ): Promise<FetchedSnapshotBytes> {
     const response = this.#raft.receive(request, this.#clock.monotonicMs());
-    assert(response?.kind === "fetch-snapshot", "the fetch of a snapshot has another answer");
+    assert(
+      response?.kind === "fetch-snapshot",
+      "a FetchSnapshot request must get a FetchSnapshot response",
+    );
     if (response.error !== "NONE") return { answer: response, bytes: NO_BYTES };
     const { snapshot, position } = request;
     // The snapshot of formatting is no part of the log: the first leader appends its records.

@@ -142,7 +142,10 @@ for (const [kraftVersion, voters, controlRecords] of [
     const builder = new SnapshotBuilder({ ...header(), kraftVersion, voters }, options);
     builder.finish();
     assert.deepEqual(countsOf(Buffer.concat(batches)), [controlRecords, 1]);
-    assert.throws(() => builder.append(Buffer.alloc(1)), /a finished snapshot grows/);
+    assert.throws(
+      () => builder.append(Buffer.alloc(1)),
+      /a finished snapshot must not get more records/,
+    );
   });
 }
 

@@ -87,7 +87,7 @@ export class SnapshotBuilder {
 
   /** Adds the value of one data record. */
   append(value: Buffer): void {
-    assert(!this.#finished, "a finished snapshot grows");
+    assert(!this.#finished, "a finished snapshot must not get more records");
     let builder = this.#builder;
     // 32 bytes are more than a record takes besides its value.
     if (builder !== undefined && builder.sizeBytes + value.length + 32 > this.#batchBytesMax) {

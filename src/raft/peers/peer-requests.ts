@@ -71,7 +71,9 @@ export class PeerRequests {
     const request = readVote(body);
     if (this.#isOther(body) || request === undefined) return this.#refuse(body);
     const answer = await this.#replica.answer(request);
-    assert(answer.kind === "vote", "a vote has another answer", { kind: answer.kind });
+    assert(answer.kind === "vote", "a Vote request must get a Vote response", {
+      kind: answer.kind,
+    });
     return voteResponseBody(answer, apiVersion, this.#listenerName);
   }
 
@@ -82,7 +84,11 @@ export class PeerRequests {
     const request = readBeginQuorumEpoch(body);
     if (this.#isOther(body) || request === undefined) return this.#refuse(body);
     const answer = await this.#replica.answer(request);
-    assert(answer.kind === request.kind, "an epoch has another answer", { kind: answer.kind });
+    assert(
+      answer.kind === request.kind,
+      "a request that begins or ends an epoch must get a response of its kind",
+      { kind: answer.kind },
+    );
     return quorumEpochResponseBody(answer, apiVersion, this.#listenerName);
   }
 
@@ -93,7 +99,11 @@ export class PeerRequests {
     const request = readEndQuorumEpoch(body, apiVersion);
     if (this.#isOther(body) || request === undefined) return this.#refuse(body);
     const answer = await this.#replica.answer(request);
-    assert(answer.kind === request.kind, "an epoch has another answer", { kind: answer.kind });
+    assert(
+      answer.kind === request.kind,
+      "a request that begins or ends an epoch must get a response of its kind",
+      { kind: answer.kind },
+    );
     return quorumEpochResponseBody(answer, apiVersion, this.#listenerName);
   }
 

@@ -34,7 +34,7 @@ test("a voter set is sorted by id, and has each id once", () => {
   assert.deepEqual([voters.voter(2), voters.voter(3)], [voter(2), undefined]);
   assert.deepEqual(VoterSet.empty.ids, []);
   assert.throws(() => voterSet(2, 1, 2), {
-    message: /^a voter is listed twice/,
+    message: /^a voter must be listed only once/,
     details: { id: 2 },
   });
 });
@@ -89,7 +89,7 @@ test("the last voter set is committed when the high watermark is above it, and s
 
 test("the history of the voters does not go back", () => {
   assert.throws(() => history().add({ offset: 29, voters: voterSet(1), kraftVersion: 1 }), {
-    message: /^voter history goes back/,
+    message: /^the offsets of the voter history must not decrease/,
     details: { offset: 29 },
   });
 });

@@ -38,7 +38,9 @@ export class VoterSet {
   constructor(voters: Iterable<Voter>) {
     this.voters = [...voters].sort((a, b) => a.id - b.id);
     for (const [i, voter] of this.voters.entries()) {
-      assert(voter.id !== this.voters[i + 1]?.id, "a voter is listed twice", { id: voter.id });
+      assert(voter.id !== this.voters[i + 1]?.id, "a voter must be listed only once", {
+        id: voter.id,
+      });
     }
   }
 
@@ -104,9 +106,13 @@ export class VoterHistory {
   /** Adds the content of a control batch; `offset` is -1 for the snapshot of formatting. */
   add(entry: VoterHistoryEntry): void {
     const last = this.#entries.at(-1);
-    assert(last === undefined || entry.offset >= last.offset, "voter history goes back", {
-      offset: entry.offset,
-    });
+    assert(
+      last === undefined || entry.offset >= last.offset,
+      "the offsets of the voter history must not decrease",
+      {
+        offset: entry.offset,
+      },
+    );
     this.#entries.push(entry);
   }
 

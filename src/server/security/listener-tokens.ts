@@ -19,7 +19,7 @@ export function tokenVerifierOf(
   const get = <Name extends BrokerSettingName>(name: Name): BrokerValues[Name] =>
     config.getForMechanism(listener, "OAUTHBEARER", name);
   const url = get("sasl.oauthbearer.jwks.endpoint.url");
-  assert(url !== null, "a listener with tokens has no keys", { listener });
+  assert(url !== null, "an OAUTHBEARER listener must have a JWKS URL", { listener });
   const keys = new JsonWebKeys({
     load: () => readKeys(platform, new URL(url)),
     clock: platform.clock,

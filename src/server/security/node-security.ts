@@ -107,13 +107,13 @@ function tokenSourceOf(
   checkUrl(config, setting, url, (_setting, reason, remedy) => {
     throw cannotLogIn(listener, "OAUTHBEARER", `${setting}: ${reason}. ${remedy}`);
   });
-  assert(url !== null, "a URL that was checked is missing", { listener });
+  assert(url !== null, "the token endpoint URL must be set once it has been checked", { listener });
   const { disk, http } = platform;
   if (url.startsWith("file:")) {
     const path = fileURLToPath(url);
     return () => Promise.resolve({ value: readSmallFile(disk, path).trim() });
   }
-  assert(http !== undefined, "a node with an identity provider has no HTTP");
+  assert(http !== undefined, "the platform of a node with an identity provider must have HTTP");
   const jaas = jaasOptions(config, listener, "OAUTHBEARER");
   const idSetting = "sasl.oauthbearer.client.credentials.client.id";
   const secretSetting = "sasl.oauthbearer.client.credentials.client.secret";

@@ -113,7 +113,7 @@ function callOf<Q extends Fields, R extends Fields>(
   version: number,
 ): ApiCall<Q, R> {
   const api = apiOf(request.traits.apiKey ?? -1);
-  assert(api !== undefined, "a request of an API", { name: request.name });
+  assert(api !== undefined, "a request must be for a known API", { name: request.name });
   const call = apiCall(api.key, request, response);
   return { ...call, minVersion: version, maxVersion: version };
 }

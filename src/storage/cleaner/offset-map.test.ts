@@ -38,7 +38,10 @@ for (const [name, keys, bytesMax, loadFactor, capacity] of [
 }
 
 test("a table without memory for a key is refused, because compaction would never advance", () => {
-  assert.throws(() => new OffsetMap(10, 47, 0.9), /the table of keys has no memory/);
+  assert.throws(
+    () => new OffsetMap(10, 47, 0.9),
+    /the offset map must have room for at least one key/,
+  );
 });
 
 test("keys whose digests share 32 bits are told apart", () => {

@@ -27,7 +27,7 @@ export class OffsetMap {
     const slots = Math.min(Math.ceil(keys / loadFactor) + 1, Math.floor(bytesMax / SLOT_BYTES));
     // One free slot ends each search.
     this.#keysMax = Math.min(Math.floor(slots * loadFactor), slots - 1);
-    assert(this.#keysMax > 0, "the table of keys has no memory", { bytesMax });
+    assert(this.#keysMax > 0, "the offset map must have room for at least one key", { bytesMax });
     this.#digests = new Int32Array(slots * DIGEST_WORDS);
     this.#offsets = new Float64Array(slots);
   }

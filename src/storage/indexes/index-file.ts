@@ -113,7 +113,9 @@ export class IndexFile {
 
   /** Keeps the first `count` entries. */
   truncateToCount(count: number): void {
-    assert(count <= this.#count, "an index cannot be cut to more entries", { count });
+    assert(count <= this.#count, "an index must not be truncated to more entries than it has", {
+      count,
+    });
     if (count === this.#count) return;
     if (count < this.#pendingFrom) {
       this.#pendingFrom = count;
@@ -126,7 +128,10 @@ export class IndexFile {
 
   /** Entry `n`, which begins at `at` in `bytes`. */
   entry(n: number): { readonly bytes: Buffer; readonly at: number } {
-    assert(n >= 0 && n < this.#count, "no such entry in the index", { n, count: this.#count });
+    assert(n >= 0 && n < this.#count, "the entry must be within the index", {
+      n,
+      count: this.#count,
+    });
     if (n >= this.#pendingFrom && this.#pending !== undefined) {
       return { bytes: this.#pending, at: (n - this.#pendingFrom) * this.#entryBytes };
     }
@@ -190,7 +195,9 @@ export class IndexFile {
     const length = (this.#count - this.#pendingFrom) * this.#entryBytes;
     if (length === 0) return;
     const pending = this.#pending;
-    assert(pending !== undefined, "entries of an index are lost", { path: this.#path });
+    assert(pending !== undefined, "the unwritten entries of an index must be in memory", {
+      path: this.#path,
+    });
     this.#withFile((file) => {
       this.#allocate(file);
       file.write(pending, 0, length, this.#pendingFrom * this.#entryBytes);
@@ -290,7 +297,11 @@ export function putRelativeOffset(
   baseOffset: number,
 ): void {
   const relative = offset - baseOffset;
-  assert(relative >= 0 && relative <= 0x7fffffff, "offset beyond the segment", { relative });
+  assert(
+    relative >= 0 && relative <= 0x7fffffff,
+    "an offset must be at most 2^31 - 1 above its segment's base offset, and not below it",
+    { relative },
+  );
   putInt32(bytes, at, relative);
 }
 

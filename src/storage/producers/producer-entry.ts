@@ -109,7 +109,7 @@ export class ProducerEntry {
       batches.length -= BATCH_NUMBERS;
     }
     batches.push(lastSequence, lastOffset, offsetDelta, timestamp);
-    assert(batches.length <= NUMBERS_MAX, "a producer has too many batches");
+    assert(batches.length <= NUMBERS_MAX, "a producer entry must not exceed its limit of batches");
     this.#lastTimestamp = timestamp;
   }
 

@@ -84,14 +84,14 @@ export class TailCache {
 
   /** A response that used the chunk has been sent. */
   unpin(chunk: Chunk): void {
-    assert(chunk.pins > 0, "a cached chunk is released too often");
+    assert(chunk.pins > 0, "a cached chunk must be pinned when it is released");
     chunk.pins--;
     if (chunk.pins === 0 && chunk.dropped) this.#recycle(chunk);
   }
 
   #dropOldest(): void {
     const { value: chunk } = this.#chunks.values().next();
-    assert(chunk !== undefined, "the tail cache has lost count of its bytes");
+    assert(chunk !== undefined, "a tail cache that counts bytes must have a chunk");
     chunk.tail.forget(chunk);
     this.drop(chunk);
   }

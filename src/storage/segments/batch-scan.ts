@@ -57,7 +57,7 @@ export class BatchScan {
 
   /** Why the scan ended. Known when {@link next} has returned false. */
   get scanEnd(): RowEnd {
-    assert(this.#scanEnd !== undefined, "the scan is not at its end");
+    assert(this.#scanEnd !== undefined, "the scan must have ended");
     return this.#scanEnd;
   }
 

@@ -14,7 +14,7 @@ export class OpenFiles {
    * @param max segment files that stay open. Beyond it those that were not used lately are closed.
    */
   constructor(max: number = LOG_FILES_MAX) {
-    assert(max > 0, "no files may be open", { max });
+    assert(max > 0, "the limit of open files must be positive", { max });
     this.#max = max;
   }
 

@@ -10,7 +10,7 @@ export class LogSegments {
   #inactiveBytes = 0;
 
   constructor(segments: readonly LogSegment[]) {
-    assert(segments.length > 0, "a log has at least one segment");
+    assert(segments.length > 0, "a log must have at least one segment");
     this.#segments = [...segments].sort((a, b) => a.baseOffset - b.baseOffset);
     this.#count();
   }
@@ -53,17 +53,21 @@ export class LogSegments {
 
   /** Adds a segment at the end, which becomes the active one. */
   push(segment: LogSegment): void {
-    assert(segment.baseOffset > this.active.baseOffset, "a new segment begins below the last one", {
-      baseOffset: segment.baseOffset,
-      last: this.active.baseOffset,
-    });
+    assert(
+      segment.baseOffset > this.active.baseOffset,
+      "a new segment must begin after the active segment's base offset",
+      {
+        baseOffset: segment.baseOffset,
+        last: this.active.baseOffset,
+      },
+    );
     this.#segments.push(segment);
     this.#count();
   }
 
   /** Removes the first `count` segments, and not all. */
   removeFirst(count: number): LogSegment[] {
-    assert(count < this.#segments.length, "a log has at least one segment", { count });
+    assert(count < this.#segments.length, "a log must have at least one segment", { count });
     const removed = this.#segments.splice(0, count);
     this.#count();
     return removed;
@@ -71,7 +75,7 @@ export class LogSegments {
 
   /** Removes the segments from `index` on, and not all. */
   removeFrom(index: number): LogSegment[] {
-    assert(index > 0, "a log has at least one segment", { index });
+    assert(index > 0, "a log must have at least one segment", { index });
     const removed = this.#segments.splice(index);
     this.#count();
     return removed;
@@ -79,7 +83,10 @@ export class LogSegments {
 
   /** Puts one in the place of `count` segments from `index` on. */
   replace(index: number, count: number, segment: LogSegment): void {
-    assert(index + count < this.#segments.length, "the active segment stays", { index, count });
+    assert(index + count < this.#segments.length, "the active segment must not be replaced", {
+      index,
+      count,
+    });
     this.#segments.splice(index, count, segment);
     this.#count();
   }

@@ -122,7 +122,11 @@ export class LogTiering {
   startAt(start: TieredStart, isWanted: () => boolean): Promise<boolean> {
     const log = this.#log;
     const { logStartOffset, offset } = start;
-    assert(logStartOffset < offset, "no records are tiered", { logStartOffset, offset });
+    assert(
+      logStartOffset < offset,
+      "the tiered records must begin below the local log's new start",
+      { logStartOffset, offset },
+    );
     const goesOn = (): boolean => !log.isOffline && log.config.tiered && isWanted();
     return log.truncation.alone(async () => {
       await log.truncation.lowerCheckpoints(logStartOffset);

@@ -78,7 +78,7 @@ export class Instance implements InstanceView {
     this.#gate = new WriteGate(this.#context, state);
     this.#processors = new Processors(this.#context, program, (stage) => {
       const table = this.#global(stage);
-      assert(table !== undefined, "global tables are opened before tasks", { stage });
+      assert(table !== undefined, "global tables must be opened before tasks", { stage });
       return table.state;
     });
     this.ended = this.#conditions
@@ -169,7 +169,7 @@ export class Instance implements InstanceView {
     const { globals, program } = this.#parts;
     const topic =
       globals.find((one) => one.store === store)?.topic ?? program?.changelogOf(store).topic;
-    assert(topic !== undefined, "each store has a changelog", { store });
+    assert(topic !== undefined, "each store must have a changelog", { store });
     return topic;
   }
 

@@ -45,7 +45,10 @@ export class CheckedSource implements ObjectSource {
   /** @throws DamagedFileError, at the latest instead of giving the last bytes */
   async read(target: Uint8Array, position: number): Promise<void> {
     await this.#file.read(target, position);
-    assert(position === this.#position + this.#seenBytes, "a store reads its source in order");
+    assert(
+      position === this.#position + this.#seenBytes,
+      "an object store must read its source in order",
+    );
     for (let at = 0; at < target.length;)
       at =
         this.#seenBytes < this.#headerBytes

@@ -123,7 +123,7 @@ export function openBucket(
       "rsm.config.read.only is set, but this restore would take over the bucket",
       "add --read-only",
     );
-  assert(objectStores !== undefined, "a restore on a platform without object stores");
+  assert(objectStores !== undefined, "the platform of a restore must have object stores");
   const { location } = tiering;
   // Without `firstUseFile` a folder is never created.
   return objectStores.open(

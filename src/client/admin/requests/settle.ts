@@ -105,7 +105,7 @@ export function resultOf<Item, Value>(
   item: Item,
 ): Settled<Value> {
   const result = settled.get(item);
-  assert(result !== undefined, "every item is settled");
+  assert(result !== undefined, "every item of a call must have an outcome");
   return result;
 }
 

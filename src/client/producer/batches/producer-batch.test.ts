@@ -52,7 +52,7 @@ test("a new batch is open, was never sent, and has no place in the sequence", ()
   assert.ok(![isClosed, mayBeWritten, mightBeWrittenBefore, isShared, isAbandoned].includes(true));
   assert.deepEqual([batch.baseSequence, batch.count, batch.postedCount], [-1, 3, 1]);
   assert.deepEqual([batch.sizeBytes, batch.uncompressedBytes], [85, 85]);
-  assert.throws(() => batch.bytes, /a batch is sealed before it is sent/);
+  assert.throws(() => batch.bytes, /a batch must be sealed before it is sent/);
 });
 
 for (const [how, close] of Object.entries<(batch: ProducerBatch) => void>({
@@ -64,7 +64,10 @@ for (const [how, close] of Object.entries<(batch: ProducerBatch) => void>({
     const { batch } = batchOf("A");
     close(batch);
     assert.equal(batch.isClosed, true);
-    assert.throws(() => batch.append(1, null, "b", [], undefined), /records go to open batches/);
+    assert.throws(
+      () => batch.append(1, null, "b", [], undefined),
+      /a batch must be open when it gets a record/,
+    );
   });
 }
 

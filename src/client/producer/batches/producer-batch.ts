@@ -110,7 +110,7 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
 
   /** The encoded batch, after {@link seal}. */
   get bytes(): Buffer {
-    assert(this.#bytes !== undefined, "a batch is sealed before it is sent");
+    assert(this.#bytes !== undefined, "a batch must be sealed before it is sent");
     return this.#bytes;
   }
 
@@ -123,7 +123,7 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
     delivery: Delivery | undefined,
   ): void {
     const builder = this.#builder;
-    assert(builder !== undefined && !this.isClosed, "records go to open batches");
+    assert(builder !== undefined && !this.isClosed, "a batch must be open when it gets a record");
     const index = this.#count;
     builder.appendAt(index, timestamp, key, value, headers);
     this.#count = index + 1;
@@ -238,7 +238,7 @@ export class ProducerBatch<Q extends BatchOwner = BatchOwner> {
 
   #takeBuilder(): BatchBuilder {
     const builder = this.#builder;
-    assert(builder !== undefined, "a batch is sealed only once");
+    assert(builder !== undefined, "a batch must be sealed only once");
     this.#uncompressedBytes = builder.sizeBytes;
     this.#memory = builder.memory;
     this.#builder = undefined;

@@ -126,12 +126,18 @@ export class PartitionQueue implements PartitionLoad {
       this.#adopt(current);
       if (beginsAtZero) this.isCareful = false;
     }
-    assert(this.#identity !== undefined, "an identity was adopted");
+    assert(
+      this.#identity !== undefined,
+      "a partition must have a producer id before it numbers a batch",
+    );
     return { identity: this.#identity, baseSequence: this.#nextSequence };
   }
 
   #adopt(identity: ProducerIdentity): void {
-    assert(this.inFlight.length === 0, "nothing is on its way when the identity changes");
+    assert(
+      this.inFlight.length === 0,
+      "batches must not be in flight when the producer id or epoch changes",
+    );
     this.#identity = identity;
     this.#nextSequence = 0;
     this.#hasGap = false;
@@ -150,7 +156,7 @@ export class PartitionQueue implements PartitionLoad {
     if (nowMs - this.#launchedMs > FORGOTTEN_AFTER_MS) this.isCareful = true;
     this.#launchedMs = nowMs;
     const first = this.pending.shift();
-    assert(first === batch, "the oldest batch is sent first");
+    assert(first === batch, "the oldest batch must be sent first");
     this.inFlight.push(batch);
     this.inFlightNodeId = nodeId;
     this.expectedBytes = batch.uncompressedBytes;
@@ -266,6 +272,6 @@ export class ProducerTopic {
 
 function remove(batches: QueuedBatch[], batch: QueuedBatch): void {
   const at = batches.indexOf(batch);
-  assert(at >= 0, "a batch is where it was put");
+  assert(at >= 0, "a batch must be in the queue from which it is removed");
   batches.splice(at, 1);
 }

@@ -52,7 +52,10 @@ export function groupMetadataValue(
   assignmentOf: (memberId: string) => Buffer,
 ): GroupMetadataValue {
   const { protocolName } = group;
-  assert(protocolName !== null || group.memberCount === 0, "members without a protocol");
+  assert(
+    protocolName !== null || group.memberCount === 0,
+    "a group with members must have a protocol",
+  );
   return {
     protocolType: group.protocolType ?? "",
     generation: group.generationId,

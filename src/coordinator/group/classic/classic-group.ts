@@ -230,7 +230,9 @@ export class ClassicGroup {
   }
 
   addPendingJoin(memberId: string): void {
-    assert(!this.#members.has(memberId), "a member cannot be pending", { memberId });
+    assert(!this.#members.has(memberId), "a pending member must not be in the group yet", {
+      memberId,
+    });
     this.#pendingJoins.add(memberId);
   }
 
@@ -248,11 +250,15 @@ export class ClassicGroup {
   }
 
   transitionTo(state: ClassicState, nowMs: number): void {
-    assert(enteredFrom[state].includes(this.#state), "a transition that does not exist", {
-      groupId: this.groupId,
-      from: this.#state,
-      to: state,
-    });
+    assert(
+      enteredFrom[state].includes(this.#state),
+      "a group must follow an allowed state transition",
+      {
+        groupId: this.groupId,
+        from: this.#state,
+        to: state,
+      },
+    );
     this.#previousState = this.#state;
     this.#state = state;
     this.#stateSinceMs = nowMs;
@@ -298,15 +304,24 @@ export class ClassicGroup {
 
   /** Adds a member. The first one becomes the leader. */
   add(member: ClassicMember, protocolType: string): void {
-    assert(!this.#members.has(member.memberId), "a member twice", { memberId: member.memberId });
+    assert(!this.#members.has(member.memberId), "a member id must be unique in its group", {
+      memberId: member.memberId,
+    });
     if (member.instanceId !== null) {
-      assert(!this.#instances.has(member.instanceId), "an instance twice", {
-        instanceId: member.instanceId,
-      });
+      assert(
+        !this.#instances.has(member.instanceId),
+        "an instance id must be unique in its group",
+        {
+          instanceId: member.instanceId,
+        },
+      );
       this.#instances.set(member.instanceId, member.memberId);
     }
     if (this.#members.size === 0) this.#protocolType = protocolType;
-    assert(this.#protocolType === protocolType, "a member of another protocol type");
+    assert(
+      this.#protocolType === protocolType,
+      "a member must have the protocol type of its group",
+    );
     this.#leaderId ??= member.memberId;
     this.#members.set(member.memberId, member);
     this.#countProtocols(member.protocols, 1);
@@ -334,8 +349,15 @@ export class ClassicGroup {
    */
   replaceStaticMember(oldMemberId: string, newMemberId: string): ClassicMember {
     const old = this.#members.get(oldMemberId);
-    assert(old !== undefined && old.instanceId !== null, "no such static member", { oldMemberId });
-    assert(old.join === undefined && old.sync === undefined, "requests of the old id are parked");
+    assert(
+      old !== undefined && old.instanceId !== null,
+      "the replaced member must be a static member of the group",
+      { oldMemberId },
+    );
+    assert(
+      old.join === undefined && old.sync === undefined,
+      "the replaced member must have no waiting JoinGroup or SyncGroup request",
+    );
     const replaced: ClassicMember = { ...old, memberId: newMemberId };
     // The order of the members decides the next leader, so the replacement keeps its place.
     const members = [...this.#members.values()];

@@ -36,7 +36,7 @@ export function selectProtocol(
   const votes = new Map<string, number>();
   for (const member of members) {
     const choice = member.protocols.find(({ name }) => counts.get(name) === members.length);
-    assert(choice !== undefined, "members without a common protocol");
+    assert(choice !== undefined, "the members of a group must have a protocol in common");
     votes.set(choice.name, (votes.get(choice.name) ?? 0) + 1);
   }
   let selected: string | undefined;
@@ -47,7 +47,7 @@ export function selectProtocol(
       most = count;
     }
   }
-  assert(selected !== undefined, "a vote without voters");
+  assert(selected !== undefined, "a group must have members to select a protocol");
   return selected;
 }
 

@@ -87,7 +87,7 @@ export function decideJoinGroup(
   const group = newClassicGroup(groupId, machine.inputs.nowMs());
   machine.addClassicGroup(group);
   const decision = joinGroup(machine, group, join);
-  assert(decision.records.length === 0, "a first join wrote records");
+  assert(decision.records.length === 0, "the first join of a new group must write no records");
   return {
     // The record lets the group survive a restart, so that the member id in the reply stays valid.
     records: [...tombstones, emptyGroupRecord(group)],
@@ -257,7 +257,7 @@ function replaceStaticMember(
   join: Join,
 ): RebalanceDecision {
   const old = group.member(oldMemberId);
-  assert(old !== undefined, "an instance without a member", { oldMemberId });
+  assert(old !== undefined, "an instance id must belong to a member", { oldMemberId });
   const oldLeaderId = group.leaderId;
   group.answerJoin(old, failedJoin(ErrorCode.FENCED_INSTANCE_ID, oldMemberId));
   group.answerSync(old, failedSync(ErrorCode.FENCED_INSTANCE_ID));
@@ -288,7 +288,9 @@ function replaceStaticMember(
       return maybeCompleteJoin(machine, group);
     case "Empty":
     case "Dead":
-      assert(false, "a static member in a group without members", { state: group.state });
+      assert(false, "a group with a static member must not be empty or dead", {
+        state: group.state,
+      });
   }
 }
 

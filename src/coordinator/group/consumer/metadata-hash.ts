@@ -63,7 +63,7 @@ function describeTopic(topic: TopicImage, brokers: MetadataImage["brokers"]): Bu
   let at = bytes.writeUInt8(MAGIC);
   // Both halves of the id are numbers in little-endian order.
   const id = uuidBytes(topic.id);
-  assert(id !== undefined, "a topic without an id", { name: topic.name });
+  assert(id !== undefined, "a topic must have a valid id", { name: topic.name });
   for (const half of [0, LONG_BYTES]) at = bytes.writeBigInt64LE(id.readBigInt64BE(half), at);
   at = writeText(bytes, topic.name, at);
   at = bytes.writeInt32LE(racks.length, at);

@@ -30,7 +30,7 @@ export function assignIfDue(
   if (sinceMs >= 0 && sinceMs < assignmentIntervalMs) return;
   const members = membersToAssign(group, machine.image);
   const assignor = assignors.get(assignorName(machine, group.members()));
-  assert(assignor !== undefined, "an assignor that is not configured");
+  assert(assignor !== undefined, "the selected assignor must be configured");
   startAssigning(machine, group, targetSlices(machine, group, members, assignor), change);
 }
 

@@ -34,7 +34,7 @@ async function listed(
   );
   return (partition) => {
     const found = find(partition);
-    assert(found !== undefined, "ListOffsets answers for each partition");
+    assert(found !== undefined, "ListOffsets must answer for each partition");
     return found.offset;
   };
 }
