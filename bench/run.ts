@@ -6,7 +6,7 @@ import { root } from "../test/interop/cache.ts";
 /** Builds the command line as users get it, unless `MOLDAU_BIN` names another one. */
 function buildMoldau(): void {
   if (process.env.MOLDAU_BIN !== undefined) return;
-  execFileSync(process.execPath, [join(root, "scripts", "build.ts")], { stdio: "ignore" });
+  execFileSync(process.execPath, [join(root, "scripts", "build", "build.ts")], { stdio: "ignore" });
   process.env.MOLDAU_BIN = join(root, "dist", "cli", "bin.js");
 }
 

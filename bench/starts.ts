@@ -106,7 +106,8 @@ export async function measureStarts(argv: readonly string[]): Promise<void> {
   const chosen = Object.keys(ways)
     .filter(isWay)
     .filter((name) => positionals.length === 0 || positionals.includes(name));
-  if (!existsSync(bin)) execFileSync(process.execPath, [join(root, "scripts", "build.ts")]);
+  if (!existsSync(bin))
+    execFileSync(process.execPath, [join(root, "scripts", "build", "build.ts")]);
   printConditions();
   const base = join(root, ".cache", "bench");
   mkdirSync(base, { recursive: true });

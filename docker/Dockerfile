@@ -6,7 +6,7 @@ RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY tsconfig.json tsconfig.build.json ./
 COPY scripts scripts
 COPY src src
-RUN node scripts/build.ts && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
+RUN node scripts/build/build.ts && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 COPY docker docker
 RUN mkdir -p /image && bash docker/install.sh /image
 

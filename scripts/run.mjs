@@ -5,9 +5,9 @@ import { existsSync, realpathSync } from "node:fs";
 import { constants } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { cachedBundle, keepWhileRunning, makeCachedBundle } from "./cached-bundle.mjs";
-import { chooseNode, fail, root, setUp } from "./set-up.mjs";
-import { swallowedFlagMessage } from "./swallowed-flags.mjs";
+import { cachedBundle, keepWhileRunning, makeCachedBundle } from "./setup/cached-bundle.mjs";
+import { chooseNode, fail, root, setUp } from "./setup/set-up.mjs";
+import { swallowedFlagMessage } from "./setup/swallowed-flags.mjs";
 
 /** How often to check that npm is still running. */
 const PARENT_CHECK_MS = 250;
@@ -20,11 +20,11 @@ const PARENT_CHECK_MS = 250;
 const commands = {
   start: { file: "src/cli/bin.ts", before: ["start"], bundled: true },
   moldau: { file: "src/cli/bin.ts", bundled: true },
-  test: { file: "scripts/test.ts", startsBundle: true },
-  check: { file: "scripts/check.ts" },
-  mutate: { file: "scripts/mutate.ts", startsBundle: true },
-  "release-check": { file: "scripts/release-check.ts", startsBundle: true },
-  golden: { file: "scripts/golden.ts" },
+  test: { file: "scripts/test-runner/test.ts", startsBundle: true },
+  check: { file: "scripts/checks/check.ts" },
+  mutate: { file: "scripts/mutation/mutate.ts", startsBundle: true },
+  "release-check": { file: "scripts/release/release-check.ts", startsBundle: true },
+  golden: { file: "scripts/checks/golden.ts" },
   interop: { file: "test/interop/run.ts", startsBundle: true },
   bench: { file: "bench/run.ts" },
   sim: { file: "src/simulator/run.ts" },
@@ -34,11 +34,11 @@ const commands = {
   nexmark: { file: "examples/nexmark/run.ts", fromSource: true },
   "streams-sql": { file: "test/streams/sql/run.ts" },
   scenarios: { file: "test/scenarios/run.ts" },
-  screenshots: { file: "scripts/screenshots.ts" },
-  format: { file: "scripts/format.ts" },
-  build: { file: "scripts/build.ts" },
-  package: { file: "scripts/package.ts" },
-  docs: { file: "scripts/docs.ts" },
+  screenshots: { file: "scripts/docs/screenshots.ts" },
+  format: { file: "scripts/checks/format.ts" },
+  build: { file: "scripts/build/build.ts" },
+  package: { file: "scripts/release/package.ts" },
+  docs: { file: "scripts/docs/docs.ts" },
 };
 
 /** Runs a program in this process, which saves the start and the memory of a second one. */
@@ -110,6 +110,6 @@ const file = command.bundled ? (bundle ?? source) : source;
 if (file === bundle) keepWhileRunning(bundle);
 if (file === bundle && realpathSync(node) === process.execPath) await runHere(file, args);
 else if (command.fromSource) {
-  const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
+  const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
   runBeside(node, ["--import", hooks, file, ...args]);
 } else runBeside(node, [file, ...args]);

@@ -183,7 +183,7 @@ function numbersIn(parsed: unknown): Outcome {
 function build(): void {
   if (process.env.MOLDAU_CLIENT !== undefined && process.env.MOLDAU_BIN !== undefined) return;
   if (process.env.MOLDAU_CLIENT !== undefined) return;
-  execFileSync(process.execPath, [join(root, "scripts", "build.ts")], { stdio: "ignore" });
+  execFileSync(process.execPath, [join(root, "scripts", "build", "build.ts")], { stdio: "ignore" });
 }
 
 async function startBroker(product: Product, folder: string): Promise<Broker> {

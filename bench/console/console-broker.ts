@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { rolldown } from "rolldown";
-import { bundleCommandLine } from "../../scripts/bundle.ts";
+import { bundleCommandLine } from "../../scripts/build/bundle.ts";
 import { root } from "../../scripts/lib.ts";
 
 const source = fileURLToPath(new URL("broker.ts", import.meta.url));

@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import { connect } from "../../src/client/connect.ts";
 import { run } from "../../test/interop/processes.ts";
-import { launchBrowser } from "../../test/browser.ts";
+import { launchBrowser } from "../../test/real-time/browser/chromium.fixture.ts";
 import { costOf, cpuSeconds, residentMegabytes } from "../processes.ts";
 import { ConsoleBroker, type Pause } from "./console-broker.ts";
 

@@ -2,7 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { buildConsolePage } from "../../scripts/console-page.ts";
+import { buildConsolePage } from "../../scripts/build/console-page.ts";
 import { root } from "../../test/interop/cache.ts";
 import { printConditions, printTable, saveTable, summary } from "../report.ts";
 import { bundleBroker } from "./console-broker.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readLayers } from "../check-layers.ts";
+import { readLayers } from "../checks/check-layers.ts";
 import { countedModules, EXCLUDED_PATHS, sourceFilesIn } from "./parts.ts";
 
 test("every module either counts for mutation tests or is excluded", () => {

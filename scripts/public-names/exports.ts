@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { API, SymbolFlags, type Checker, type Symbol, type Type } from "typescript/unstable/sync";
-import { entryPoints } from "../api-document.ts";
+import { entryPoints } from "../docs/api-document.ts";
 import { root } from "../lib.ts";
 import { addNames, type NameList } from "./name-list.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { uniqueName } from "../client/target.ts";
+import { uniqueName } from "../client/target.fixture.ts";
 import { Session } from "./session.fixture.ts";
 
 let moldau: Session;

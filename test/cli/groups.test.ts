@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { configureShareGroup } from "../client/share-group.ts";
-import { StreamsMember } from "../client/streams-member.ts";
-import { uniqueName } from "../client/target.ts";
+import { configureShareGroup } from "../client/share-group.fixture.ts";
+import { StreamsMember } from "../client/streams-member.fixture.ts";
+import { uniqueName } from "../client/target.fixture.ts";
 import { scratchFolder } from "./moldau.fixture.ts";
 import { differencesIn, Session } from "./session.fixture.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { uniqueName } from "../client/target.ts";
+import { uniqueName } from "../client/target.fixture.ts";
 import { scratchFolder } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";
 

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Kafka } from "../../src/index.ts";
-import { onKafka, uniqueName } from "../client/target.ts";
+import { onKafka, uniqueName } from "../client/target.fixture.ts";
 import { javaTool } from "../interop/java.ts";
 import { scratchFolder } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";

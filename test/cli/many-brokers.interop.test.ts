@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readClusterTarget } from "../client/cluster-target.ts";
-import { realTarget } from "../client/target.ts";
+import { readClusterTarget } from "../client/cluster-target.fixture.ts";
+import { realTarget } from "../client/target.fixture.ts";
 import { javaTool } from "../interop/java.ts";
 import { Session } from "./session.fixture.ts";
 

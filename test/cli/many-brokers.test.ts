@@ -3,8 +3,8 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { testBroker } from "../../src/testing/test-broker.ts";
-import { readClusterTarget } from "../client/cluster-target.ts";
-import { realTarget, Target } from "../client/target.ts";
+import { readClusterTarget } from "../client/cluster-target.fixture.ts";
+import { realTarget, Target } from "../client/target.fixture.ts";
 import { jsonLines, scratchFolder } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";
 

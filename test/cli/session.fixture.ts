@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { SimHostPlatform } from "../../src/platform/simulated/host-platform.ts";
 import { SimHttp } from "../../src/platform/simulated/http.ts";
-import { startTarget, uniqueName, type Target } from "../client/target.ts";
+import { startTarget, uniqueName, type Target } from "../client/target.fixture.ts";
 import {
   commandPlatform,
   jsonLines,

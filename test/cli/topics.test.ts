@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { uniqueName } from "../client/target.ts";
+import { uniqueName } from "../client/target.fixture.ts";
 import { jsonLines } from "./moldau.fixture.ts";
 import { differencesIn, Session } from "./session.fixture.ts";
 

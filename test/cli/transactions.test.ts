@@ -5,7 +5,7 @@ import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { ApiKey } from "../../src/protocol/apis.ts";
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../src/records/build.ts";
-import { uniqueName } from "../client/target.ts";
+import { uniqueName } from "../client/target.fixture.ts";
 import { differencesIn, Session } from "./session.fixture.ts";
 
 let moldau: Session;

@@ -4,9 +4,9 @@ import { test } from "node:test";
 import type { RequestTrace } from "../../src/client/diagnostics/channels.ts";
 import { isKafkaError, valuesOf, type Admin, type Kafka } from "../../src/index.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
-import { rackOf } from "./cluster-target.ts";
-import type { Target } from "./target.ts";
-import { withThreeBrokers, type ThreeNodes } from "./three-brokers.ts";
+import { rackOf } from "./cluster-target.fixture.ts";
+import type { Target } from "./target.fixture.ts";
+import { withThreeBrokers, type ThreeNodes } from "./three-brokers.fixture.ts";
 
 const REQUEST_ENDS = "tracing:moldau:client:request:asyncEnd";
 /** For calls while brokers are away: each silent broker that a call tries takes half of the default timeout. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
-import { startAdmin, type AdminScene } from "./admin-scene.ts";
-import { uniqueName } from "./target.ts";
+import { startAdmin, type AdminScene } from "./admin-scene.fixture.ts";
+import { uniqueName } from "./target.fixture.ts";
 
 let scene: AdminScene;
 

@@ -1,7 +1,7 @@
 /** Admin calls about features that Apache Kafka has and Moldau lacks. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { startAdmin } from "./admin-scene.ts";
+import { startAdmin } from "./admin-scene.fixture.ts";
 
 const scene = await startAdmin();
 after(() => scene.close());

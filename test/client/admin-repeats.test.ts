@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { valuesOf, type Outcome } from "../../src/client/admin/outcome.ts";
-import { KitScene } from "./kit-scene.ts";
+import { KitScene } from "./kit-scene.fixture.ts";
 
 const first = { topic: "orders", partition: 0 };
 const second = { topic: "orders", partition: 1 };

@@ -4,8 +4,8 @@ import { TopicMismatch } from "../../src/client/admin/ensure.ts";
 import { KafkaError } from "../../src/client/errors.ts";
 import { topic } from "../../src/client/topics/topic.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
-import { startAdmin, type AdminScene } from "./admin-scene.ts";
-import { uniqueName } from "./target.ts";
+import { startAdmin, type AdminScene } from "./admin-scene.fixture.ts";
+import { uniqueName } from "./target.fixture.ts";
 
 let scene: AdminScene;
 

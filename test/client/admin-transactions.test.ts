@@ -10,8 +10,8 @@ import {
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../src/records/build.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
-import { startAdmin, type AdminScene } from "./admin-scene.ts";
-import { uniqueName } from "./target.ts";
+import { startAdmin, type AdminScene } from "./admin-scene.fixture.ts";
+import { uniqueName } from "./target.fixture.ts";
 
 /** The last versions in which a client adds partitions itself (transaction.version 1). */
 const addPartitionsCall = apiCall(

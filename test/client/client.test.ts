@@ -7,7 +7,7 @@ import type { ConsumerRecord } from "../../src/client/reading/consumer-record.ts
 import { Consumer } from "../../src/client/consumer/consumer.ts";
 import { listOffsets, OffsetSpec } from "../../src/client/consumer/positions/list-offsets.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
-import { startVirtualTarget, type Target } from "./target.ts";
+import { startVirtualTarget, type Target } from "./target.fixture.ts";
 
 let target: Target;
 let cluster: Cluster;

@@ -9,8 +9,8 @@ import { fetchRequest, fetchResponse } from "../../src/protocol/messages/fetch.t
 import { produceRequest, produceResponse } from "../../src/protocol/messages/produce.ts";
 import { buildBatch } from "../../src/records/build.ts";
 import { BrokerConnection } from "../../src/wire/connection.ts";
-import { createServedTopic } from "./served-topic.ts";
-import { startTarget, uniqueName, type Target } from "./target.ts";
+import { createServedTopic } from "./served-topic.fixture.ts";
+import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
 const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
 const fetchCall = apiCall(ApiKey.FETCH, fetchRequest, fetchResponse);

@@ -8,8 +8,8 @@ import type { Rebalance } from "../../src/client/consumer/group/rebalance-events
 import type { Kafka } from "../../src/client/kafka.ts";
 import { silentLogger, type LogFields, type Logger } from "../../src/logging/logger.ts";
 import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
-import { ConsumerScene, take, textOf, values } from "./consumer-scene.ts";
-import { uniqueName } from "./target.ts";
+import { ConsumerScene, take, textOf, values } from "./consumer-scene.fixture.ts";
+import { uniqueName } from "./target.fixture.ts";
 
 let scene: ConsumerScene;
 let kafka: Kafka;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EpochHeartbeats } from "../../src/client/group/epoch/epoch-heartbeats.ts";
 import type { MembershipOptions } from "../../src/client/group/membership.ts";
-import { KitScene } from "./kit-scene.ts";
+import { KitScene } from "./kit-scene.fixture.ts";
 
 const patterns = [
   [/.*/, "late.state shop.dlq shop.late shop.state"],

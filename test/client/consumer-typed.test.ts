@@ -7,8 +7,8 @@ import { json } from "../../src/client/topics/codec.ts";
 import { topic } from "../../src/client/topics/topic.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import * as v from "valibot";
-import { ConsumerScene } from "./consumer-scene.ts";
-import { uniqueName } from "./target.ts";
+import { ConsumerScene } from "./consumer-scene.fixture.ts";
+import { uniqueName } from "./target.fixture.ts";
 
 let scene: ConsumerScene;
 let kafka: Kafka;

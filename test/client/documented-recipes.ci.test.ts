@@ -4,10 +4,10 @@ import { EventEmitter } from "node:events";
 import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
 import { z } from "zod";
-import { markedBlock } from "../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
 import { avro, json, jsonSchema, topic } from "../../src/index.ts";
-import { runWith } from "./documented-program.ts";
-import { KitScene } from "./kit-scene.ts";
+import { runWith } from "./documented-program.fixture.ts";
+import { KitScene } from "./kit-scene.fixture.ts";
 
 const value = json(z.object({ total: z.number() }));
 const orders = topic("orders", { key: "string", value, partitions: 1 });

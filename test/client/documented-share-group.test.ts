@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { markedBlock } from "../../scripts/marked-blocks.ts";
-import { runProgram } from "./documented-program.ts";
-import { configureShareGroup } from "./share-group.ts";
-import { startTarget, uniqueName } from "./target.ts";
+import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
+import { runProgram } from "./documented-program.fixture.ts";
+import { configureShareGroup } from "./share-group.fixture.ts";
+import { startTarget, uniqueName } from "./target.fixture.ts";
 
 test("the share group in docs/develop/client.md runs", async () => {
   await using target = await startTarget();

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { markedBlock } from "../../scripts/marked-blocks.ts";
-import { runProgram } from "./documented-program.ts";
-import { startTarget, uniqueName } from "./target.ts";
+import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
+import { runProgram } from "./documented-program.fixture.ts";
+import { startTarget, uniqueName } from "./target.fixture.ts";
 
 test("the transaction in docs/develop/client.md runs", async () => {
   await using target = await startTarget();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { testBroker } from "../../src/testing/test-broker.ts";
-import { StreamsMember } from "./streams-member.ts";
+import { StreamsMember } from "./streams-member.fixture.ts";
 
 test("a member of a streams group keeps its tasks when the coordinator is killed", async () => {
   await using broker = await testBroker({ brokers: 3, clock: "virtual" });

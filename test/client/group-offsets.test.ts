@@ -6,8 +6,8 @@ import {
   OffsetCommitError,
 } from "../../src/client/group/group-offsets.ts";
 import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
-import { GroupScene, partitionsOf } from "./group-scene.ts";
-import { startTarget, uniqueName, type Target } from "./target.ts";
+import { GroupScene, partitionsOf } from "./group-scene.fixture.ts";
+import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
 /** The member fields of a commit to a group without members. */
 const NO_MEMBER = { memberId: "", generationId: -1 };

@@ -12,8 +12,8 @@ import {
   partitionsOf,
   type SceneMember,
   type SceneMemberOptions,
-} from "./group-scene.ts";
-import { startTarget, uniqueName, type Target } from "./target.ts";
+} from "./group-scene.fixture.ts";
+import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
 /**
  * Groups with members of both protocols. Apache Kafka 4.4 converts a classic group when a member of the consumer

@@ -6,8 +6,8 @@ import { isKafkaError } from "../../src/client/errors.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
-import { ConsumerScene } from "./consumer-scene.ts";
-import { uniqueName } from "./target.ts";
+import { ConsumerScene } from "./consumer-scene.fixture.ts";
+import { uniqueName } from "./target.fixture.ts";
 
 const PARTITIONS = 8;
 const MEMBERS_MAX = 8;

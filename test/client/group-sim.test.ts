@@ -1,3 +1,3 @@
-import { testGroups } from "./group-sim.ts";
+import { testGroups } from "./group-sim.fixture.ts";
 
 testGroups(1);

@@ -8,8 +8,8 @@ import {
   partitionsOf,
   type SceneMember,
   type SceneMemberOptions,
-} from "./group-scene.ts";
-import { startTarget, uniqueName, type Target } from "./target.ts";
+} from "./group-scene.fixture.ts";
+import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
 let target: Target;
 

@@ -3,7 +3,7 @@ import { after, before, test } from "node:test";
 import type { Kafka } from "../../src/client/kafka.ts";
 import type { ShareOptions } from "../../src/client/share/share-options.ts";
 import type { ShareRecord } from "../../src/client/share/share-record.ts";
-import { KitScene, numbers, sorted } from "./kit-scene.ts";
+import { KitScene, numbers, sorted } from "./kit-scene.fixture.ts";
 
 const LOCK = { "share.record.lock.duration.ms": 2_000 };
 let scene: KitScene;

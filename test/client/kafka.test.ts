@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { topic } from "../../src/client/topics/topic.ts";
-import { startTarget, uniqueName, type Target } from "./target.ts";
+import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
 let target: Target;
 let kafka: Kafka;

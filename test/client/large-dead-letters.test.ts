@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { after, before, test } from "node:test";
 import { DEAD_LETTER_PREFIX, json, topic, type Kafka } from "../../src/client/index.ts";
-import { KitScene } from "./kit-scene.ts";
+import { KitScene } from "./kit-scene.fixture.ts";
 
 let scene: KitScene;
 let kafka: Kafka;

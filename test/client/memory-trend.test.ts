@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { trendOf, type MemorySample } from "./memory-trend.ts";
+import { trendOf, type MemorySample } from "./memory-trend.fixture.ts";
 
 const MB = 1024 * 1024;
 const bounds = { heldBytes: 8 * MB, rssBytes: 64 * MB };

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { connect } from "../../src/client/index.ts";
 import { callArguments } from "../../src/client/admin/arguments.ts";
-import { SourceReader } from "../../scripts/exported-names.ts";
+import { SourceReader } from "../../scripts/docs/exported-names.ts";
 import { testBroker } from "../../src/testing/index.ts";
 
 const broker = await testBroker({ clock: "virtual" });

@@ -17,8 +17,8 @@ import { Producer } from "../../src/client/producer/producer.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic } from "../../src/client/topics/topic.ts";
 import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
-import { createServedTopic } from "./served-topic.ts";
-import { startTarget, uniqueName, type Target } from "./target.ts";
+import { createServedTopic } from "./served-topic.fixture.ts";
+import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
 let target: Target;
 let cluster: Cluster;

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
-import { createServedTopic } from "./served-topic.ts";
+import { createServedTopic } from "./served-topic.fixture.ts";
 
 const PORT = 9092;
 const OTHER_PORT = 9192;

@@ -4,8 +4,8 @@ import { after, before, test } from "node:test";
 import { avro, isKafkaError, topic, type Kafka, type RegistryEvent } from "../../src/index.ts";
 import type { HttpCaller } from "../../src/platform/http.ts";
 import { NetworkError } from "../../src/platform/network.ts";
-import { KitScene, numbers } from "./kit-scene.ts";
-import { configureShareGroup } from "./share-group.ts";
+import { KitScene, numbers } from "./kit-scene.fixture.ts";
+import { configureShareGroup } from "./share-group.fixture.ts";
 
 const schema = { type: "record", name: "Order", fields: [{ name: "id", type: "int" }] };
 let scene: KitScene;

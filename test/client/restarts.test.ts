@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsumeOptions } from "../../src/client/consumer/consumer-options.ts";
 import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
-import { textOf, values } from "./consumer-scene.ts";
-import { startRestarting, type RestartingBroker } from "./restarting-broker.ts";
+import { textOf, values } from "./consumer-scene.fixture.ts";
+import { startRestarting, type RestartingBroker } from "./restarting-broker.fixture.ts";
 
 const options = { timeout: 240_000 };
 const RESTARTS = 2;

@@ -8,7 +8,7 @@ import type { AnyTopic } from "../../src/client/topics/topic.ts";
 import type { HttpCaller } from "../../src/platform/http.ts";
 import { isRegistryOutage, RegistryClient } from "../../src/schemas/registry-client.ts";
 import { SchemaSerde } from "../../src/schemas/schema-serde.ts";
-import { KitScene } from "./kit-scene.ts";
+import { KitScene } from "./kit-scene.fixture.ts";
 
 const registry = "http://registry";
 let scene: KitScene;

@@ -8,9 +8,9 @@ import { ShareRecord } from "../../src/client/share/share-record.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic as declare } from "../../src/client/topics/topic.ts";
 import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
-import { ConsumerScene, textOf, values } from "./consumer-scene.ts";
-import { configureShareGroup } from "./share-group.ts";
-import { uniqueName } from "./target.ts";
+import { ConsumerScene, textOf, values } from "./consumer-scene.fixture.ts";
+import { configureShareGroup } from "./share-group.fixture.ts";
+import { uniqueName } from "./target.fixture.ts";
 
 let scene: ConsumerScene;
 /** The shortest lock duration that the broker allows. */

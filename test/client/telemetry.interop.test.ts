@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
-import { kafkaBootstrap, realTarget, uniqueName } from "./target.ts";
+import { kafkaBootstrap, realTarget, uniqueName } from "./target.fixture.ts";
 
 /** The file to which a plugin of the broker writes received metrics. */
 const file = process.env["MOLDAU_TEST_TELEMETRY"] ?? "";

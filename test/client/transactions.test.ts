@@ -5,7 +5,7 @@ import { clientError } from "../../src/client/errors.ts";
 import { Consumer } from "../../src/client/consumer/consumer.ts";
 import { TransactionalProducer } from "../../src/client/producer/transactional-producer.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
-import { startTarget, uniqueName, type Target } from "./target.ts";
+import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
 let target: Target;
 let cluster: Cluster;

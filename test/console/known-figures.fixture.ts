@@ -4,7 +4,7 @@ import type { GroupRow } from "../../src/console/shared/api.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { ConsoleCluster } from "./console.fixture.ts";
 import { allOf } from "./pairs/features.fixture.ts";
-import { StreamsMember } from "../client/streams-member.ts";
+import { StreamsMember } from "../client/streams-member.fixture.ts";
 
 export const TOPICS = ["aborted", "compacted", "plain", "tiered", "transactional", "trimmed"];
 const KEYS = ["a", "b", "c", "d"];

@@ -20,7 +20,7 @@ import type {
 import type { FlowSample } from "../../src/console/shared/flow-api.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { SIM_PROCESS_USAGE } from "../../src/platform/simulated/host-platform.ts";
-import { StreamsMember } from "../client/streams-member.ts";
+import { StreamsMember } from "../client/streams-member.fixture.ts";
 import { type ConsoleClient, jsonRequest } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 

@@ -1,7 +1,7 @@
 /** Runs the commands of docs/operate/broker.md, docs/security/authorization.md and docs/operate/recovery.md that need only one node. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { markedBlock } from "../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
 import { Operator } from "./operator.fixture.ts";
 
 const HOUR_MS = 3_600_000;

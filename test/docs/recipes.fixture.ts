@@ -1,5 +1,5 @@
 /** Reads the recipes of the operator's pages, whose lines may end with a comment such as `# on two and three`. */
-import { markedBlock } from "../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
 
 /** The index is the id of the machine's node. */
 export const HOSTS = ["operator", "one", "two", "three", "four"];

@@ -1,7 +1,7 @@
 /** The programs of docs/develop/streams.md, with the names that they leave to the reader. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { markedBlock } from "../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
 import { json, topic } from "../../src/index.ts";
 import {
   streams,
@@ -10,8 +10,8 @@ import {
   type App,
   type StreamsTest,
 } from "../../src/streams/index.ts";
-import { runWith } from "../client/documented-program.ts";
-import { startTarget } from "../client/target.ts";
+import { runWith } from "../client/documented-program.fixture.ts";
+import { startTarget } from "../client/target.fixture.ts";
 
 const declare = (name: string) => topic(name, { key: "string", value: json(), partitions: 1 });
 const [orders, payments, results] = [declare("orders"), declare("payments"), declare("results")];

@@ -1,7 +1,7 @@
 /** Runs the commands of docs/operate/tiered-storage.md. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { markedBlock } from "../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../scripts/docs/marked-blocks.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { commandsOf } from "../cli/pairs/commands.fixture.ts";
 import { ConsoleCluster } from "../console/console.fixture.ts";

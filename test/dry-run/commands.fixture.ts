@@ -4,7 +4,7 @@
  */
 import type { Machines } from "../cli/machines.fixture.ts";
 import type { Features } from "../console/pairs/features.fixture.ts";
-import { Shop } from "../stream-programs/shop.fixture.ts";
+import { Shop } from "../streams/programs/shop.fixture.ts";
 
 /** Commands that only read, and the servers. */
 export const WITHOUT_DRY_RUN: readonly string[] = `

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { singleNodeSettings } from "../recordings/surroundings.ts";
+import { singleNodeSettings } from "../recordings/surroundings.fixture.ts";
 import { type Broker, type BrokerOptions, waitUntilReady } from "./broker.ts";
 import { classArchive, here, javaClassPath } from "./cache.ts";
 import { QUICK_JVM } from "./jvm.ts";

@@ -6,8 +6,8 @@ import {
   listenerNames,
   prepareSecured,
   writePem,
-} from "../client/secured-settings.ts";
-import { passwords, sessionMs, type SecuredTarget } from "../client/secured-target.ts";
+} from "../client/secured-settings.fixture.ts";
+import { passwords, sessionMs, type SecuredTarget } from "../client/secured-target.fixture.ts";
 import type { Broker } from "./broker.ts";
 import { need } from "./cache.ts";
 import { startKafkaForTest } from "./kafka.ts";

@@ -3,17 +3,17 @@ import { before, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import type { Timer } from "../../src/platform/clock.ts";
 import { createLogger } from "../../src/logging/logger.ts";
-import { CONTROLLER_PORT, withSimulatedMoldau } from "../recordings/simulated-moldau.ts";
-import { cases } from "./cases.ts";
-import type { Setting } from "./cases/refused-login.ts";
+import { CONTROLLER_PORT, withSimulatedMoldau } from "../recordings/simulated-moldau.fixture.ts";
+import { cases } from "./cases.fixture.ts";
+import type { Setting } from "./cases/refused-login.fixture.ts";
 import {
   assertNoSecretIn,
   assertOutcomesOfKafka,
   knownDifferences,
   recordedOutcomes,
-} from "./expected.ts";
-import { outcomesOf, prepareUsers } from "./outcomes.ts";
-import { loginSettings, loginTarget, publishedKeys } from "./target.ts";
+} from "./expected.fixture.ts";
+import { outcomesOf, prepareUsers } from "./outcomes.fixture.ts";
+import { loginSettings, loginTarget, publishedKeys } from "./target.fixture.ts";
 
 const KEYS_URL = pathToFileURL("/keys.json").href;
 

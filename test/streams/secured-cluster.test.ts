@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { avro, topic, type Kafka } from "../../src/index.ts";
 import { streams, type Running } from "../../src/streams/index.ts";
 import type { TestAcl } from "../../src/testing/index.ts";
-import { KitScene, numbers } from "../client/kit-scene.ts";
+import { KitScene, numbers } from "../client/kit-scene.fixture.ts";
 
 const registry = "http://registry";
 const recordOf = (name: string, type: string) => ({

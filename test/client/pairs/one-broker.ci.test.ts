@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Kafka } from "../../../src/index.ts";
-import { KitScene, numbers } from "../kit-scene.ts";
-import { configureShareGroup } from "../share-group.ts";
-import { copyOrders, ORDER, orderTopic, someOrders } from "./pair-scene.ts";
+import { KitScene, numbers } from "../kit-scene.fixture.ts";
+import { configureShareGroup } from "../share-group.fixture.ts";
+import { copyOrders, ORDER, orderTopic, someOrders } from "./pair-scene.fixture.ts";
 
 let scene: KitScene;
 let kafka: Kafka;

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import type { Kafka } from "../../../src/index.ts";
-import { KitScene, numbers, sorted } from "../kit-scene.ts";
-import { copyOrders, orderTopic, someOrders } from "./pair-scene.ts";
+import { KitScene, numbers, sorted } from "../kit-scene.fixture.ts";
+import { copyOrders, orderTopic, someOrders } from "./pair-scene.fixture.ts";
 
 let scene: KitScene;
 let kafka: Kafka;

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Kafka } from "../../../src/index.ts";
-import { KitScene, numbers } from "../kit-scene.ts";
-import { allow, ORDER, orderTopic, someOrders } from "./pair-scene.ts";
+import { KitScene, numbers } from "../kit-scene.fixture.ts";
+import { allow, ORDER, orderTopic, someOrders } from "./pair-scene.fixture.ts";
 
 let scene: KitScene;
 let admin: Kafka;

@@ -6,10 +6,10 @@ import {
   AuthorizingBroker,
   settingsAt,
   type Ports,
-} from "../../recordings/authorization/authorizing-broker.ts";
-import { ANSWERS_FILE, recordingText } from "../../recordings/authorization/recording.ts";
-import { users } from "../../recordings/authorization/rights.ts";
-import { runProbes } from "../../recordings/authorization/runner.ts";
+} from "../../recordings/authorization/authorizing-broker.fixture.ts";
+import { ANSWERS_FILE, recordingText } from "../../recordings/authorization/recording.fixture.ts";
+import { users } from "../../recordings/authorization/rights.fixture.ts";
+import { runProbes } from "../../recordings/authorization/runner.fixture.ts";
 import type { Product } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { reservePorts } from "../../real-time/ports.fixture.ts";

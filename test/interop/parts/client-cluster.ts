@@ -1,6 +1,10 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { rackOf, type ClusterNode, type ClusterTarget } from "../../client/cluster-target.ts";
+import {
+  rackOf,
+  type ClusterNode,
+  type ClusterTarget,
+} from "../../client/cluster-target.fixture.ts";
 import type { Broker } from "../broker.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import { runNodeTests } from "../node-tests.ts";

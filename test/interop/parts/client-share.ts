@@ -4,7 +4,7 @@ import type { Kafka } from "../../../src/client/kafka.ts";
 import type { ShareConsumer } from "../../../src/client/share/share-consumer.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
-import { configureShareGroup } from "../../client/share-group.ts";
+import { configureShareGroup } from "../../client/share-group.fixture.ts";
 import type { Broker } from "../broker.ts";
 import { javaToolArgs } from "../java.ts";
 import { startKafkaForTest } from "../kafka.ts";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
-import { groups } from "../../recordings/differential/groups.ts";
-import { fileOf, recordingText } from "../../recordings/differential/recording.ts";
-import { runScenarios, settingsAt } from "../../recordings/differential/runner.ts";
+import { groups } from "../../recordings/differential/groups.fixture.ts";
+import { fileOf, recordingText } from "../../recordings/differential/recording.fixture.ts";
+import { runScenarios, settingsAt } from "../../recordings/differential/runner.fixture.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
 import { reservePorts } from "../../real-time/ports.fixture.ts";

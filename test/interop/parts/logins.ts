@@ -7,10 +7,10 @@ import {
   prepareTarget,
   type ListenerName,
   type PreparedTarget,
-} from "../../real-time/security/tls-target.ts";
-import { tokenOf } from "../../security/cases/oauth-bearer.ts";
-import { prepareUsers } from "../../security/outcomes.ts";
-import { listenerSettings, passwords } from "../../security/target.ts";
+} from "../../real-time/security/tls-target.fixture.ts";
+import { tokenOf } from "../../security/cases/oauth-bearer.fixture.ts";
+import { prepareUsers } from "../../security/outcomes.fixture.ts";
+import { listenerSettings, passwords } from "../../security/target.fixture.ts";
 import { waitUntilReady } from "../broker.ts";
 import { goClient, here, javaLogins, nodeClients, python } from "../cache.ts";
 import { quickKafkaJvm } from "../kafka.ts";

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
-import { certificateCases } from "../../real-time/security/certificate-cases.ts";
-import { prepareTarget } from "../../real-time/security/tls-target.ts";
-import { cases } from "../../security/cases.ts";
-import { OUTCOMES_FILE } from "../../security/expected.ts";
-import { outcomesOf, prepareUsers } from "../../security/outcomes.ts";
+import { certificateCases } from "../../real-time/security/certificate-cases.fixture.ts";
+import { prepareTarget } from "../../real-time/security/tls-target.fixture.ts";
+import { cases } from "../../security/cases.fixture.ts";
+import { OUTCOMES_FILE } from "../../security/expected.fixture.ts";
+import { outcomesOf, prepareUsers } from "../../security/outcomes.fixture.ts";
 import { startKafkaForTest } from "../kafka.ts";
 import type { PartWithOwnBrokers } from "../part.ts";
 import { confirmRecording } from "../recording.ts";

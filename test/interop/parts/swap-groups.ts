@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
-import { configureShareGroup } from "../../client/share-group.ts";
+import { configureShareGroup } from "../../client/share-group.fixture.ts";
 import type { Broker } from "../broker.ts";
 
 /** Groups of the consumer protocol and share groups in a directory that Apache Kafka takes over. */

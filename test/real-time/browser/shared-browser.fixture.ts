@@ -2,7 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { Socket } from "node:net";
 import type { Browser } from "playwright-core";
-import { launchBrowser } from "../../browser.ts";
+import { launchBrowser } from "./chromium.fixture.ts";
 
 interface Launched {
   readonly browser: Browser;

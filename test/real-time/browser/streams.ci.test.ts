@@ -1,7 +1,7 @@
 /** The pages of stream programs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Shop } from "../../stream-programs/shop.fixture.ts";
+import { Shop } from "../../streams/programs/shop.fixture.ts";
 import { violationsInBothThemes } from "./accessibility.fixture.ts";
 import { cluster, hurry, open, useConsole } from "./cluster.fixture.ts";
 import { page, PHONE, useBrowser } from "./windows.fixture.ts";

@@ -1,6 +1,6 @@
 import { after, afterEach, before } from "node:test";
 import type { BrowserContext, BrowserContextOptions, Page } from "playwright-core";
-import { buildConsolePage } from "../../../scripts/console-page.ts";
+import { buildConsolePage } from "../../../scripts/build/console-page.ts";
 import { borrowBrowser, type BorrowedBrowser } from "./shared-browser.fixture.ts";
 
 /** The limit only ends a test that has failed, so it is generous. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { uniqueName } from "../../client/target.ts";
+import { uniqueName } from "../../client/target.fixture.ts";
 import { which } from "../../interop/cache.ts";
 import { run } from "../../interop/processes.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";

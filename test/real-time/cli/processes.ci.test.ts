@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { after, before, test } from "node:test";
-import { uniqueName } from "../../client/target.ts";
+import { uniqueName } from "../../client/target.fixture.ts";
 import { bin, moldau as moldauProcess } from "./process.fixture.ts";
 import { Session } from "../../cli/session.fixture.ts";
 import { startRealTarget } from "../client/real-target.fixture.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { reservePort } from "../ports.fixture.ts";
 import { jsonLines, scratchFolder } from "../../cli/moldau.fixture.ts";
 import { moldauOnMachine, startBroker, type BrokerProcess } from "./process.fixture.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { connect } from "../../../src/index.ts";
-import { runWith } from "../../client/documented-program.ts";
-import { passwords } from "../../client/secured-target.ts";
+import { runWith } from "../../client/documented-program.fixture.ts";
+import { passwords } from "../../client/secured-target.fixture.ts";
 import { startSecuredBroker } from "./secured-broker.fixture.ts";
 
 test("the login in docs/develop/client.md works", async (t) => {

@@ -11,7 +11,7 @@ import {
   realTarget,
   Target,
   targetSettings,
-} from "../../client/target.ts";
+} from "../../client/target.fixture.ts";
 
 /** A Moldau node in this process, with real sockets and files. */
 export interface RealNode {

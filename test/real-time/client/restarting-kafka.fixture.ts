@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { realTarget, uniqueName, type Target } from "../../client/target.ts";
+import { realTarget, uniqueName, type Target } from "../../client/target.fixture.ts";
 import type { Broker } from "../../interop/broker.ts";
 import { SMALL_HEAP, startKafkaForTest } from "../../interop/kafka.ts";
 import { reservePort } from "../ports.fixture.ts";

@@ -8,9 +8,13 @@ import {
   createScramUsers,
   prepareSecured,
   type PreparedBroker,
-} from "../../client/secured-settings.ts";
-import { readSecuredTarget, sessionMs, type SecuredTarget } from "../../client/secured-target.ts";
-import { targetSettings } from "../../client/target.ts";
+} from "../../client/secured-settings.fixture.ts";
+import {
+  readSecuredTarget,
+  sessionMs,
+  type SecuredTarget,
+} from "../../client/secured-target.fixture.ts";
+import { targetSettings } from "../../client/target.fixture.ts";
 import { startRealNode } from "./real-target.fixture.ts";
 
 /** So long that no session ends by itself during a test. Tests end one with {@link SecuredBroker.pass}. */

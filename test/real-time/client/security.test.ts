@@ -15,8 +15,8 @@ import {
 } from "../../../src/protocol/messages/create-delegation-token.ts";
 import type { SaslOptions } from "../../../src/security/sasl/sasl-options.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
-import { elsewhere, passwords } from "../../client/secured-target.ts";
-import { uniqueName } from "../../client/target.ts";
+import { elsewhere, passwords } from "../../client/secured-target.fixture.ts";
+import { uniqueName } from "../../client/target.fixture.ts";
 import {
   alice,
   aliceToken,

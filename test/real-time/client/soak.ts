@@ -9,7 +9,11 @@ import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { startMoldau } from "../../interop/moldau.ts";
-import { trendOf, type GrowthBounds, type MemorySample } from "../../client/memory-trend.ts";
+import {
+  trendOf,
+  type GrowthBounds,
+  type MemorySample,
+} from "../../client/memory-trend.fixture.ts";
 import { SoakLoad } from "./soak-load.ts";
 
 const MB = 1024 * 1024;

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { after, test } from "node:test";
 import { connect } from "../../../src/index.ts";
 import { nodeNetwork } from "../../../src/platform/node/network.ts";
-import { uniqueName } from "../../client/target.ts";
+import { uniqueName } from "../../client/target.fixture.ts";
 import { startRealTarget } from "./real-target.fixture.ts";
 
 const target = await startRealTarget();

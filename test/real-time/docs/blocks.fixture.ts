@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import { delimiter, join } from "node:path";
 import { after, before } from "node:test";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { bin, root, startBroker, type BrokerProcess } from "../cli/process.fixture.ts";
 

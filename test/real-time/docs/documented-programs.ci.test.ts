@@ -35,7 +35,7 @@ test("schema show saves the schema itself in a file", async () => {
   assert.deepEqual(JSON.parse(fs.readFileSync(saved, "utf8")), JSON.parse(schema));
 });
 
-const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
+const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
 
 /** Runs a block as a program that imports `moldau` as users do. */
 function runProgram(code: string, args: readonly string[] = []): Promise<string> {

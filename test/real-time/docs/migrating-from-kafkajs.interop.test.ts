@@ -6,7 +6,7 @@ import * as moldau from "../../../src/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { nodeClients } from "../../interop/cache.ts";
-import { page } from "../../migrating-from-kafkajs.fixture.ts";
+import { page } from "../../docs/migrating-from-kafkajs.fixture.ts";
 import { Blocks } from "./blocks.fixture.ts";
 import { testPrograms } from "./migration-programs.fixture.ts";
 

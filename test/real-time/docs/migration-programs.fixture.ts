@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { connect } from "../../../src/index.ts";
-import { printed, programs, type Program } from "../../migrating-from-kafkajs.fixture.ts";
+import { printed, programs, type Program } from "../../docs/migrating-from-kafkajs.fixture.ts";
 import type { Blocks } from "./blocks.fixture.ts";
 
 const PROGRAM_TIMEOUT_MS = 120_000;

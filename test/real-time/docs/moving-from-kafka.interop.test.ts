@@ -1,7 +1,7 @@
 /** Follows docs/start/moving-from-kafka.md with a real Apache Kafka. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { followRecipe } from "../../docs/recipes.fixture.ts";
 import { moldau, startBroker, type BrokerProcess } from "../cli/process.fixture.ts";

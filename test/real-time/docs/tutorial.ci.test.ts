@@ -23,7 +23,7 @@ const ENDLESS_SESSIONS = [
   "group.consumer.max.session.timeout.ms=3600000",
   "group.consumer.session.timeout.ms=3600000",
 ];
-const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
+const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
 const blocks = new Blocks([...QUICK_HEARTBEATS, ...ENDLESS_SESSIONS]);
 const folder = scratchFolder();
 after(() => folder.remove());

@@ -1,7 +1,7 @@
 /** The recipes for client certificates in docs/operate/kubernetes.md, on a running pod. */
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { bin } from "../cli/process.fixture.ts";
 import { CHART, MACHINE } from "./control-plane.fixture.ts";
 import { host, recipe, shell, step } from "./running-cluster.fixture.ts";

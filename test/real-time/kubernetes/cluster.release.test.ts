@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { bin } from "../cli/process.fixture.ts";
 import { until } from "../docker/container-host.fixture.ts";
 import { CHART, MACHINE } from "./control-plane.fixture.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
 import { parse } from "yaml";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { IMAGE } from "../docker/built-image.fixture.ts";
 import { MACHINE } from "./control-plane.fixture.ts";
 import { writeParentChart } from "./parent-chart.fixture.ts";

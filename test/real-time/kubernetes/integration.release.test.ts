@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { parse, parseAllDocuments } from "yaml";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { ContainerHost } from "../docker/container-host.fixture.ts";
 import { CHART, ControlPlane } from "./control-plane.fixture.ts";
 import { writeParentChart } from "./parent-chart.fixture.ts";

@@ -1,7 +1,7 @@
 /** One Kubernetes cluster with running pods for a test file, whose steps share it in their order. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { buildImage } from "../docker/built-image.fixture.ts";
 import { ContainerHost } from "../docker/container-host.fixture.ts";
 import { ControlPlane } from "./control-plane.fixture.ts";

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { environment, scratchFolder, type CommandOutcome } from "../../cli/moldau.fixture.ts";
 import { bin, moldau, outcomeOf } from "../cli/process.fixture.ts";
 import { reservePort } from "../ports.fixture.ts";

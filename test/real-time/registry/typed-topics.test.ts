@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { avro, connect, jsonSchema, protobuf, topic } from "../../../src/client/index.ts";
-import { uniqueName, type Target } from "../../client/target.ts";
+import { uniqueName, type Target } from "../../client/target.fixture.ts";
 import { startTestRegistry, type TestRegistry } from "../../registry/registry.fixture.ts";
 import { startRealTarget } from "../client/real-target.fixture.ts";
 

@@ -3,14 +3,14 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { after, test } from "node:test";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { parseProperties } from "../../../src/config/properties.ts";
 import { PROVIDER_LINES } from "../../../src/config/providers/sources.fixture.ts";
 import { jaasText } from "../../../src/config/security/jaas.ts";
 import { principalMapping } from "../../../src/config/security/principal-mapping.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
-import { signedToken } from "../../security/json-web-token.ts";
-import { keyPair, publishedKeys } from "../../security/target.ts";
+import { signedToken } from "../../security/json-web-token.fixture.ts";
+import { keyPair, publishedKeys } from "../../security/target.fixture.ts";
 import { moldauOnMachine, startBroker } from "../cli/process.fixture.ts";
 
 type Env = Record<string, string>;

@@ -6,11 +6,11 @@ import { after, before, test } from "node:test";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import type { Broker } from "../../interop/broker.ts";
 import { startMoldau } from "../../interop/moldau.ts";
-import type { Setting } from "../../security/cases/refused-login.ts";
-import { assertNoSecretIn, assertOutcomesOfKafka } from "../../security/expected.ts";
-import { outcomesOf, prepareUsers } from "../../security/outcomes.ts";
-import { certificateCases } from "./certificate-cases.ts";
-import { prepareTarget, type TlsTarget } from "./tls-target.ts";
+import type { Setting } from "../../security/cases/refused-login.fixture.ts";
+import { assertNoSecretIn, assertOutcomesOfKafka } from "../../security/expected.fixture.ts";
+import { outcomesOf, prepareUsers } from "../../security/outcomes.fixture.ts";
+import { certificateCases } from "./certificate-cases.fixture.ts";
+import { prepareTarget, type TlsTarget } from "./tls-target.fixture.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "refused-logins-"));
 let broker: Broker | undefined;

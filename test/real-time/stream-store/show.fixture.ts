@@ -11,7 +11,7 @@ import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
-const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
+const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
 const program = join(root, "examples", "stream-store", "run.ts");
 export const WAIT_MS = 90_000;
 

@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
-import { launchBrowser } from "../../browser.ts";
+import { launchBrowser } from "../browser/chromium.fixture.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 /** The limit only ends a test that has failed. */
@@ -22,7 +22,7 @@ const problems: string[] = [];
 const PARTITIONS = 23;
 
 before(async () => {
-  const hooks = pathToFileURL(join(root, "scripts", "moldau-from-source.mjs")).href;
+  const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
   const file = join(root, "examples", "stream-store", "run.ts");
   const args = ["--import", hooks, file, "--port", "0", "--broker-port", "0"];
   store = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { root } from "../../../scripts/lib.ts";
-import { markedBlock } from "../../../scripts/marked-blocks.ts";
+import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { moldau, outcomeOf, readyIn } from "../cli/process.fixture.ts";
 import { installMoldau, outputOf } from "./installation.fixture.ts";

@@ -6,7 +6,7 @@ import type { FileResult } from "../../../scripts/test-runner/file-result.ts";
 import { TestProcess } from "../../../scripts/test-runner/test-process.ts";
 
 function runIn(shared: TestProcess, name: string): Promise<FileResult> {
-  const file = join(root, "scripts", "fixtures", "test-files", `${name}.ts`);
+  const file = join(root, "scripts", "test-runner", "fixtures", `${name}.ts`);
   return shared.run({ file, seed: 7 }, 120_000);
 }
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import { silentLogger, type Logger } from "../../../src/logging/logger.ts";
-import { CONTROLLER_PORT, withSimulatedMoldau } from "../simulated-moldau.ts";
-import { AuthorizingBroker, settingsAt } from "./authorizing-broker.ts";
-import { recordedSections, sectionsOf } from "./recording.ts";
-import { runProbes } from "./runner.ts";
+import { CONTROLLER_PORT, withSimulatedMoldau } from "../simulated-moldau.fixture.ts";
+import { AuthorizingBroker, settingsAt } from "./authorizing-broker.fixture.ts";
+import { recordedSections, sectionsOf } from "./recording.fixture.ts";
+import { runProbes } from "./runner.fixture.ts";
 
 const ports = { own: 12_001, broker: 12_002, controller: 12_003, quorum: CONTROLLER_PORT };
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { changesBetween, withChange } from "./changes.ts";
-import { compareRuns } from "./compare.ts";
-import { knownLines, lineOf } from "./known-differences.ts";
-import type { Plain } from "./normalise.ts";
+import { changesBetween, withChange } from "./changes.fixture.ts";
+import { compareRuns } from "./compare.fixture.ts";
+import { knownLines, lineOf } from "./known-differences.fixture.ts";
+import type { Plain } from "./normalise.fixture.ts";
 
 const { plain } = fc.letrec<{ plain: Plain }>((tie) => ({
   plain: fc.oneof(

@@ -1,11 +1,15 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import { CONTROLLER_PORT, DATA_DIRECTORY, withSimulatedMoldau } from "../simulated-moldau.ts";
-import { compareRuns, type Difference } from "./compare.ts";
-import { groups } from "./groups.ts";
-import { knownLines, lineOf } from "./known-differences.ts";
-import { recordedSteps } from "./recording.ts";
-import { runScenarios, settingsAt } from "./runner.ts";
+import {
+  CONTROLLER_PORT,
+  DATA_DIRECTORY,
+  withSimulatedMoldau,
+} from "../simulated-moldau.fixture.ts";
+import { compareRuns, type Difference } from "./compare.fixture.ts";
+import { groups } from "./groups.fixture.ts";
+import { knownLines, lineOf } from "./known-differences.fixture.ts";
+import { recordedSteps } from "./recording.fixture.ts";
+import { runScenarios, settingsAt } from "./runner.fixture.ts";
 
 const DIFFERENCES_SHOWN = 10;
 const REQUEST_CHARACTERS_MAX = 1000;

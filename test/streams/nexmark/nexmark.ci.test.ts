@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { test } from "node:test";
-import { KitScene, numbers } from "../../client/kit-scene.ts";
-import { STREAM_QUERIES, TABLE_QUERIES } from "./queries.ts";
+import { KitScene, numbers } from "../../client/kit-scene.fixture.ts";
+import { STREAM_QUERIES, TABLE_QUERIES } from "./queries.fixture.ts";
 
 // The example imports "moldau", which resolves only after this hook has been registered.
-await import(import.meta.resolve("../../../scripts/moldau-from-source.mjs"));
+await import(import.meta.resolve("../../../scripts/setup/moldau-from-source.mjs"));
 const { createTopics, EventGenerator, sendEvent, SIDE_INPUT } =
   await import("../../../examples/nexmark/events.ts");
 const { nexmark } = await import("../../../examples/nexmark/program.ts");

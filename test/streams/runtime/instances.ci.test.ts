@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { streams } from "../../../src/streams/index.ts";
 import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
-import { numbers } from "../../client/kit-scene.ts";
-import { allow } from "../../client/pairs/pair-scene.ts";
+import { numbers } from "../../client/kit-scene.fixture.ts";
+import { allow } from "../../client/pairs/pair-scene.fixture.ts";
 import { counting, input, numbersIn, output, rolesOf, Scene } from "./scene.fixture.ts";
 
 test("instances share tasks and standbys, and go on while brokers and instances fail", async () => {

@@ -5,7 +5,7 @@ import { findProgram } from "../../../src/client/admin/stream-programs/find-prog
 import { resetProgram } from "../../../src/client/admin/stream-programs/reset-program.ts";
 import { avro, json, protobuf, topic } from "../../../src/client/index.ts";
 import { streams, type App, type Queryable, type Running } from "../../../src/streams/index.ts";
-import { numbers } from "../../client/kit-scene.ts";
+import { numbers } from "../../client/kit-scene.fixture.ts";
 import { input, output, rowsIn, Scene } from "./scene.fixture.ts";
 
 const registry = "http://registry.invalid";

@@ -5,7 +5,7 @@ import { MIB } from "../../../src/client/options/kinds.ts";
 import { fetchingOf } from "../../../src/cli/records/client-properties.ts";
 import { problemOf } from "../../../src/console/http/problem.ts";
 import { streams } from "../../../src/streams/index.ts";
-import { KitScene } from "../../client/kit-scene.ts";
+import { KitScene } from "../../client/kit-scene.fixture.ts";
 
 test("only the topics limit the records of a stream program and of the command line", async () => {
   await using scene = await KitScene.open({ settings: { "message.max.bytes": 40 * MIB } });

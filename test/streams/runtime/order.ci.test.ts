@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { partitionOfKey } from "../../../src/client/producer/batches/partitioner.ts";
 import { streams, tumbling, type App } from "../../../src/streams/index.ts";
-import { numbers } from "../../client/kit-scene.ts";
+import { numbers } from "../../client/kit-scene.fixture.ts";
 import { input, numbersIn, output, Scene } from "./scene.fixture.ts";
 
 const prices = numbersIn("prices");

@@ -14,7 +14,7 @@ import { startOffsets } from "../../../src/streams/runtime/offsets/start-offsets
 import { Reader } from "../../../src/streams/runtime/reading/reader.ts";
 import type { Plan } from "../../../src/streams/topology/plan.ts";
 import type { TestBrokerOptions } from "../../../src/testing/index.ts";
-import { KitScene } from "../../client/kit-scene.ts";
+import { KitScene } from "../../client/kit-scene.fixture.ts";
 
 export const textTopic = (name: string) =>
   topic(name, { key: "string", value: "string", tombstones: true });

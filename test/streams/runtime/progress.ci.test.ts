@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { topic, type ConnectOptions } from "../../../src/client/index.ts";
 import { streams, type App } from "../../../src/streams/index.ts";
-import { numbers } from "../../client/kit-scene.ts";
+import { numbers } from "../../client/kit-scene.fixture.ts";
 import { allOf } from "../../console/pairs/features.fixture.ts";
 import { input, output, Scene } from "./scene.fixture.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { topic } from "../../../src/client/index.ts";
 import { hopping, streams, type App } from "../../../src/streams/index.ts";
 import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
-import { numbers } from "../../client/kit-scene.ts";
+import { numbers } from "../../client/kit-scene.fixture.ts";
 import { CLEANING, input, rowsIn, Scene } from "./scene.fixture.ts";
 
 const ROUNDS = 6;

@@ -3,7 +3,7 @@ import { json, topic, type ConnectOptions, type Kafka } from "../../../src/clien
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { streams, type App, type Running, type StartOptions } from "../../../src/streams/index.ts";
 import type { TestBrokerOptions } from "../../../src/testing/index.ts";
-import { KitScene, numbers } from "../../client/kit-scene.ts";
+import { KitScene, numbers } from "../../client/kit-scene.fixture.ts";
 
 export const numbersIn = (name: string) => topic(name, { key: "string", value: json<number>() });
 export const rowsIn = (name: string) =>

@@ -9,7 +9,7 @@ import { WriteGate } from "../../../src/streams/runtime/write-gate.ts";
 import { instanceState } from "../../../src/streams/state/instance-state.ts";
 import { MemoryFolder } from "../../../src/streams/state/memory-folder.ts";
 import { ManualClock } from "../../../src/streams/testing/manual-clock.ts";
-import { numbers } from "../../client/kit-scene.ts";
+import { numbers } from "../../client/kit-scene.fixture.ts";
 import { prepareInstance, sharedKit } from "./parts.fixture.ts";
 
 const kit = await sharedKit();

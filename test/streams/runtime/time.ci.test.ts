@@ -9,7 +9,7 @@ import {
   type Stream,
   type StreamsOptions,
 } from "../../../src/streams/index.ts";
-import { numbers } from "../../client/kit-scene.ts";
+import { numbers } from "../../client/kit-scene.fixture.ts";
 import { input, numbersIn, output, rolesOf, Scene } from "./scene.fixture.ts";
 
 const second = tumbling({ sizeMs: 1_000, graceMs: 0 });

@@ -1,7 +1,7 @@
 /** Writes the events of a scenario as the clients of other teams would. */
 import { crc32 } from "node:zlib";
 import type { Kafka } from "../../../src/client/index.ts";
-import type { KitScene } from "../../client/kit-scene.ts";
+import type { KitScene } from "../../client/kit-scene.fixture.ts";
 import { keyEncoder } from "./keys.ts";
 import { START_MS, TICK_MS, type InputEvent, type InputTopic, type Scenario } from "./scenario.ts";
 

@@ -4,7 +4,7 @@ import { resetProgram } from "../../../src/client/admin/stream-programs/reset-pr
 import type { Kafka } from "../../../src/client/index.ts";
 import { MoldauError } from "../../../src/core/errors.ts";
 import type { Running } from "../../../src/streams/index.ts";
-import { KitScene, numbers } from "../../client/kit-scene.ts";
+import { KitScene, numbers } from "../../client/kit-scene.fixture.ts";
 import { BlockingClock } from "./blocking-clock.ts";
 import { startTime, writeBacklog } from "./input.ts";
 import { expectedResults, type Results } from "./oracle.ts";

@@ -1,0 +1,20 @@
+/** `npm run docs`: writes the generated documents, and adds new public names to their list. */
+import * as fs from "node:fs";
+import { dirname, join } from "node:path";
+import { apiDocuments } from "./api-document.ts";
+import { generatedDocuments } from "./generated-documents.ts";
+import { root } from "../lib.ts";
+import { LIST_FILE } from "../public-names/name-list.ts";
+import { extendList } from "../public-names/public-names.ts";
+
+const documents = await apiDocuments();
+for (const [path, make] of generatedDocuments) documents.set(path, make());
+
+fs.rmSync(join(root, "docs/reference/api"), { recursive: true, force: true });
+for (const [path, text] of documents) {
+  fs.mkdirSync(dirname(join(root, path)), { recursive: true });
+  fs.writeFileSync(join(root, path), text);
+  console.log(path);
+}
+await extendList();
+console.log(LIST_FILE);

@@ -1,0 +1,14 @@
+/** The files that `npm run docs` writes, besides `docs/reference/api`. */
+import { formatsDocument } from "./formats-document.ts";
+import { lz4BlockModule } from "../build/lz4-block-module.ts";
+import { modulePicture } from "./module-picture.ts";
+import { producePicture } from "./produce-picture.ts";
+import { settingsDocument } from "./settings-document.ts";
+
+export const generatedDocuments: ReadonlyMap<string, () => string> = new Map([
+  ["docs/reference/settings.md", settingsDocument],
+  ["docs/internals/formats.md", formatsDocument],
+  ["docs/images/modules.svg", modulePicture],
+  ["docs/images/produce.svg", producePicture],
+  ["src/records/lz4-block-module.ts", lz4BlockModule],
+]);

@@ -1,0 +1,315 @@
+/**
+ * `npm run screenshots`: starts the Stream Store with its broker, drives both pages in a browser, and takes the
+ * pictures in `docs/images`. With `--console-only` it leaves out the pictures of the shop.
+ */
+import { execFileSync, spawn } from "node:child_process";
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { parseArgs } from "node:util";
+import type { Browser, Page } from "playwright-core";
+import { browserPath, launchBrowser } from "../../test/real-time/browser/chromium.fixture.ts";
+import { connect } from "../../src/client/connect.ts";
+import type { Kafka } from "../../src/client/kafka.ts";
+import { buildConsolePage } from "../build/console-page.ts";
+import { root } from "../lib.ts";
+
+const images = join(root, "docs", "images");
+const VIEW = { width: 1280, height: 800 };
+/** The offset of the record at which a group is stuck. */
+const POISON = 20;
+const NARROW = { width: 360, height: 780 };
+const WAIT_MS = 180_000;
+const { values } = parseArgs({ options: { "console-only": { type: "boolean", default: false } } });
+const taken: string[] = [];
+
+// Without Chromium or pngquant these throw before anything is started.
+browserPath();
+execFileSync("pngquant", ["--version"]);
+await buildConsolePage();
+fs.mkdirSync(images, { recursive: true });
+const data = fs.mkdtempSync(join(tmpdir(), "screenshots-"));
+const hooks = pathToFileURL(join(root, "scripts", "setup", "moldau-from-source.mjs")).href;
+const shop = spawn(
+  process.execPath,
+  [
+    "--import",
+    hooks,
+    join(root, "examples", "stream-store", "run.ts"),
+    "--port",
+    "0",
+    "--broker-port",
+    "0",
+    "--data",
+    data,
+  ],
+  { stdio: ["ignore", "pipe", "inherit"] },
+);
+const address = await new Promise<string>((resolve, reject) => {
+  let output = "";
+  shop.stdout.on("data", (bytes: Buffer) => {
+    output += bytes.toString();
+    const match = /The shop is open: (\S+)/.exec(output);
+    if (match?.[1] !== undefined) resolve(match[1]);
+  });
+  shop.on("exit", (code) => reject(new Error(`the shop ended with ${code}`)));
+});
+const browser = await launchBrowser();
+const { console: consoleAddress, bootstrap } = JSON.parse(
+  fs.readFileSync(join(data, "broker.json"), "utf8"),
+) as { readonly console: string; readonly bootstrap: string };
+try {
+  // The console is open from the beginning, because the history of groups starts when it is opened.
+  const watching = await browser.newPage({ viewport: VIEW, reducedMotion: "reduce" });
+  watching.setDefaultTimeout(WAIT_MS);
+  await watching.goto(consoleAddress);
+  const page = await browser.newPage({ viewport: VIEW });
+  await page.goto(address);
+  await until(page, async () => (await numberIn(page, "#counted")) > 200);
+  // The animations of the shop would take processor time from the brokers.
+  await page.goto("about:blank");
+  await healthyPictures(watching);
+  await page.goto(address);
+  if (!values["console-only"]) await busyDay(page);
+  // A group with lag, for the console.
+  await traffic(page, 30);
+  await click(page, /Slow payment gateway/);
+  const kafka = await connect(bootstrap, { clientId: "mailer" });
+  const failing = failAtOneRecord(kafka).catch(() => undefined);
+  await troublePictures(watching);
+  await kafka.close();
+  await failing;
+  await watching.close();
+  if (!values["console-only"]) await badDay(page);
+  await page.close();
+  await emptyCluster(browser);
+  shrinkPictures();
+} finally {
+  await browser.close();
+  const ended = new Promise((resolve) => shop.once("exit", resolve));
+  shop.kill("SIGTERM");
+  await ended;
+  fs.rmSync(data, { recursive: true, force: true });
+}
+
+/** The pictures are in the package. With 256 colours they take less than half of the space. */
+function shrinkPictures(): void {
+  execFileSync(
+    "pngquant",
+    ["--nofs", "--speed", "1", "--strip", "--force", "--ext", ".png", ...taken],
+    {
+      cwd: images,
+    },
+  );
+}
+
+async function take(page: Page, name: string): Promise<void> {
+  await page.screenshot({ path: join(images, `${name}.png`) });
+  taken.push(`${name}.png`);
+  console.log(`docs/images/${name}.png`);
+}
+
+async function until(page: Page, holds: () => Promise<boolean>): Promise<void> {
+  const endMs = Date.now() + WAIT_MS;
+  while (!(await holds())) {
+    if (Date.now() > endMs) throw new Error("what was to be pictured did not come");
+    await page.waitForTimeout(200);
+  }
+}
+
+function click(page: Page, name: string | RegExp): Promise<void> {
+  return page.getByRole("button", { name }).click();
+}
+
+async function numberIn(page: Page, selector: string): Promise<number> {
+  return Number((await page.locator(selector).innerText()).replaceAll(",", ""));
+}
+
+function paymentsLag(page: Page): Promise<number> {
+  return numberIn(page, '.group[data-group="payments"] strong');
+}
+
+async function traffic(page: Page, perSecond: number): Promise<void> {
+  await page.locator("#traffic").fill(String(perSecond));
+  await page.locator("#traffic").dispatchEvent("change");
+  await page.locator("#traffic").blur();
+}
+
+/** Stops and starts payments, then starts Black Friday with more instances. */
+async function busyDay(page: Page): Promise<void> {
+  await traffic(page, 30);
+  await until(page, async () => (await numberIn(page, "#counted")) > 200);
+  await take(page, "stream-store");
+  await click(page, "Stop payments");
+  await until(page, async () => (await paymentsLag(page)) > 300);
+  await take(page, "stream-store-stopped");
+  await click(page, "Start payments");
+  await until(page, async () => (await paymentsLag(page)) < 50);
+  await traffic(page, 8);
+  await click(page, /Black Friday/);
+  await until(page, async () => (await paymentsLag(page)) > 1500);
+  await click(page, "Add a payments instance");
+  await click(page, "Add a payments instance");
+  await until(page, async () => {
+    const rows = await page.locator(".instance").all();
+    const counts = await Promise.all(rows.map((row) => row.locator(".partition").count()));
+    return counts.length === 3 && counts.every((count) => count === 2);
+  });
+  await page.waitForTimeout(3000);
+  await page.locator("#partitions-title").scrollIntoViewIfNeeded();
+  await take(page, "stream-store-black-friday");
+  await click(page, /Black Friday/);
+  await until(page, async () => (await paymentsLag(page)) < 50);
+}
+
+/** A consumer that fails at one record and reads it again each time. */
+async function failAtOneRecord(kafka: Kafka): Promise<void> {
+  const consumer = kafka.consume("shop.payments", { group: "mailer" });
+  for await (const { topic, partition, offset } of consumer) {
+    if (partition !== 0 || offset < POISON) continue;
+    consumer.seek({ topic, partition }, POISON);
+    await new Promise((resolve) => setTimeout(resolve, 300));
+  }
+}
+
+/** Kills all brokers, waits until they are back and nothing is lost, then replays all events. */
+async function badDay(page: Page): Promise<void> {
+  await click(page, /Slow payment gateway/);
+  await click(page, "Kill all brokers");
+  await until(page, async () => /down/.test(await page.locator("#broker").innerText()));
+  await page.evaluate("scrollTo(0, 0)");
+  await page.waitForTimeout(1500);
+  await take(page, "stream-store-broker-killed");
+  await until(page, async () => /up/.test(await page.locator("#broker").innerText()));
+  await until(page, async () => (await paymentsLag(page)) < 50);
+  await traffic(page, 0);
+  await until(page, async () => /placed = paid/.test(await page.locator("#verdict").innerText()));
+  await click(page, "Replay everything");
+  await page.locator(".replay").last().waitFor();
+  await page.waitForTimeout(1500);
+  await page.evaluate("scrollTo(0, 0)");
+  await take(page, "stream-store-replay");
+}
+
+async function untilLoaded(page: Page): Promise<void> {
+  await page.waitForTimeout(1000);
+  await until(page, async () => !/Loading|Reading …/.test(await page.locator("body").innerText()));
+}
+
+async function show(page: Page, hash: string): Promise<void> {
+  await page.goto(`${consoleAddress}/${hash}`);
+  await page.mouse.move(0, 0);
+  await untilLoaded(page);
+  if (hash.includes("/messages")) await page.getByRole("slider").waitFor();
+  // These pages measure rates while they are open.
+  if (hash === "#/flow" || hash === "#/nodes") await page.waitForTimeout(6000);
+}
+
+/** The console while the shop has no problem. */
+async function healthyPictures(page: Page): Promise<void> {
+  for (const [name, hash] of [
+    ["topics", "#/topics"],
+    ["messages", "#/topics/shop.orders/messages"],
+    ["partitions", "#/topics/shop.orders/partitions"],
+    ["config", "#/topics/shop.orders/config"],
+    ["topic-groups", "#/topics/shop.orders/groups"],
+    ["stream-program", "#/streams/shop.live-analytics"],
+    ["nodes", "#/nodes"],
+    ["flow", "#/flow"],
+    ["overview", "#/"],
+  ] as const) {
+    await show(page, hash);
+    await take(page, `console-${name}`);
+    if (name !== "overview") continue;
+    await page.emulateMedia({ colorScheme: "dark" });
+    await take(page, `console-${name}-dark`);
+    await page.emulateMedia({ colorScheme: "light" });
+  }
+  await page.setViewportSize(NARROW);
+  await show(page, "#/flow");
+  await take(page, "console-narrow");
+  await show(page, "#/topics/shop.orders/messages");
+  await take(page, "console-narrow-messages");
+  await page.setViewportSize(VIEW);
+  await dialogs(page);
+}
+
+/** The console with a slow group and a stuck group. */
+async function troublePictures(page: Page): Promise<void> {
+  await show(page, "#/groups/mailer");
+  await page.getByText("same offset").first().waitFor();
+  await page.waitForTimeout(35_000);
+  await take(page, "console-stuck");
+  await show(page, "#/groups");
+  await take(page, "console-groups");
+  await show(page, "#/groups/shop.payments");
+  await take(page, "console-group");
+}
+
+/** Pictures of the dialogs. */
+async function dialogs(page: Page): Promise<void> {
+  const opened: readonly (readonly [
+    name: string,
+    hash: string,
+    ...buttons: (string | RegExp)[],
+  ])[] = [
+    ["message", "#/topics/shop.driver-locations/messages", /^Open message/],
+    ["produce", "#/topics/shop.orders", "Produce"],
+    ["replay", "#/topics/shop.orders", "Replay"],
+    ["reset", "#/groups/shop.notifications", "Reset offsets", "Preview"],
+    ["as-code", "#/topics/shop.orders/messages?search=Kettle", "As CLI"],
+  ];
+  for (const [name, hash, ...buttons] of opened) {
+    await show(page, hash);
+    for (const button of buttons) {
+      await page.getByRole("button", { name: button, exact: true }).first().click();
+      await untilLoaded(page);
+    }
+    await take(page, `console-${name}`);
+    await page.keyboard.press("Escape");
+  }
+}
+
+/** The first page of an empty cluster, and that of a schema, with a broker of its own. */
+async function emptyCluster(consoleBrowser: Browser): Promise<void> {
+  const folder = fs.mkdtempSync(join(tmpdir(), "screenshots-empty-"));
+  const ready = join(folder, "ready.json");
+  const cli = join(root, "src", "cli", "bin.ts");
+  const ports = ["--port", "0", "--console", "0", "--schema-registry", "0"];
+  const place = [...ports, "--data", join(folder, "data")];
+  const broker = spawn(process.execPath, [cli, "start", ...place, "--ready-file", ready], {
+    stdio: "ignore",
+  });
+  const page = await consoleBrowser.newPage({ viewport: VIEW });
+  await until(page, () => Promise.resolve(fs.existsSync(ready)));
+  const facts = JSON.parse(fs.readFileSync(ready, "utf8")) as { readonly console: string };
+  await page.goto(facts.console);
+  await page.getByLabel("Language").selectOption("Node");
+  await page.waitForTimeout(3000);
+  await take(page, "console-empty");
+  await schemaPicture(page, facts.console);
+  await page.close();
+  const ended = new Promise((resolve) => broker.once("exit", resolve));
+  broker.kill("SIGTERM");
+  await ended;
+  fs.rmSync(folder, { recursive: true, force: true });
+}
+
+async function schemaPicture(page: Page, address: string): Promise<void> {
+  const total = { type: "bytes", logicalType: "decimal", precision: 9, scale: 2 };
+  const state = { type: "enum", name: "State", symbols: ["PLACED", "PAID", "SHIPPED"] };
+  const fields = [
+    { name: "id", type: { type: "string", logicalType: "uuid" } },
+    { name: "total", type: total, doc: "In euros, with taxes." },
+    { name: "state", type: state, default: "PLACED" },
+    { name: "coupon", type: ["null", "string"], default: null },
+  ];
+  const schema = JSON.stringify({ type: "record", name: "Order", fields });
+  await page.request.post(`${address}/api/schemas/orders-value/versions`, {
+    data: { type: "AVRO", schema, references: [], dryRun: false },
+  });
+  await page.goto(`${address}/#/schemas/orders-value`);
+  await page.getByRole("heading", { name: "Fields" }).waitFor();
+  await take(page, "console-schema");
+}

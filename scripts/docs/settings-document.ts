@@ -1,0 +1,115 @@
+/** Makes `docs/reference/settings.md` from the declarations in `src/config`. */
+import { groupsSettings } from "../../src/config/settings/broker-settings-groups.ts";
+import { logSettings } from "../../src/config/settings/broker-settings-log.ts";
+import { networkSettings } from "../../src/config/settings/broker-settings-network.ts";
+import { operationsSettings } from "../../src/config/settings/broker-settings-operations.ts";
+import { quorumSettings } from "../../src/config/settings/broker-settings-quorum.ts";
+import { remoteSettings } from "../../src/config/settings/broker-settings-remote.ts";
+import { replicationSettings } from "../../src/config/settings/broker-settings-replication.ts";
+import { saslSettings } from "../../src/config/settings/broker-settings-sasl.ts";
+import { shareGroupsSettings } from "../../src/config/settings/broker-settings-share-groups.ts";
+import { streamsGroupsSettings } from "../../src/config/settings/broker-settings-streams-groups.ts";
+import { tlsSettings } from "../../src/config/settings/broker-settings-tls.ts";
+import { transactionsSettings } from "../../src/config/settings/broker-settings-transactions.ts";
+import {
+  clientMetricsSettings,
+  clientQuotaSettings,
+  ipQuotaSettings,
+} from "../../src/config/settings/client-settings.ts";
+import { groupSettings } from "../../src/config/settings/group-settings.ts";
+import { valueInWords } from "../../src/config/load-broker-config.ts";
+import { type Setting } from "../../src/config/setting.ts";
+import { topicSettings } from "../../src/config/settings/topic-settings.ts";
+
+const BROKER: readonly (readonly [string, readonly Setting[]])[] = [
+  ["Node, quorum, metadata log", quorumSettings],
+  ["Listeners and connections", networkSettings],
+  ["Topics and logs", logSettings],
+  ["Replication and fetching", replicationSettings],
+  ["Groups and offsets", groupsSettings],
+  ["Share groups", shareGroupsSettings],
+  ["Streams groups", streamsGroupsSettings],
+  ["Transactions and producer ids", transactionsSettings],
+  ["TLS", tlsSettings],
+  ["SASL, tokens, authorizer", saslSettings],
+  ["Tiered storage", remoteSettings],
+  ["Metrics, quotas, extension points", operationsSettings],
+];
+
+const OTHERS: readonly (readonly [string, readonly Setting[]])[] = [
+  ["Topics", topicSettings],
+  ["Groups", groupSettings],
+  ["Client metrics subscriptions", clientMetricsSettings],
+  ["Quotas of users and client ids", clientQuotaSettings],
+  ["Quotas of addresses", ipQuotaSettings],
+];
+
+const INTRODUCTION = `# Settings
+
+<!-- Made by "npm run docs" from the declarations in src/config; do not edit. -->
+
+Names, types, defaults and bounds are those of Apache Kafka 4.4. A node reads settings from a \`server.properties\` file, then from
+environment variables (\`KAFKA_NUM_PARTITIONS=3\`: one underscore stands for a dot, two for an underscore, three for a dash), then from
+\`--set num.partitions=3\`; later ones override earlier ones.
+
+The column **Changes** says how you can change a setting. *Restart* means that the node has to start again. *Broker* means that
+\`moldau config set\` can change it on one running broker, and *cluster* that it can also change it for all brokers at once.
+**Inherits from** names the broker setting that applies if a topic or group has no value of its own.
+
+Settings marked *not implemented* have no effect in Moldau yet. If such a setting would protect, limit or move data, as Java
+policies and quota callbacks do, a node refuses every value but the default. It accepts the other ones in files,
+environment variables and flags, and names them in one warning at its start. A running cluster refuses to change them.
+
+[Buckets](../operate/buckets.md#settings) has the settings that start with \`rsm.config.\` and \`rlmm.config.\`.
+`;
+
+export function settingsDocument(): string {
+  const parts = [INTRODUCTION];
+
+  parts.push("## Brokers and controllers\n");
+  for (const [title, list] of BROKER) parts.push(section("###", title, list, true));
+  for (const [title, list] of OTHERS) parts.push(section("##", title, list, false));
+  return parts.join("\n");
+}
+
+function section(
+  level: string,
+  title: string,
+  list: readonly Setting[],
+  isBroker: boolean,
+): string {
+  const columns = isBroker ? ["Changes"] : ["Inherits from"];
+  const heads = ["Setting", "Default", "Value", ...columns, "Meaning"];
+  const rows = [...list]
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .map((declared) => [
+      `\`${declared.name}\``,
+      defaultOf(declared),
+      `${declared.type.kind}; ${valueInWords(declared)}`,
+      isBroker ? changesOf(declared) : inheritsOf(declared),
+      declared.implemented ? declared.about : `*Not implemented.* ${declared.about}`,
+    ]);
+  const lines = [heads, heads.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
+  return `${level} ${title}\n\n${lines.join("\n")}\n`;
+}
+
+function defaultOf(declared: Setting): string {
+  const { defaultText } = declared.type;
+  if (defaultText === undefined) return "*must be set*";
+  if (defaultText === null) return "*none*";
+  return defaultText === "" ? "*empty*" : `\`${defaultText}\``;
+}
+
+function changesOf(declared: Setting): string {
+  if (declared.dynamicOnly) return "cluster, only while running";
+  return { "read-only": "restart", "per-broker": "broker", "cluster-wide": "cluster" }[
+    declared.changes
+  ];
+}
+
+function inheritsOf(declared: Setting): string {
+  const names = declared.inherits.map(({ name, multiplyBy }) =>
+    multiplyBy === 1 ? `\`${name}\`` : `\`${name}\` × ${multiplyBy}`,
+  );
+  return names.join(", ");
+}

@@ -1,0 +1,202 @@
+/**
+ * `npm run package [-- VERSION…]`: packs the package, installs it into an empty folder and tries it there, on the oldest
+ * supported Node, the pinned one and the newest. It tries the client under Bun and Deno and as a bundle too.
+ */
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, delimiter, dirname, join } from "node:path";
+import { programPackages, runDocumentedPrograms } from "./documented-programs.ts";
+import { binary, printResult, programStep, root, run, runSteps, type Step } from "../lib.ts";
+import { runOtherRuntimes, runtimePackages } from "./other-runtimes.ts";
+import { withPackagedBroker } from "./packaged-broker.ts";
+
+const cache = join(root, ".cache", "package");
+const tarball = join(cache, "moldau.tgz");
+const programs = join(cache, "programs");
+/** Exact versions, so that results can be repeated. */
+const nodeVersions = ["22.15.1", "24.21.0", "26.10.0"];
+const oldNodeVersion = "20.20.2";
+
+/** The path of npm's script, so that each Node version can run it. */
+const npm = process.env["npm_execpath"] ?? "npm";
+
+function runNpm(node: string, args: readonly string[], cwd: string) {
+  const [file, before] = npm.endsWith(".js") ? [node, [npm]] : [npm, []];
+  const quiet = ["--no-audit", "--no-fund", "--loglevel=error"];
+  return run(file, [...before, ...args, ...quiet], { cwd, env: environmentOf(node) });
+}
+
+function environmentOf(node: string): NodeJS.ProcessEnv {
+  return { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env["PATH"] ?? ""}` };
+}
+
+/** `npm pack` builds first (`prepack`). */
+async function pack(): Promise<string> {
+  fs.mkdirSync(cache, { recursive: true });
+  const outcome = await runNpm(process.execPath, ["pack", "--pack-destination", cache], root);
+  if (outcome.code !== 0) return outcome.output;
+  const made = outcome.output.trim().split("\n").at(-1) ?? "";
+  fs.renameSync(join(cache, basename(made)), tarball);
+  return "";
+}
+
+/** Installs a version of Node from the registry; resolves with its path. */
+async function fetchNode(version: string): Promise<string> {
+  const platform = process.platform === "win32" ? "win" : process.platform;
+  const prefix = platform === "darwin" && process.arch === "arm64" ? "node-bin" : "node";
+  const name = `${prefix}-${platform}-${process.arch}`;
+  const folder = join(root, ".cache", "nodes", version);
+  const node = join(folder, "node_modules", name, "bin", "node");
+  if (fs.existsSync(node)) return node;
+  fs.mkdirSync(folder, { recursive: true });
+  fs.writeFileSync(join(folder, "package.json"), '{"private":true}\n');
+  const outcome = await runNpm(process.execPath, ["install", `${name}@${version}`], folder);
+  if (outcome.code !== 0) throw new Error(outcome.output);
+  return node;
+}
+
+/** Installs the package into an empty folder. */
+async function install(version: string): Promise<{ node: string; folder: string }> {
+  const node = await fetchNode(version);
+  const folder = join(cache, `node-${version}`);
+  fs.rmSync(folder, { recursive: true, force: true });
+  fs.mkdirSync(folder, { recursive: true });
+  fs.writeFileSync(join(folder, "package.json"), '{"private":true,"type":"module"}\n');
+  const outcome = await runNpm(node, ["install", tarball], folder);
+  if (outcome.code !== 0) throw new Error(outcome.output);
+  return { node, folder };
+}
+
+const program = `import { connect, json, topic, version } from "moldau";
+import { errorName } from "moldau/protocol";
+import { streams } from "moldau/streams";
+const bootstrap: string = process.argv[2] ?? "";
+const smoke = topic("smoke", { key: "string", value: json<{ word: string }>() });
+const kafka = await connect(bootstrap, { clientId: "smoke" });
+const producer = kafka.producer({ compression: "lz4", createTopics: true });
+const { offset } = await producer.send(smoke, { key: "k", value: { word: "v" } });
+for await (const record of kafka.consume(smoke, { until: "end" })) {
+  console.log(version, errorName(0), offset, record.value.word);
+}
+const app = streams("smoke-count");
+const counts = app.stream(smoke).count("counts");
+const running = await app.start(kafka, { folder: "state" });
+for await (const { key, value } of running.watch(counts)) {
+  console.log(key, value);
+  break;
+}
+await running.close();
+await kafka.close();
+`;
+
+/** Starts a broker from the package, and uses it with the command line and the library. */
+async function smoke(version: string): Promise<string> {
+  const { node, folder } = await install(version);
+  const complaint = await checkTypes(folder);
+  if (complaint !== "") return complaint;
+  const bin = join(folder, "node_modules", ".bin", "moldau");
+  const env = environmentOf(node);
+  return withPackagedBroker(folder, env, async (bootstrap) => {
+    const outputs: string[] = [];
+    const cli = (words: readonly string[], input = "") =>
+      run(bin, [...words, "-b", bootstrap], { cwd: folder, env, input });
+    outputs.push((await cli(["topic", "create", "greetings", "-o", "ndjson"])).stdout);
+    outputs.push((await cli(["produce", "greetings"], "hello\nworld\n")).stdout);
+    outputs.push((await cli(["consume", "greetings", "-e", "-o", "raw"])).stdout);
+    const byNpx = await runNpm(node, ["exec", "--", "moldau", "--version"], folder);
+    outputs.push(byNpx.stdout);
+    const library = await run(node, ["smoke.js", bootstrap], { cwd: folder, env });
+    outputs.push(library.stdout, library.code === 0 ? "" : library.output);
+    const said = outputs.join("");
+    const wanted = /"result":"done"[^]*hello\nworld\n\d+\.\d+\.\d+\n\d+\.\d+\.\d+ NONE 0 v\nk 1\n$/;
+    return wanted.test(said) ? "" : `unexpected output:\n${said}`;
+  });
+}
+
+/** One project for the programs in the documents; every Node runs them there. */
+async function installForPrograms(): Promise<string> {
+  fs.rmSync(programs, { recursive: true, force: true });
+  fs.mkdirSync(programs, { recursive: true });
+  fs.writeFileSync(join(programs, "package.json"), '{"private":true}\n');
+  const outcome = await runNpm(
+    process.execPath,
+    ["install", tarball, ...programPackages],
+    programs,
+  );
+  return outcome.code === 0 ? "" : outcome.output;
+}
+
+async function documentedPrograms(version: string): Promise<string> {
+  const env = environmentOf(await fetchNode(version));
+  return withPackagedBroker(programs, env, (bootstrap) =>
+    runDocumentedPrograms(programs, env, bootstrap),
+  );
+}
+
+/** A project outside the clone, so that the programs find none of its packages. */
+async function otherRuntimes(): Promise<string> {
+  const folder = fs.mkdtempSync(join(tmpdir(), "moldau-runtimes-"));
+  try {
+    fs.writeFileSync(join(folder, "package.json"), '{"private":true}\n');
+    const zod = programPackages.filter((name) => name.startsWith("zod@"));
+    const args = ["install", "--ignore-scripts", tarball, ...zod, ...runtimePackages];
+    const outcome = await runNpm(process.execPath, args, folder);
+    if (outcome.code !== 0) return outcome.output;
+    return await runOtherRuntimes(folder, environmentOf(process.execPath));
+  } finally {
+    fs.rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** On a Node that is too old, command and library must fail with one sentence that names the version they need. */
+async function tooOld(): Promise<string> {
+  const node = await fetchNode(oldNodeVersion);
+  const folder = join(cache, `node-${versions[0] ?? ""}`);
+  const bin = join(folder, "node_modules", "moldau", "dist", "cli", "bin.js");
+  const outcome = await run(node, [bin, "start"], { cwd: folder });
+  const wanted =
+    /^moldau needs Node 22\.15 or newer, but this is 20\..* npx .*@24 .*moldau start\n$/;
+  if (outcome.code !== 1 || !wanted.test(outcome.output)) return outcome.output;
+  for (const program of ['import("moldau")', 'require("moldau/testing")']) {
+    const { output } = await run(node, ["-e", program], { cwd: folder });
+    if (!/^Error: moldau needs Node 22\.15 or newer, but this is 20\./m.test(output)) return output;
+  }
+  return "";
+}
+
+/** Compiles a program against the types of the package; its JavaScript stays in the folder. */
+async function checkTypes(folder: string): Promise<string> {
+  fs.writeFileSync(join(folder, "smoke.ts"), program);
+  const options = {
+    compilerOptions: {
+      target: "ES2023",
+      module: "NodeNext",
+      strict: true,
+      exactOptionalPropertyTypes: true,
+      types: ["node"],
+      typeRoots: [join(root, "node_modules", "@types")],
+    },
+    files: ["smoke.ts"],
+  };
+  fs.writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(options));
+  const outcome = await run(binary("tsc"), ["-p", "."], { cwd: folder });
+  return outcome.code === 0 ? "" : outcome.output;
+}
+
+const wanted = process.argv.slice(2);
+const versions = wanted.length === 0 ? nodeVersions : wanted;
+const steps: readonly Step[] = [
+  { name: "pack", run: pack },
+  programStep("publint", binary("publint"), [tarball, "--strict"]),
+  programStep("attw", binary("attw"), [tarball, "--no-color"]),
+  ...versions.map((version) => ({ name: `node ${version}`, run: () => smoke(version) })),
+  { name: "programs", run: installForPrograms },
+  ...versions.map((version) => ({
+    name: `documents on node ${version}`,
+    run: () => documentedPrograms(version),
+  })),
+  { name: `node ${oldNodeVersion}`, run: tooOld },
+  { name: "bun, deno and bundles", run: otherRuntimes },
+];
+const failed = await runSteps(steps, 1);
+printResult(steps.length - failed, failed);

@@ -1,0 +1,217 @@
+/** `npm run release-check [-- PART…]`: everything that is too slow for `.ci/run`, and seeds that no run has had. */
+import { spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { delimiter, join } from "node:path";
+import { browserPath } from "../../test/real-time/browser/chromium.fixture.ts";
+import { printResult, readArguments, refuseUsage, root, run, wholeNumberOf } from "../lib.ts";
+import { isAtOrBelow, suiteOf, testFiles } from "../test-runner/suites.ts";
+
+/** Programs, or files by their absolute paths, each with the package that has it. */
+type Packages = Readonly<Record<string, string>>;
+
+interface Part {
+  readonly about: string;
+  /** The npm scripts with their arguments. They run side by side. */
+  readonly commands?: (seed: number) => readonly (readonly string[])[];
+  /** Files and folders whose release tests this part runs. The part `long-tests` leaves them out. */
+  readonly tests?: readonly string[];
+  readonly debian?: Packages;
+  readonly condaForge?: Packages;
+}
+
+function hasBrowser(): boolean {
+  try {
+    return browserPath() !== "";
+  } catch {
+    return false;
+  }
+}
+
+/** Besides the toolchains of the interop suite. */
+const CLIENT_PROGRAMS: Packages = {
+  kcat: "kcat",
+  zsh: "zsh",
+  fish: "fish",
+  pg_ctlcluster: "postgresql",
+  ...(!hasBrowser() && {
+    "chromium-headless-shell": "chromium-headless-shell",
+  }),
+};
+
+const CONTAINER_PROGRAMS = {
+  debian: { mmdebstrap: "mmdebstrap", nft: "nftables", ip: "iproute2", curl: "curl", kcat: "kcat" },
+  condaForge: { podman: "podman", buildah: "buildah", runc: "runc" },
+} as const;
+
+/** The fixed seeds of the tests are far below. */
+const NEW_SEED_MIN = 100_000;
+const NEW_SEED_MAX = 1_000_000_000;
+
+function simulation(seed: number, nodes: number, count: number): string[] {
+  const steps = nodes === 1 ? [] : ["--steps", "150"];
+  return ["sim", "--seed", `${seed}`, "--seeds", `${count}`, "--nodes", `${nodes}`, ...steps];
+}
+
+function testsOfNoPart(): string[] {
+  const taken = [...parts.values()].flatMap((part) => part.tests ?? []);
+  return testFiles().filter(
+    (file) => suiteOf(file) === "release" && !taken.some((path) => isAtOrBelow(file, path)),
+  );
+}
+
+const parts: ReadonlyMap<string, Part> = new Map(
+  Object.entries<Part>({
+    "long-tests": {
+      about: "the test files named NAME.release.test.ts that no other part runs",
+      commands: () => [["test", ...testsOfNoPart()]],
+      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
+    },
+    properties: {
+      about: "npm test with a new seed for its property tests",
+      commands: (seed) => [["test", "--seed", `${seed}`]],
+    },
+    seeds: {
+      about:
+        "new seeds of the simulator, with 1, 3 and 5 nodes, with a stream program, and with a bucket",
+      commands: (seed) => [
+        simulation(seed, 1, 100),
+        simulation(seed, 3, 100),
+        simulation(seed, 5, 20),
+        [...simulation(seed, 3, 20), "--streams"],
+        [...simulation(seed, 3, 100), "--tiering"],
+        [...simulation(seed, 1, 40), "--tiering"],
+      ],
+    },
+    sql: {
+      about: "new generated stream programs must give the results of SQL",
+      commands: (seed) => [["streams-sql", "--seed", `${seed}`, "--seeds", "500"]],
+    },
+    interop: {
+      about:
+        "the parts of the interop suite that .ci/run leaves out; they confirm the recordings too",
+      commands: () => [["interop", "--rest"]],
+      debian: CLIENT_PROGRAMS,
+    },
+    systems: {
+      about:
+        "a broker under Wine, on arm64 under qemu and without the pinned Node; the systemd unit; the workflow",
+      tests: ["test/real-time/systems"],
+      debian: {
+        wine: "wine",
+        "/usr/lib/wine/wine64": "wine64",
+        "qemu-aarch64-static": "qemu-user-static",
+        "/usr/aarch64-linux-gnu/lib/libstdc++.so.6": "libstdc++6-arm64-cross",
+        "systemd-analyze": "systemd",
+      },
+      condaForge: { actionlint: "actionlint" },
+    },
+    monitoring: {
+      about: "alert rules and dashboard in a real Prometheus, and faults of a secure cluster",
+      tests: ["test/real-time/monitoring"],
+      debian: { prometheus: "prometheus", promtool: "prometheus" },
+    },
+    scenarios: {
+      about: "the simulator must find each known bug",
+      commands: () => [["scenarios"]],
+    },
+    image: {
+      about:
+        "the image, built from its Dockerfile: read-only, with TLS, under Testcontainers; needs root",
+      tests: ["test/real-time/docker"],
+      ...CONTAINER_PROGRAMS,
+    },
+    helm: {
+      about:
+        "the Helm chart on the control plane of Kubernetes, with its pods under podman; needs root",
+      tests: ["test/real-time/kubernetes"],
+      debian: { ...CONTAINER_PROGRAMS.debian, openssl: "openssl" },
+      condaForge: {
+        ...CONTAINER_PROGRAMS.condaForge,
+        etcd: "etcd",
+        helm: "kubernetes-helm",
+        kubectl: "kubernetes-client",
+        "kube-apiserver": "kubernetes-server",
+      },
+    },
+    package: {
+      about:
+        "the packed package on the oldest, the pinned and the newest Node, under Bun and Deno, and bundled",
+      commands: () => [["package"]],
+      debian: { kcat: "kcat" },
+    },
+  }),
+);
+
+const USAGE = `Run the checks that a release needs besides .ci/run
+
+Usage
+  npm run release-check [-- [PART]… [options]]
+
+Parts (default: all)
+${[...parts].map(([name, { about }]) => `  ${name.padEnd(11)} ${about}`).join("\n")}
+
+The name of a part of the interop suite runs that part alone; "npm run interop -- --list" prints them.
+
+Options
+      --seed N  repeat a run with its seed (default: a new one)
+  -h, --help    print this text`;
+
+async function partNamed(name: string): Promise<Part> {
+  const own = parts.get(name);
+  if (own !== undefined) return own;
+  const interop = await import("../../test/interop/parts.ts");
+  const { about } =
+    interop.parts.find((part) => part.name === name) ??
+    refuseUsage(`there is no part ${name}`, USAGE);
+  return { about, commands: () => [["interop", name]], debian: CLIENT_PROGRAMS };
+}
+
+function succeeds(command: readonly string[]): Promise<boolean> {
+  const child = spawn(process.execPath, ["scripts/run.mjs", ...command], {
+    cwd: root,
+    stdio: "inherit",
+  });
+  return new Promise((resolve, reject) => {
+    child.on("error", reject).on("exit", (code) => resolve(code === 0));
+  });
+}
+
+/** Installs the programs of a part and runs it. A program that stays missing fails the part. */
+async function passes(part: Part, seed: number): Promise<boolean> {
+  const needs = (packages: Packages | undefined, channel: string): string[] =>
+    Object.entries(packages ?? {}).map(([program, name]) => `${program}=${channel}${name}`);
+  const installed = await run("bash", [
+    ".ci/install-programs",
+    ...needs(part.debian, ""),
+    ...needs(part.condaForge, "conda-forge::"),
+  ]);
+  process.stdout.write(installed.output);
+  if (installed.code !== 0) return false;
+  const commands = [...(part.commands?.(seed) ?? [])];
+  if (part.tests !== undefined) commands.push(["test", "--suite", "release", ...part.tests]);
+  return (await Promise.all(commands.map(succeeds))).every(Boolean);
+}
+
+const { positionals, values } = readArguments(USAGE, {
+  seed: { type: "string", default: String(randomInt(NEW_SEED_MIN, NEW_SEED_MAX)) },
+});
+const seed = wholeNumberOf("--seed", values.seed, USAGE);
+const chosen = new Map<string, Part>();
+for (const name of positionals.length === 0 ? parts.keys() : positionals) {
+  chosen.set(name, await partNamed(name));
+}
+
+process.env.PATH = [process.env.PATH, join(root, ".cache", "programs", "bin")].join(delimiter);
+
+const lines: string[] = [];
+let failed = 0;
+for (const [name, part] of chosen) {
+  console.log(`\n== ${name}: ${part.about}`);
+  const beganMs = performance.now();
+  const isOk = await passes(part, seed);
+  const seconds = Math.round((performance.now() - beganMs) / 1000);
+  lines.push(`${isOk ? "ok    " : "FAILED"} ${String(seconds).padStart(5)} s  ${name}`);
+  if (!isOk) failed++;
+}
+console.log(`\n== the release check, with --seed ${seed}\n${lines.join("\n")}`);
+printResult(chosen.size - failed, failed);

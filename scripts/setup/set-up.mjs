@@ -1,0 +1,161 @@
+// Installs the pinned Node and the dependencies if they are missing. Plain JavaScript for any Node from 18 on.
+import { spawn, spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { fileURLToPath } from "node:url";
+
+export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+const runtimeDir = join(root, "scripts", "runtime");
+const lockDir = join(root, ".cache", "setup.lock");
+
+/** A lock that was not touched for this long belongs to a process that died. */
+const LOCK_STALE_MS = 30_000;
+const LOCK_TOUCH_MS = 5_000;
+const LOCK_WAIT_MAX_MS = 10 * 60_000;
+
+/** From these versions on, Node runs TypeScript without a flag: the minor version for each major one. */
+const TYPESCRIPT_SINCE = { 22: 18, 23: 6 };
+
+/** The name of the package on npm that has Node for this machine. */
+function nodePackage() {
+  const machine = `${process.platform === "win32" ? "win" : process.platform}-${process.arch}`;
+  return machine === "darwin-arm64" ? `node-bin-${machine}` : `node-${machine}`;
+}
+
+/** The pinned Node; `undefined` if it is not installed, or does not start, as on Alpine and NixOS. */
+export function pinnedNode() {
+  const name = process.platform === "win32" ? "node.exe" : "node";
+  const node = join(runtimeDir, "node_modules", nodePackage(), "bin", name);
+  if (!existsSync(node)) return undefined;
+  if (realpathSync(node) === process.execPath) return node;
+  return spawnSync(node, ["--version"]).status === 0 ? node : undefined;
+}
+
+/** The Node that runs the sources: the pinned one, or else this one if it is new enough. */
+export function chooseNode() {
+  const pinned = pinnedNode();
+  if (pinned !== undefined) return pinned;
+  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
+  if (major >= 24 || minor >= (TYPESCRIPT_SINCE[major] ?? Infinity)) return process.execPath;
+  return fail(
+    `this machine runs Node ${process.versions.node}, and there is no pinned Node that works on ` +
+      `${process.platform}-${process.arch}; install Node 24 and run the command again.`,
+  );
+}
+
+/** @returns {never} */
+export function fail(message, code = 1) {
+  console.error(`moldau: ${message}`);
+  process.exit(code);
+}
+
+/** Changes when the dependencies must be installed again. */
+function fingerprint() {
+  const hash = createHash("sha256");
+  for (const file of ["package-lock.json", "scripts/runtime/package-lock.json"]) {
+    hash.update(readFileSync(join(root, file)));
+  }
+  return `${hash.digest("hex")} ${process.platform}-${process.arch}\n`;
+}
+
+/** Runs `npm ci` without blocking, so that the lock can be touched meanwhile. */
+function npmInstall(cwd, node) {
+  const args = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
+  // npm sets `npm_execpath` for its scripts; run that npm with the Node it expects.
+  const npm = process.env.npm_execpath;
+  const own = npm !== undefined && /npm-cli\.[cm]?js$/.test(npm) && existsSync(npm);
+  const [file, before] = own ? [node, [npm]] : ["npm", []];
+  return new Promise((resolve) => {
+    const child = spawn(file, [...before, ...args], {
+      cwd,
+      stdio: ["ignore", 2, 2],
+      shell: !own && process.platform === "win32",
+    });
+    child.on("error", (error) => fail(`cannot run npm (${error.message}); is it on the PATH?`));
+    child.on("exit", (code) => {
+      if (code !== 0) {
+        fail(`"npm ci" failed in ${cwd}; see its message above, then run the command again.`);
+      }
+      resolve();
+    });
+  });
+}
+
+/** Takes the lock of this clone. The lock is a folder, because creating one is atomic on every system. */
+async function takeLock() {
+  mkdirSync(dirname(lockDir), { recursive: true });
+  const until = Date.now() + LOCK_WAIT_MAX_MS;
+  for (let said = false; ;) {
+    try {
+      mkdirSync(lockDir);
+      return;
+    } catch (error) {
+      if (error.code !== "EEXIST") throw error;
+    }
+    const age = Date.now() - (statSync(lockDir, { throwIfNoEntry: false })?.mtimeMs ?? Date.now());
+    if (age > LOCK_STALE_MS) {
+      rmSync(lockDir, { recursive: true, force: true });
+      continue;
+    }
+    if (Date.now() > until) fail(`another set-up holds ${lockDir}; remove it if none is running.`);
+    if (!said) console.error("moldau: waiting for another set-up of this folder");
+    said = true;
+    await new Promise((resolve) => setTimeout(resolve, 200));
+  }
+}
+
+/** Runs `work` in one process of this clone at a time, unless `isDone`. */
+export async function once(isDone, work) {
+  if (isDone()) return;
+  await takeLock();
+  const touch = setInterval(() => {
+    const now = new Date();
+    utimesSync(lockDir, now, now);
+  }, LOCK_TOUCH_MS);
+  try {
+    if (!isDone()) await work();
+  } finally {
+    clearInterval(touch);
+    rmSync(lockDir, { recursive: true, force: true });
+  }
+}
+
+/** npm looks for programs here first, so that it runs scripts with the pinned Node, which starts faster. */
+function linkPinnedNode() {
+  const node = pinnedNode();
+  if (node === undefined || process.platform === "win32") return;
+  const folder = join(root, "node_modules", ".bin");
+  const link = join(folder, "node");
+  rmSync(link, { force: true });
+  symlinkSync(relative(folder, node), link);
+}
+
+/** Installs the pinned Node alone. */
+export const installRuntime = () => npmInstall(runtimeDir, process.execPath);
+
+export async function setUp() {
+  const stamp = join(root, "node_modules", ".moldau-setup");
+  const wanted = fingerprint();
+  await once(
+    () => existsSync(stamp) && readFileSync(stamp, "utf8") === wanted,
+    async () => {
+      console.error("moldau: setting up (once): the pinned Node and the dependencies");
+      // Node first, because npm then runs on it.
+      await installRuntime();
+      await npmInstall(root, pinnedNode() ?? process.execPath);
+      linkPinnedNode();
+      writeFileSync(stamp, wanted);
+    },
+  );
+}

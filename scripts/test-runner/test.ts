@@ -1,0 +1,121 @@
+/**
+ * `npm test [-- PATH… ] [-t NAME]`: runs test files with Node's test runner, in one process for each core. Prints a line
+ * per file, then the slowest files, each failure, and the counts.
+ */
+import { availableParallelism } from "node:os";
+import { join, resolve } from "node:path";
+import {
+  pathInClone,
+  printResult,
+  readArguments,
+  refuseUsage,
+  root,
+  wholeNumberOf,
+} from "../lib.ts";
+import type { FileResult } from "./file-result.ts";
+import { CPU_BUDGETS_MS, isAtOrBelow, suiteOf, SUITES, testFiles } from "./suites.ts";
+import { FIXED_SEED, inParallel, TestProcess } from "./test-process.ts";
+
+/** A test file that runs longer is ended as hanging. */
+const FILE_MS_MAX = 10 * 60_000;
+const SLOWEST_SHOWN = 10;
+
+const USAGE = `Run tests with Node's test runner
+
+Usage
+  npm test [-- [PATH]… [options]]
+
+Arguments
+  [PATH]…  folders, or test files of any suite (default: all tests of the suite)
+
+Options
+  -t, --test NAME   run only tests whose name contains NAME; name their file too
+  -s, --suite NAME  quick (NAME.test.ts, the default), ci (NAME.ci.test.ts) or release (NAME.release.test.ts)
+      --seed N      use another seed for property tests (default: ${FIXED_SEED})
+  -j, --jobs N      run N files at a time (default: one for each core)
+  -h, --help        print this text
+
+Examples
+  npm test -- src/storage test/cli/topics.test.ts
+  npm test -- test/cli/topics.test.ts -t "part of a name"
+  npm test -- --suite ci test/real-time/browser`;
+
+const { positionals, values } = readArguments(USAGE, {
+  test: { type: "string", short: "t", multiple: true },
+  suite: { type: "string", short: "s", multiple: true, default: ["quick"] },
+  seed: { type: "string", default: String(FIXED_SEED) },
+  jobs: { type: "string", short: "j", default: String(Math.max(2, availableParallelism())) },
+});
+const seed = wholeNumberOf("--seed", values.seed, USAGE);
+const jobs = wholeNumberOf("--jobs", values.jobs, USAGE);
+
+function chosenFiles(): string[] {
+  const unknown = values.suite.find((name) => !SUITES.some((suite) => suite === name));
+  if (unknown !== undefined) refuseUsage(`there is no suite ${unknown}`, USAGE);
+  const all = testFiles();
+  const paths = positionals.map((path) => pathInClone(resolve(path)));
+  const isChosen = (file: string, path: string): boolean =>
+    file === path || (isAtOrBelow(file, path) && values.suite.includes(suiteOf(file)));
+  const chosen = all.filter((file) =>
+    (paths.length === 0 ? [""] : paths).some((path) => isChosen(file, path)),
+  );
+  const empty = paths.filter((path) => !chosen.some((file) => isChosen(file, path)));
+  if (empty.length > 0) console.error(`no test files in ${empty.join(", ")}`);
+  if (chosen.length === 0) process.exit(2);
+  return chosen;
+}
+
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(1).padStart(5)} s`;
+
+function printSlowest(results: ReadonlyMap<string, FileResult>): void {
+  const sorted = [...results].sort(([, a], [, b]) => b.wallMs - a.wallMs);
+  const cpuMs = sorted.reduce((sum, [, result]) => sum + result.cpuMs, 0);
+  console.log("\nThe slowest files, with their time and their CPU time:");
+  for (const [file, result] of sorted.slice(0, SLOWEST_SHOWN)) {
+    console.log(`  ${seconds(result.wallMs)} ${seconds(result.cpuMs)}  ${file}`);
+  }
+  console.log(`  ${seconds(performance.now())} ${seconds(cpuMs)}  all ${results.size} files\n`);
+}
+
+/** This is only a warning, because the time depends on the machine. */
+function warnAboveBudgets(results: ReadonlyMap<string, FileResult>): void {
+  for (const [suite, files] of Map.groupBy(results, ([file]) => suiteOf(file))) {
+    const cpuMs = files.reduce((sum, [, result]) => sum + result.cpuMs, 0);
+    const budgetMs = CPU_BUDGETS_MS[suite] ?? Infinity;
+    if (cpuMs <= budgetMs) continue;
+    console.log(
+      `warning: the suite ${suite} took ${seconds(cpuMs)} of CPU time, and its budget is ${seconds(budgetMs)}\n`,
+    );
+  }
+}
+
+function printProblems(file: string, { failures, skipped }: FileResult): void {
+  for (const { name, line, reason } of failures) {
+    const place = line === undefined ? file : `${file}:${line}`;
+    console.log(`✖ ${name} (${place})\n${reason.replace(/^/gm, "  ")}\n`);
+  }
+  for (const name of skipped) console.log(`✖ ${name} (${file})\n  no test may be skipped\n`);
+}
+
+const results = new Map<string, FileResult>();
+await inParallel(jobs, chosenFiles(), async (files) => {
+  using shared = new TestProcess();
+  for (const file of files) {
+    const order = { file: join(root, file), names: values.test, seed };
+    const result = await shared.run(order, FILE_MS_MAX);
+    results.set(file, result);
+    const state = result.failures.length + result.skipped.length === 0 ? "ok    " : "FAILED";
+    const times = `${seconds(result.wallMs)} ${seconds(result.cpuMs)} CPU`;
+    console.log(`${state} ${times} ${String(result.passed).padStart(5)} ${file}`);
+  }
+});
+
+if (results.size > SLOWEST_SHOWN) printSlowest(results);
+warnAboveBudgets(results);
+for (const [file, result] of results) printProblems(file, result);
+const sumOf = (count: (result: FileResult) => number): number =>
+  [...results.values()].reduce((sum, result) => sum + count(result), 0);
+const skipped = sumOf((result) => result.skipped.length);
+const [passed, failed] = [sumOf((one) => one.passed), sumOf((one) => one.failures.length)];
+printResult(passed, failed, skipped);
+if (passed === 0) process.exitCode = 1;

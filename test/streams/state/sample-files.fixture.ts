@@ -1,0 +1,50 @@
+/** Packs, unpacks and opens the files of a broker and a stream program. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
+import { testBroker, type TestBroker, type TestBrokerOptions } from "../../../src/testing/index.ts";
+
+export const START_MS = 1_800_000_000_000;
+/** Files that the broker or the instance makes again. */
+const MADE_AGAIN = /^instance\.|^\.space-reserve$|index$/;
+
+export function openBroker(
+  folder: string,
+  startMs: number,
+  options: TestBrokerOptions = {},
+): Promise<TestBroker> {
+  return testBroker({
+    clock: "virtual",
+    seed: 1,
+    clusterId: "c2FtcGxlLW9mLXN0cmVhbQ",
+    startMs,
+    settings: { "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1 },
+    disk: "directory",
+    path: join(folder, "broker"),
+    ...options,
+  });
+}
+
+/** Writes those files of a sample into a folder whose paths match. */
+export function unpack(sample: string, folder: string, paths: RegExp): void {
+  const files: Record<string, string> = JSON.parse(
+    brotliDecompressSync(readFileSync(join(sample, "files.json.br"))).toString(),
+  );
+  for (const [path, content] of Object.entries(files).filter(([name]) => paths.test(name))) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), content, "hex");
+  }
+}
+
+/** Stores the files of a folder as a new sample. */
+export function pack(folder: string, sample: string): void {
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !MADE_AGAIN.test(entry.name))
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .map((path) => [relative(folder, path), readFileSync(path, "hex")]);
+  mkdirSync(sample);
+  writeFileSync(
+    join(sample, "files.json.br"),
+    brotliCompressSync(JSON.stringify(Object.fromEntries(files))),
+  );
+}
