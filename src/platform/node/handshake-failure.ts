@@ -23,12 +23,30 @@ const REASONS: readonly (readonly [code: RegExp, reason: string])[] = [
     "the client has no cipher suite that is enabled and fits the key of this node",
   ],
   [/UNSUPPORTED_PROTOCOL|VERSION_TOO_LOW/, "the client has no version of TLS that is enabled"],
-  [/HTTP_REQUEST/, "the client speaks HTTP without TLS"],
   [/^ECONNRESET/, "the client closed the connection; its own log may say why"],
 ];
 
+/** OpenSSL's codes for first bytes that are not a TLS record. */
+const OTHER_PROTOCOL = /WRONG_VERSION_NUMBER|HTTP_REQUEST|HTTPS_PROXY_REQUEST|UNKNOWN_PROTOCOL/;
+
+/** Whether the client has sent something other than TLS. */
+export function isOtherProtocol(error: Error | undefined): boolean {
+  return OTHER_PROTOCOL.test(nodeCodeOf(error));
+}
+
+/** Whether the client has closed the connection without sending a byte, as the health checks of load balancers do. */
+export function isPortProbe(socket: TLSSocket, error: Error): boolean {
+  return nodeCodeOf(error) === "ECONNRESET" && isSilent(socket);
+}
+
+function isSilent(socket: TLSSocket): boolean {
+  return tcpSocketOf(socket)?.bytesRead === 0;
+}
+
 /** If Node refuses a certificate, its error says only "socket hang up", and the socket has the reason. */
 export function handshakeFailure(socket: TLSSocket, error?: Error): Error {
+  if (isOtherProtocol(error)) return new Error("the client does not speak TLS", { cause: error });
+  if (isSilent(socket)) return new Error("the client sends nothing", { cause: error });
   const refusal: unknown = socket.authorizationError;
   const code = typeof refusal === "string" ? refusal : nodeCodeOf(error);
   const fallback = code === refusal ? "the client's certificate is invalid" : error?.message.trim();
@@ -47,8 +65,14 @@ export function notePeer(socket: Socket): string {
   return peer;
 }
 
-/** The peer that was noted for the connection below a TLS socket. Node has no public way to that connection. */
-export function peerOf(socket: TLSSocket): string {
+/** The TCP socket below a TLS socket. Node has no public way to it. */
+export function tcpSocketOf(socket: TLSSocket): Socket | undefined {
   const below: unknown = Reflect.get(socket, "_parent");
-  return (below instanceof Socket ? peers.get(below) : undefined) ?? notePeer(socket);
+  return below instanceof Socket ? below : undefined;
+}
+
+/** The peer that was noted for the TCP socket below a TLS socket. */
+export function peerOf(socket: TLSSocket): string {
+  const below = tcpSocketOf(socket);
+  return (below && peers.get(below)) ?? notePeer(socket);
 }

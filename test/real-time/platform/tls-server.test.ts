@@ -90,14 +90,28 @@ test("new connections get a new certificate", async (t) => {
   assert.equal(await echo(listener.port, { ca: other.cert }), "hello");
 });
 
-test("a client without TLS gets an alert, which is no frame of Kafka", async (t) => {
-  const { accepted, failures, listener } = await listen(t, "none");
-  const socket = net.connect(listener.port, HOST);
-  socket.write(Buffer.from("0000000a00120000", "hex"));
-  const [answer] = (await once(socket, "data")) as [Buffer];
-  assert.equal(answer.readUInt16BE(0), 0x1503);
-  await once(socket, "close");
-  assert.deepEqual([accepted.length, failures], [0, ["the client does not speak TLS"]]);
+for (const [protocol, request] of [
+  ["Kafka", Buffer.from("0000000a00120000", "hex")],
+  ["HTTP", Buffer.from("GET / HTTP/1.1\r\n\r\n")],
+  ["SSH", Buffer.from("SSH-2.0-client\r\n")],
+] as const) {
+  test(`a client that speaks ${protocol} without TLS gets an alert, which is no frame of Kafka`, async (t) => {
+    const { accepted, failures, listener } = await listen(t, "none");
+    const socket = net.connect(listener.port, HOST);
+    socket.write(request);
+    const answer = Buffer.concat(await socket.toArray());
+    assert.equal(answer.toString("hex"), "1503030002020a");
+    assert.deepEqual([accepted.length, failures], [0, ["the client does not speak TLS"]]);
+  });
+}
+
+test("a client that closes without a byte is not reported, unlike one that closes within the handshake", async (t) => {
+  const { failures, listener } = await listen(t, "none");
+  await net.connect(listener.port, HOST).end().toArray();
+  await net.connect(listener.port, HOST).end(Buffer.from("160301", "hex")).toArray();
+  await eventually(nodeClock, "the failure is reported", () => failures.length > 0);
+  assert.equal(failures.length, 1);
+  assert.match(failures[0]!, /^the client closed the connection/);
 });
 
 test("a certificate without a subject has an empty name", async (t) => {
