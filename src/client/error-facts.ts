@@ -2,7 +2,7 @@ import type { TlsErrorCode } from "../platform/network.ts";
 import type { ErrorCode } from "../protocol/error-code.ts";
 import type { SaslErrorCode } from "../security/sasl/sasl-error.ts";
 
-/** Names of the protocol's error codes, such as `NOT_LEADER_OR_FOLLOWER`. */
+/** The names of the protocol's error codes, such as `NOT_LEADER_OR_FOLLOWER`. */
 export type ProtocolErrorName = Exclude<keyof typeof ErrorCode, "NONE">;
 
 /** Codes of errors that no broker sends. */
@@ -11,7 +11,7 @@ export type ClientErrorCode =
   | "BOOTSTRAP_FAILED"
   /** A broker could not be reached; nothing was sent to it. */
   | "CONNECTION_FAILED"
-  /** The connection ended before the response. The broker may have carried the request out. */
+  /** The connection was closed before the response. The broker may have executed the request. */
   | "CONNECTION_CLOSED"
   /** No response within the timeout of the request, or of the whole call. */
   | "TIMED_OUT"
@@ -39,7 +39,7 @@ export type ClientErrorCode =
   | "DECODE_FAILED"
   /** A topic exists, but differs from its declaration. */
   | "TOPIC_MISMATCH"
-  /** There is no committed offset, and the options allow no other one. */
+  /** There is no committed offset, and the options allow no other start position. */
   | "NO_OFFSET"
   /** Records that were read are no longer in the log, because the new leader did not have them (KIP-320). */
   | "LOG_TRUNCATED"

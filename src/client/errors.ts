@@ -24,7 +24,7 @@ export interface KafkaErrorContext {
   readonly offset?: number | undefined;
   readonly group?: string | undefined;
   readonly transactionalId?: string | undefined;
-  /** `host:port`. */
+  /** The address of the broker, as `host:port`. */
   readonly broker?: string | undefined;
   readonly nodeId?: number | undefined;
 }
@@ -78,19 +78,19 @@ export class KafkaError extends MoldauError {
     this.needsRejoin = needsRejoin ?? facts.rejoin ?? false;
   }
 
-  /** Documentation of the code; `undefined` for codes of this client. */
+  /** The URL of the code's documentation; `undefined` for codes of this client. */
   get helpUrl(): string | undefined {
     return protocolCode(this.code) === undefined ? undefined : PROTOCOL_ERRORS_URL;
   }
 }
 
-/** A broker cannot be reached, a connection ended, or the peer is no broker. */
+/** A broker cannot be reached, a connection was closed, or the peer is not a broker. */
 export class ConnectionError extends KafkaError {
   override readonly name: string = "ConnectionError";
   declare readonly code: CodeOfCause<"connection">;
 }
 
-/** Something took longer than its timeout. */
+/** An operation took longer than its timeout. */
 export class TimeoutError extends KafkaError {
   override readonly name: string = "TimeoutError";
   declare readonly code: CodeOfCause<"timeout">;

@@ -35,7 +35,7 @@ interface Made {
 export type KafkaOptions = ClusterOptions;
 
 /**
- * A client of one cluster, made by `connect`. Its producers, consumers and admin share connections and metadata.
+ * A client of one cluster, created by `connect`. Its producers, consumers and admin share connections and metadata.
  * Closing the client closes them as well.
  */
 export class Kafka implements AsyncDisposable {
@@ -119,10 +119,11 @@ export class Kafka implements AsyncDisposable {
   }
 
   /**
-   * Closes everything that it made. Consumers wait for the records that loops work on, commit and leave their groups;
-   * then producers send buffered records; then connections end. Rejects, once all is closed, with the error of posted
-   * records that could not be written, unless `flush`, `close` or `onError` of their producer has reported it. Errors
-   * of consumers go to the `logger`: records that they could not commit are read again.
+   * Closes everything that this client has created. Consumers wait for the records that loops work on, commit and
+   * leave their groups; then producers send buffered records; then connections are closed. Rejects, once all is
+   * closed, with the error of posted records that could not be written, unless `flush`, `close` or `onError` of
+   * their producer has reported it. Errors of consumers go to the `logger`: records that they could not commit are
+   * read again.
    */
   async close(options: ConsumerCloseOptions = {}): Promise<void> {
     if (this.#closing !== undefined) {

@@ -24,15 +24,15 @@ export interface LogMethods {
 export type LoggerLike = Logger | LogMethods | LogLevel;
 
 export const createLoggerOptions = declareOptions({
-  /** Lines below this level are left out. */
+  /** The lowest level that is logged. */
   level: unchecked<LogLevel>(LOG_LEVELS.map((level) => `\`${level}\``).join(", ")).required(),
-  /** `text` is for people; `json` writes one object per line, as pino does. Default `text`. */
+  /** The format of the lines. `text` is for people; `json` writes one object per line, as pino does. Default `text`. */
   format: oneOf("text", "json").or("text"),
-  /** Gets each line with its newline. Default: standard error. */
+  /** The function that receives each line with its newline. Default: standard error. */
   sink: callback<(text: string) => void>(),
   /** Whether `text` has colours. Default false. */
   colors: flag().or(false),
-  /** Milliseconds since 1970. Default: the machine's clock. */
+  /** Returns the time in milliseconds since 1970. Default: the machine's clock. */
   nowMs: callback<() => number>(),
 });
 

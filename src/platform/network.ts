@@ -39,7 +39,7 @@ export type Pem = string | Uint8Array;
 
 /** Options of TLS: encryption and authentication of both sides. */
 export interface TlsOptions {
-  /** Trusted authorities. Default: those of Node. */
+  /** The trusted CA certificates. Default: those of Node. */
   readonly ca?: Pem | readonly Pem[] | undefined;
   /** This side's certificate with its chain, for mutual TLS. */
   readonly cert?: Pem | undefined;
@@ -53,12 +53,12 @@ export interface TlsOptions {
   readonly serverName?: string | undefined;
   /** Whether the certificate must contain that name. Default true. */
   readonly verifyHost?: boolean | undefined;
-  /** Whether a trusted authority must have signed the certificate. Default true; use false only in tests. */
+  /** Whether a trusted CA must have signed the certificate. Default true; use false only in tests. */
   readonly rejectUnauthorized?: boolean | undefined;
   /** Default TLSv1.2. */
   readonly minVersion?: "TLSv1.2" | "TLSv1.3" | undefined;
   readonly maxVersion?: "TLSv1.2" | "TLSv1.3" | undefined;
-  /** OpenSSL's names, separated by colons. Default: those of Node. */
+  /** The cipher suites by OpenSSL's names, separated by colons. Default: those of Node. */
   readonly ciphers?: string | undefined;
 }
 

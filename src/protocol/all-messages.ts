@@ -327,5 +327,5 @@ export const apiMessages: readonly ApiMessages[] = [
   { request: unregisterControllerRequest, response: unregisterControllerResponse },
 ];
 
-/** Both headers. */
+/** The schemas of the request header and the response header. */
 export const headerMessages: readonly AnyMessage[] = [requestHeader, responseHeader];

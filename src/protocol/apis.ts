@@ -121,9 +121,9 @@ export interface Api {
   /** First version with compact lengths and tagged fields, in request and response; -1: none. */
   readonly flexibleFrom: number;
   readonly listeners: readonly ApiListener[];
-  /** Needs the right to act as a node of the cluster. */
+  /** Whether the API requires the permission `ClusterAction`, which the nodes of a cluster have. */
   readonly clusterAction: boolean;
-  /** A broker may pass it on to the controller. */
+  /** Whether a broker may forward the request to the controller. */
   readonly forwardable: boolean;
 }
 

@@ -65,7 +65,7 @@ export function specialCodecOf(
   return new TieredCodec(layoutOf(message, version), options, 0);
 }
 
-/** The same with the interpreter only. */
+/** Like {@link specialCodecOf}, but the codec uses only the interpreter. */
 export function interpretedCodecOf(
   message: AnyMessage,
   version: number,

@@ -4,7 +4,7 @@
 export const IsolationLevel = { READ_UNCOMMITTED: 0, READ_COMMITTED: 1 } as const;
 export type IsolationLevel = (typeof IsolationLevel)[keyof typeof IsolationLevel];
 
-/** Timestamps of ListOffsets that ask for a place in the log. */
+/** Timestamps of ListOffsets that ask for a special position in the log. */
 export const ListOffsetsTimestamp = {
   LATEST: -1,
   EARLIEST: -2,

@@ -28,14 +28,14 @@ export type ProtocolErrorCode =
   /** No API has this key. */
   | "UNKNOWN_API";
 
-/** Most elements of one array, as in Apache Kafka (`MessageUtil.MAX_ARRAY_LENGTH`). */
+/** The maximum number of elements of one array, as in Apache Kafka (`MessageUtil.MAX_ARRAY_LENGTH`). */
 export const ARRAY_LENGTH_MAX = 1_000_000;
-/** Most tagged fields of one struct, as in Apache Kafka (`MessageUtil.MAX_TAGGED_FIELD_COUNT`). */
+/** The maximum number of tagged fields of one struct, as in Apache Kafka (`MessageUtil.MAX_TAGGED_FIELD_COUNT`). */
 export const TAGGED_FIELDS_MAX = 10_000;
-/** Most bytes of one string in UTF-8, as in Apache Kafka. */
+/** The maximum number of bytes of one string in UTF-8, as in Apache Kafka. */
 export const STRING_BYTES_MAX = 0x7fff;
 
-/** The place of an error in a message. */
+/** The location of an error in a message. */
 export interface ProtocolErrorPlace {
   /** The field, such as `FetchRequest.topics[3].partitions`; empty if unknown. */
   readonly path: string;
@@ -51,7 +51,7 @@ export class ProtocolError extends MoldauError {
   declare readonly code: ProtocolErrorCode;
   readonly path: string;
   readonly offset: number;
-  /** The message without the place. */
+  /** The message without the location. */
   readonly reason: string;
 
   constructor(code: ProtocolErrorCode, reason: string, place: ProtocolErrorPlace = NOWHERE) {

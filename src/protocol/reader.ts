@@ -131,14 +131,14 @@ export class Reader {
     return uuidAt(this.bytes, this.take(16));
   }
 
-  /** Makes a number of two words, for decoders that have read them already. */
+  /** Combines two 32-bit words into a number, for decoders that have already read them. */
   int64From(high: number, low: number): number {
     const value = high * TWO_POW_32 + low;
     if (!Number.isSafeInteger(value)) this.failInt64(high, low);
     return value;
   }
 
-  /** Up to 32 bits in up to 5 bytes, least significant first. */
+  /** Reads up to 32 bits in up to 5 bytes, least significant first. */
   readUnsignedVarint(): number {
     const { bytes, end } = this;
     let at = this.offset;

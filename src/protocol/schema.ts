@@ -40,12 +40,12 @@ export interface FieldOptions {
   readonly tag?: number;
   /** Value of an absent field; by default 0, false, empty, or the zero uuid. */
   readonly default?: unknown;
-  /** A value is dropped silently in versions without the field. */
+  /** Whether the value is silently dropped in versions without the field. */
   readonly ignorable?: boolean;
   /** Versions in which the length of this field is compact, if they differ from the message's. */
   readonly flexibleVersions?: VersionRange;
   readonly entityType?: EntityType;
-  /** The field identifies its struct within the array. */
+  /** Whether the field identifies its struct within the array. */
   readonly mapKey?: boolean;
   /**
    * For int64: values beyond 2^53 are decoded as the nearest safe integer instead of being refused, for
@@ -63,7 +63,7 @@ export interface Field<V, I> {
   readonly element: ElementKind | Struct<Fields> | undefined;
   /** The struct of a {@link nested} field. */
   readonly struct: Struct<Fields> | undefined;
-  /** Exists only in the type. */
+  /** A field that exists only in the type, so that other types can be inferred from it. */
   readonly typeOf?: { readonly value: V; readonly input: I };
 }
 
@@ -164,16 +164,16 @@ export const int64 = scalar<number>("int64");
 export const bigint64 = scalar<bigint>("bigint64");
 /** A field of a floating-point number of eight bytes. */
 export const float64 = scalar<number>("float64");
-/** A field of text in UTF-8. */
+/** A field of a string in UTF-8. */
 export const string = scalar<string>("string");
-/** Decodes to a view of the received bytes. */
+/** A field of bytes, which decodes to a view of the received bytes. */
 export const bytes = scalar<Buffer, Uint8Array>("bytes");
-/** Record batches: decode to a view; buffers given for encoding are passed on without a copy. */
+/** A field of record batches, which decodes to a view; buffers given for encoding are passed on without a copy. */
 export const records = scalar<Buffer, Buffer | readonly Buffer[]>("records");
-/** 16 bytes; in programs the 22 characters of `core/uuid.ts`. */
+/** A field of a UUID: 16 bytes on the wire, and a string of 22 characters in programs. */
 export const uuid = scalar<string>("uuid");
 
-/** Fields under a name of their own. */
+/** Declares a named group of fields. */
 export function struct<const F extends Fields>(name: string, fields: F): Struct<F> {
   return { name, fields };
 }

@@ -152,7 +152,7 @@ export class Writer {
     if (this.bytes.write(value, at, 16, "base64url") !== 16) this.failType("a uuid", value);
   }
 
-  /** Up to 5 bytes, for 0 to 2^32 - 1. */
+  /** Writes up to 5 bytes, for a value from 0 to 2^32 - 1. */
   writeUnsignedVarint(value: number): void {
     if (value < 0x80) {
       const at = this.take(1);
@@ -169,21 +169,21 @@ export class Writer {
     bytes[at] = left;
   }
 
-  /** Length of a string; -1 is null. */
+  /** Writes the length of a string; -1 is null. */
   writeStringLength(length: number, compact: boolean): void {
     if (length > STRING_BYTES_MAX) this.fail("STRING_TOO_LONG", `a string of ${length} bytes`);
     if (compact) this.writeUnsignedVarint(length + 1);
     else this.writeInt16(length);
   }
 
-  /** Length of bytes or records; -1 is null. */
+  /** Writes the length of bytes or records; -1 is null. */
   writeBytesLength(length: number, compact: boolean): void {
     if (length > INT32_MAX - 1) this.failRange("int32", length);
     if (compact) this.writeUnsignedVarint(length + 1);
     else this.writeInt32(length);
   }
 
-  /** Length of an array; -1 is null. The limit is that of {@link Reader}. */
+  /** Writes the length of an array; -1 is null. The limit is that of {@link Reader}. */
   writeArrayLength(length: number, compact: boolean): void {
     if (length > ARRAY_LENGTH_MAX) {
       this.fail("ARRAY_TOO_LONG", `${length} elements, at most ${ARRAY_LENGTH_MAX} are allowed`);
@@ -349,7 +349,7 @@ export class Writer {
     return this.fail("NULL_NOT_ALLOWED", "null where a value is required");
   }
 
-  /** A field is set that the version does not have and that must not be dropped. */
+  /** Throws because a field is set that this version does not have and that must not be dropped. */
   failUnsupported(name: string): never {
     return this.fail("UNSUPPORTED_FIELD", `this version cannot carry ${name}`);
   }

@@ -27,7 +27,7 @@ export type NewField = Uint8Array | string | null;
 
 /** A record to write. */
 export interface NewRecord {
-  /** Milliseconds since 1970. */
+  /** The timestamp, in milliseconds since 1970. */
   readonly timestamp: number;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;

@@ -11,7 +11,7 @@ export interface RecordHeader {
 /** A record of a batch. Key, value and header values are views: copy them to keep them. */
 export interface RecordView {
   readonly offset: number;
-  /** Milliseconds since 1970, or -1. */
+  /** The timestamp in milliseconds since 1970, or -1. */
   readonly timestamp: number;
   /** -1 without an idempotent producer. */
   readonly sequence: number;

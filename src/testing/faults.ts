@@ -36,7 +36,7 @@ export interface Whom extends TypeOf<typeof whom>, Named {}
 
 export const answerOptions = declareOptions({
   ...whom.fields,
-  /** Number of requests; `Infinity` means until {@link Faults.heal}. Default 1. */
+  /** The number of requests that are affected; `Infinity` means until {@link Faults.heal}. Default 1. */
   times: count().or(1),
 });
 
@@ -135,15 +135,15 @@ export class Faults {
     this.#shape(whom, { delayMs: [ms, ms] });
   }
 
-  /** Limits the bandwidth to so many bytes per second in each direction. */
+  /** Limits the bandwidth to this many bytes per second in each direction. */
   slow(options: Whom & { readonly bytesPerSecond: number }): void {
     const { bytesPerSecond, ...whom } = slowOptions.read(options);
     this.#shape(whom, { bytesPerSecond });
   }
 
   /**
-   * Drops all traffic without closing connections. One of several brokers (`{ broker: 2 }`) is cut off from the others
-   * too.
+   * Drops all traffic without closing connections. One of several brokers (`{ broker: 2 }`) is also isolated from
+   * the other brokers.
    */
   cut(options?: Whom): void {
     for (const link of this.#linksOf(whom.read(options))) link.isCut = true;
@@ -184,7 +184,7 @@ export class Faults {
     this.#failDisk(which.read(options), { operation: "write", kind: "full", times: Infinity });
   }
 
-  /** Makes syncs fail. As in Kafka the broker takes the log directory offline, or ends. */
+  /** Makes syncs fail. As in Kafka the broker takes the log directory offline, or exits. */
   failSync(options?: Which & { readonly times?: number }): void {
     const { times, ...broker } = timesOptions.read(options);
     this.#failDisk(broker, { operation: "sync", times });

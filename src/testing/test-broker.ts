@@ -37,7 +37,10 @@ const PORT_MAX = 65_535;
 const BROKERS_MAX = 9;
 
 export const testBrokerOptions = declareOptions({
-  /** `memory` is for clients of {@link TestBroker.connect}; `tcp` adds a port on 127.0.0.1 for others. Default `memory`. */
+  /**
+   * The network of the broker. `memory` is for clients of {@link TestBroker.connect}; `tcp` adds a port on
+   * 127.0.0.1 for others. Default `memory`.
+   */
   network: oneOf("memory", "tcp").or("memory"),
   /** The port with `network: "tcp"`; further brokers have the next ones. Default: any free ones. */
   port: whole({ max: PORT_MAX }),
@@ -48,29 +51,30 @@ export const testBrokerOptions = declareOptions({
   brokers: whole({ min: 1, max: BROKERS_MAX }).or(1),
   /** Whether the broker writes to memory or to a directory. Default `memory`. */
   disk: oneOf("memory", "directory").or("memory"),
-  /** The directory, which is kept afterwards. Default: a temporary one. */
+  /** The data directory, which is kept afterwards. Default: a temporary one. */
   path: text(),
   /** Opens secured data in `path` without its TLS, logins or authorizer. Default false. */
   unprotected: flag().or(false),
   /**
-   * `real` is the machine's clock. With `virtual` tests do not wait: time jumps to the next event when everything else is
-   * done. While a loop works on a record time passes at most 50 times as fast as real time, so the loop may use a database
-   * or a timer. With `manual` only {@link TestClock.advance} moves it. Default `real`.
+   * The clock of the broker and its clients. `real` is the machine's clock. With `virtual` tests do not wait: time
+   * jumps to the next event when everything else is done. While a loop works on a record time passes at most 50
+   * times as fast as real time, so the loop may use a database or a timer. With `manual` only
+   * {@link TestClock.advance} moves it. Default `real`.
    */
   clock: oneOf("real", "virtual", "manual").or("real"),
   /** Initial time of a virtual clock, in milliseconds since 1970. Default: now. */
   startMs: duration(),
   /**
-   * Turns tiered storage on, as `moldau start --tier` does. The bucket is in memory and ends with the test broker, also if
-   * `settings` name a real one. Default false.
+   * Turns tiered storage on, as `moldau start --tier` does. The bucket is in memory and is discarded with the test
+   * broker, even if `settings` name a real one. Default false.
    */
   tier: flag().or(false),
   /** Settings of the broker by Kafka's names, such as `num.partitions`. */
   settings: settings(),
   /**
-   * Adds a schema registry. The codecs of declared topics use it in the clients of {@link TestBroker.connect}, whatever
-   * address they name. With `true` it ignores logins; with `login` it needs one of `users`, with the rights on the topic
-   * `_schemas`. Default false.
+   * Adds a schema registry. The codecs of declared topics use it in the clients of {@link TestBroker.connect},
+   * whatever address they name. With `true` it ignores logins; with `login` it needs one of `users`, with
+   * permissions on the topic `_schemas`. Default false.
    */
   schemaRegistry: anyOf(flag(), oneOf("login")).or(false),
   /**
@@ -82,7 +86,7 @@ export const testBrokerOptions = declareOptions({
   logLevel: oneOf(...LOG_LEVELS).or("info"),
   /** Seed of random ids, and of the data that survives a power failure. Default: a random one. */
   seed: whole({ max: Number.MAX_SAFE_INTEGER }),
-  /** Default: a random one. */
+  /** The id of the cluster. Default: a random one. */
   clusterId: text(),
 });
 
@@ -163,7 +167,7 @@ class Parts {
   readonly network: SimNetwork;
   readonly objectStore: SimObjectStore;
   readonly brokers: readonly TestMachine[];
-  /** Of several brokers. */
+  /** The separate controller, if there are several brokers. */
   readonly controller: TestMachine | undefined;
   readonly users: TestUsers | undefined;
   registry: TestRegistryHost | undefined;
@@ -292,7 +296,7 @@ export class TestBroker implements AsyncDisposable {
   #death: Error | undefined;
   #closing: Promise<void> | undefined;
 
-  /** Made by {@link testBroker}. */
+  /** Created by {@link testBroker}. */
   constructor(options: GivenOptions, parts: Parts) {
     this.#parts = parts;
     const { time, network, random, brokers, machines } = parts;
@@ -343,15 +347,15 @@ export class TestBroker implements AsyncDisposable {
   }
 
   /**
-   * `host:port` for clients, with commas between several brokers. With `network: "memory"` only {@link connect} can use
-   * it.
+   * The bootstrap address for clients, as `host:port`, with commas between several brokers. With
+   * `network: "memory"` only {@link connect} can use it.
    */
   get bootstrap(): string {
     const addresses = this.#parts.brokers.map(addressOf);
     return addresses.map(({ host, port }) => `${host}:${port}`).join(",");
   }
 
-  /** Whether a broker is running: false after all were stopped or killed, or have ended by themselves. */
+  /** Whether a broker is running: false after all were stopped or killed, or have exited by themselves. */
   get isRunning(): boolean {
     return this.#parts.brokers.some((broker) => broker.isRunning);
   }
@@ -422,7 +426,7 @@ export class TestBroker implements AsyncDisposable {
     return this.#parts.time.settle();
   }
 
-  /** Closes clients and broker. Rejects if the broker has ended by itself without a fault that explains it. */
+  /** Closes clients and broker. Rejects if the broker has exited by itself without a fault that explains it. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;

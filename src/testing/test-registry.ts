@@ -15,7 +15,7 @@ import type { TestLogin } from "./test-users.ts";
 
 /** Options of {@link TestRegistry.register}. */
 export interface TestSchemaOptions {
-  /** Default `AVRO`. */
+  /** The format of the schema. Default `AVRO`. */
   readonly type?: SchemaType | undefined;
   /** Other schemas that the schema uses. */
   readonly references?: readonly SchemaReference[] | undefined;
@@ -23,11 +23,17 @@ export interface TestSchemaOptions {
 
 /** The schema registry of a test broker. */
 export interface TestRegistry {
-  /** With `network: "tcp"` every program can use it; otherwise only the clients of the test broker. */
+  /**
+   * The URL of the registry. With `network: "tcp"` every program can use it; otherwise only the clients of the test
+   * broker.
+   */
   readonly url: string;
-  /** Registers a schema, given as text or as an object, and returns its id. No fault affects it. */
+  /** Registers a schema, given as a string or as an object, and returns its id. No fault affects it. */
   register(subject: string, schema: string | object, options?: TestSchemaOptions): Promise<number>;
-  /** Sends a request of the registry's HTTP API, such as `fetch("/subjects")`, with all rights. No fault affects it. */
+  /**
+   * Sends a request of the registry's HTTP API, such as `fetch("/subjects")`, with all permissions. No fault
+   * affects it.
+   */
   fetch(path: string, init?: RequestInit): Promise<Response>;
   /** Refuses connections until {@link start}. The schemas stay. */
   stop(): Promise<void>;

@@ -9,7 +9,7 @@ import { pushAll } from "../core/lists.ts";
 /** An ACL of a {@link TestUser}, who is its principal. */
 export type TestAcl = Omit<NewAcl, "principal">;
 
-/** A user with the rights that its ACLs give. Without `acls` it may do everything. */
+/** A user with the permissions that its ACLs give. Without `acls` it may do everything. */
 export interface TestUser {
   readonly password: string;
   readonly acls?: readonly TestAcl[] | undefined;

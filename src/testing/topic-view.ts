@@ -15,11 +15,11 @@ import { pushAll } from "../core/lists.ts";
 export type Observer = <T>(look: (kafka: Kafka) => Promise<T>) => Promise<T>;
 
 export const createOptions = declareOptions({
-  /** Default: that of the declared topic, else of the broker. */
+  /** The number of partitions. Default: that of the declared topic, or else the broker's default. */
   partitions: whole({ min: 1 }),
   /** Settings by Kafka's names, such as `cleanup.policy`. */
   config: settings(),
-  /** Another name of `config`. */
+  /** An alias of `config`. */
   configs: settings(),
 });
 

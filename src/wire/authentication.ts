@@ -44,7 +44,7 @@ const RENEWAL_INTERVAL_MIN_MS = 1_050;
 export interface SecurityOptions {
   /** `true` trusts the certificate authorities that come with Node. Default: plaintext. */
   readonly tls?: boolean | TlsOptions | undefined;
-  /** Default: no authentication. */
+  /** The SASL mechanism and credentials. Default: no authentication. */
   readonly sasl?: SaslOptions | undefined;
 }
 

@@ -7,7 +7,7 @@ import type { SaslErrorCode } from "../security/sasl/sasl-error.ts";
 export type WireErrorCode =
   /** The connection could not be opened; nothing was sent. */
   | "CONNECTION_FAILED"
-  /** The connection ended before the response; the broker may have carried the request out. */
+  /** The connection was closed before the response; the broker may have executed the request. */
   | "CONNECTION_CLOSED"
   /** No response in time. */
   | "TIMED_OUT"
@@ -41,7 +41,7 @@ export interface WireContext {
   readonly apiKey?: number | undefined;
   readonly apiVersion?: number | undefined;
   readonly correlationId?: number | undefined;
-  /** `host:port`. */
+  /** The address of the broker, as `host:port`. */
   readonly broker?: string | undefined;
   readonly nodeId?: number | undefined;
 }

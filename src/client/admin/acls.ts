@@ -61,9 +61,9 @@ export interface AclBinding {
   readonly resourceType: AclResourceType;
   readonly resourceName: string;
   readonly patternType: AclPatternType;
-  /** Such as `User:alice`; `User:*` is every user. */
+  /** The principal, such as `User:alice`. `User:*` is every user. */
   readonly principal: string;
-  /** An IP address; `*` is any. */
+  /** The IP address of the client. `*` is any host. */
   readonly host: string;
   readonly operation: AclOperation;
   readonly permission: AclPermission;
@@ -72,19 +72,19 @@ export interface AclBinding {
 /** An ACL to be created. */
 export interface NewAcl {
   readonly resourceType: Exclude<AclResourceType, "unknown">;
-  /** Required, except for the type `cluster`. */
+  /** The name of the resource. Required, except for the type `cluster`. */
   readonly resourceName?: string | undefined;
-  /** Default `literal`. */
+  /** How the name is matched. Default `literal`. */
   readonly patternType?: Exclude<AclPatternType, "unknown"> | undefined;
   readonly principal: string;
-  /** Default any. */
+  /** The IP address of the client. Default: any host. */
   readonly host?: string | undefined;
   readonly operation: Exclude<OperationWord, "any">;
-  /** Default `allow`. */
+  /** Whether the ACL allows or denies the operation. Default `allow`. */
   readonly permission?: Exclude<AclPermission, "unknown"> | undefined;
 }
 
-/** Selects ACLs. Missing fields match all. */
+/** A filter that selects ACLs. A missing field matches any value. */
 export interface AclFilter {
   readonly resourceType?: ResourceTypeWord | undefined;
   readonly resourceName?: string | undefined;
@@ -148,7 +148,7 @@ export function aclText(acl: NewAcl | AclBinding): string {
   return `${permission} ${principal} from ${host} to ${operation} ${resourceType} ${name}`;
 }
 
-/** The ACLs that match a filter; all without one. */
+/** Lists the ACLs that match a filter, or all ACLs without a filter. */
 export async function describeAcls(
   cluster: Cluster,
   filter: AclFilter = {},

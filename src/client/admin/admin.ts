@@ -180,8 +180,8 @@ import {
 /**
  * Administers a cluster. A method whose name is a plural, or ends in `Of`, takes several items and returns one
  * {@link Outcome} for each. It does not throw if one of them fails, but `valuesOf(outcomes)` does. A method for a
- * single item returns its value or throws. Requests go to the right broker, and are repeated until the deadline of the
- * call if leaders or coordinators change. Calls may run at the same time.
+ * single item returns its value or throws. Requests go to the right broker, and are retried until the deadline of
+ * the call if leaders or coordinators change. Calls may run at the same time.
  */
 export class Admin implements AsyncDisposable {
   readonly #cluster: Cluster;
@@ -192,7 +192,7 @@ export class Admin implements AsyncDisposable {
 
   // Topics
 
-  /** All topics, sorted by name, in one request. */
+  /** Lists all topics, sorted by name, in one request. */
   listTopics(options: ListTopicsOptions = {}): Promise<readonly TopicDescription[]> {
     return listTopics(this.#cluster, options);
   }
@@ -243,8 +243,9 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * Increases the number of partitions of a topic to `count`, and waits until a broker knows their leaders. Keys then
-   * go to other partitions than before. Throws `INVALID_PARTITIONS` if the topic has as many already.
+   * Increases the number of partitions of a topic to `count`, and waits until a broker knows their leaders.
+   * Existing keys may then map to different partitions. Throws `INVALID_PARTITIONS` if the topic already has that
+   * many.
    */
   async createPartitions(topic: string, count: number, options: GrowOptions = {}): Promise<void> {
     const wanted = { topic, count, assignments: options.assignments };
@@ -271,7 +272,7 @@ export class Admin implements AsyncDisposable {
 
   // Records and offsets
 
-  /** First and next offset of each partition of a topic. */
+  /** Returns the first and the next offset of each partition of a topic. */
   async topicOffsets(
     topic: string,
     options: ListOffsetsOptions = {},
@@ -279,7 +280,10 @@ export class Admin implements AsyncDisposable {
     return only(await topicOffsetsOf(this.#cluster, [topic], options));
   }
 
-  /** First and next offset of each partition of topics; returns one outcome for each topic and does not throw. */
+  /**
+   * Finds the first and the next offset of each partition of several topics; returns one outcome for each topic and
+   * does not throw.
+   */
   topicOffsetsOf(
     topics: readonly string[],
     options: ListOffsetsOptions = {},
@@ -288,8 +292,8 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * Finds offsets by place or timestamp, with one request to each leader; returns one outcome for each query and does
-   * not throw.
+   * Finds offsets by position (such as `earliest`) or by timestamp, with one request to each leader; returns one
+   * outcome for each query and does not throw.
    */
   listOffsets(
     queries: readonly OffsetQuery[],
@@ -324,8 +328,8 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * Moves replicas to other brokers, or cancels that (KIP-455); returns one outcome for each partition and does not
-   * throw. Does not wait for the moves to finish.
+   * Moves replicas to other brokers, or cancels such a move (KIP-455); returns one outcome for each partition and
+   * does not throw. Does not wait for the moves to finish.
    */
   alterPartitionReassignments(
     reassignments: readonly Reassignment[],
@@ -334,7 +338,7 @@ export class Admin implements AsyncDisposable {
     return alterPartitionReassignments(this.#cluster, reassignments, options);
   }
 
-  /** The reassignments under way, of all partitions or of some (KIP-455). */
+  /** Lists the reassignments in progress, of all partitions or of the given ones (KIP-455). */
   listPartitionReassignments(
     partitions: readonly TopicPartition[] | null = null,
     options: CallOptions = {},
@@ -343,8 +347,8 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * The log directories of brokers (by default of all) with their volumes and replicas (KIP-113, KIP-827); returns one
-   * outcome for each broker and does not throw.
+   * Describes the log directories of brokers (by default of all brokers) with their volumes and replicas (KIP-113,
+   * KIP-827); returns one outcome for each broker and does not throw.
    */
   describeLogDirs(
     brokers: readonly number[] | null = null,
@@ -353,7 +357,7 @@ export class Admin implements AsyncDisposable {
     return describeLogDirs(this.#cluster, brokers, options);
   }
 
-  /** Size of the replicas on all brokers. Replicas that are being moved count twice. */
+  /** Returns the sizes of the replicas on all brokers. Replicas that are being moved count twice. */
   replicaSizes(options: DescribeLogDirsOptions = {}): Promise<readonly ReplicaSize[]> {
     return replicaSizes(this.#cluster, options);
   }
@@ -376,7 +380,7 @@ export class Admin implements AsyncDisposable {
 
   // Settings
 
-  /** The settings of a resource, including defaults. */
+  /** Returns the settings of a resource, including defaults. */
   async describeConfigs(
     resource: ConfigResource,
     options: DescribeConfigsOptions = {},
@@ -384,7 +388,10 @@ export class Admin implements AsyncDisposable {
     return only(await describeConfigs(this.#cluster, [resource], options));
   }
 
-  /** The settings of resources, with one request to each broker; returns one outcome for each and does not throw. */
+  /**
+   * Reads the settings of several resources, with one request to each broker; returns one outcome for each and does
+   * not throw.
+   */
   describeConfigsOf(
     resources: readonly ConfigResource[],
     options: DescribeConfigsOptions = {},
@@ -413,8 +420,8 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * All resources with settings of their own (KIP-1142): all topics and brokers, and those groups and metrics
-   * subscriptions that have at least one. Without `types` all kinds.
+   * Lists all resources with settings of their own (KIP-1142): all topics and brokers, and those groups and metrics
+   * subscriptions that have at least one setting. Without `types`, it lists resources of all types.
    */
   listConfigResources(
     types: readonly ConfigResourceType[] = [],
@@ -425,7 +432,7 @@ export class Admin implements AsyncDisposable {
 
   // Groups
 
-  /** All groups of all coordinators, sorted by name. */
+  /** Lists the groups of all coordinators, sorted by name. */
   listGroups(options: ListGroupsOptions = {}): Promise<readonly GroupListing[]> {
     return listGroups(this.#cluster, options);
   }
@@ -463,8 +470,8 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * Removes members from a classic or consumer group (KIP-345), or all with `"all"`; returns one outcome for each and
-   * does not throw. Running members join again, except static ones until their session has ended.
+   * Removes members from a classic or consumer group (KIP-345), or all with `"all"`; returns one outcome for each
+   * and does not throw. Running members join again, except static ones until their session has expired.
    */
   removeMembers(
     group: string,
@@ -486,7 +493,7 @@ export class Admin implements AsyncDisposable {
     return resetGroupOffsets(this.#cluster, group, to, options);
   }
 
-  /** The committed offsets of a group. Partitions without one are left out. */
+  /** Returns the committed offsets of a group. Partitions without a committed offset are left out. */
   async groupOffsets(
     group: string,
     options: OneGroupOffsetsOptions = {},
@@ -496,8 +503,8 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * The committed offsets of groups (classic, consumer and streams groups), with one request for a hundred of them
-   * (KIP-709); returns one outcome for each and does not throw.
+   * Reads the committed offsets of groups (classic, consumer and streams groups), with one request per hundred
+   * groups (KIP-709); returns one outcome for each and does not throw.
    */
   groupOffsetsOf(
     groups: readonly GroupOffsetsQuery[],
@@ -531,7 +538,7 @@ export class Admin implements AsyncDisposable {
     return unlessRefused(group, deleteGroupOffsets(this.#cluster, group, partitions, options));
   }
 
-  /** The offsets of share groups (KIP-932); returns one outcome for each and does not throw. */
+  /** Reads the offsets of share groups (KIP-932); returns one outcome for each and does not throw. */
   shareGroupOffsetsOf(
     groups: readonly GroupOffsetsQuery[],
     options: CallOptions = {},
@@ -564,13 +571,13 @@ export class Admin implements AsyncDisposable {
     return unlessRefused(group, deleteShareGroupOffsets(this.#cluster, group, topics, options));
   }
 
-  /** The lag of a group of any type, with the member that reads each partition. */
+  /** Returns the lag of a group of any type, with the member that reads each partition. */
   async groupLag(group: GroupSelector, options: GroupLagOptions = {}): Promise<GroupLag> {
     return only(await groupLagOf(this.#cluster, [group], { withMembers: true, ...options }));
   }
 
   /**
-   * The lag of groups, with few requests for many of them; returns one outcome for each and does not throw. Share
+   * Measures the lag of several groups in batched requests; returns one outcome for each and does not throw. Share
    * groups need their `type`, which a listing has, unless `withMembers` is set.
    */
   groupLagOf(
@@ -580,12 +587,15 @@ export class Admin implements AsyncDisposable {
     return groupLagOf(this.#cluster, groups, options);
   }
 
-  /** The names of the stream programs whose manifest this user may read, also of stopped ones. */
+  /** Lists the names of the stream programs whose manifest this user may read, including stopped programs. */
   async listStreamPrograms(options: CallOptions = {}): Promise<readonly string[]> {
     return (await findPrograms(this.#cluster, options)).programs.map(({ name }) => name);
   }
 
-  /** The topology, instances and figures of a stream program. Throws `GROUP_ID_NOT_FOUND` if there is none. */
+  /**
+   * Returns the topology, instances and metrics of a stream program. Throws `GROUP_ID_NOT_FOUND` if there is no
+   * such program.
+   */
   describeStreamProgram(name: string, options: CallOptions = {}): Promise<StreamProgram> {
     return describeStreamProgram(this.#cluster, name, options);
   }
@@ -597,14 +607,14 @@ export class Admin implements AsyncDisposable {
     return describeCluster(this.#cluster, options);
   }
 
-  /** The features of the cluster, such as `metadata.version`, and their levels (KIP-584). */
+  /** Returns the features of the cluster, such as `metadata.version`, and their levels (KIP-584). */
   describeFeatures(options: CallOptions = {}): Promise<Features> {
     return describeFeatures(this.#cluster, options);
   }
 
   /**
-   * Changes the levels of features, all or none of them; returns one outcome for each and does not throw. Newer brokers
-   * give one for all together.
+   * Changes the levels of features, all or none of them; returns one outcome for each and does not throw. Newer
+   * brokers report a single result for all features.
    */
   updateFeatures(
     updates: readonly FeatureUpdate[],
@@ -613,7 +623,7 @@ export class Admin implements AsyncDisposable {
     return updateFeatures(this.#cluster, updates, options);
   }
 
-  /** The quorum of controllers: its leader, voters and observers, and how far they are behind (KIP-836). */
+  /** Describes the quorum of controllers: its leader, voters and observers, and how far they are behind (KIP-836). */
   describeMetadataQuorum(options: CallOptions = {}): Promise<QuorumDescription> {
     return describeMetadataQuorum(this.#cluster, options);
   }
@@ -642,8 +652,8 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * The id of this client in the metrics that brokers collect (KIP-714). A client without one gets a new id. Throws
-   * `UNSUPPORTED_API` if no broker collects metrics.
+   * Returns the id of this client in the metrics that brokers collect (KIP-714). A client without one gets a new
+   * id. Throws `UNSUPPORTED_API` if no broker collects metrics.
    */
   clientInstanceId(options: CallOptions = {}): Promise<string> {
     return clientInstanceId(this.#cluster, options);
@@ -651,7 +661,9 @@ export class Admin implements AsyncDisposable {
 
   // Security and quotas
 
-  /** The ACLs that match a filter; all without one. Throws `SECURITY_DISABLED` without an authorizer. */
+  /**
+   * Lists the ACLs that match a filter, or all ACLs without a filter. Throws `SECURITY_DISABLED` without an authorizer.
+   */
   describeAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<readonly AclBinding[]> {
     return describeAcls(this.#cluster, filter, options);
   }
@@ -672,7 +684,10 @@ export class Admin implements AsyncDisposable {
     return deleteAcls(this.#cluster, filters, options);
   }
 
-  /** The SCRAM credentials of users (KIP-554), by default of all; returns one outcome for each and does not throw. */
+  /**
+   * Describes the SCRAM credentials of users (KIP-554), by default of all users; returns one outcome for each and
+   * does not throw.
+   */
   describeUserScramCredentials(
     users: readonly string[] | null = null,
     options: CallOptions = {},
@@ -700,24 +715,24 @@ export class Admin implements AsyncDisposable {
     return createDelegationToken(this.#cluster, options);
   }
 
-  /** Extends the lifetime of a token. Returns its end in milliseconds since 1970. */
+  /** Extends the lifetime of a token. Returns its expiry time in milliseconds since 1970. */
   renewDelegationToken(hmac: Buffer, options: RenewDelegationTokenOptions = {}): Promise<number> {
     return renewDelegationToken(this.#cluster, hmac, options);
   }
 
-  /** Expires a token, by default at once. Returns its end in milliseconds since 1970. */
+  /** Expires a token, by default at once. Returns its expiry time in milliseconds since 1970. */
   expireDelegationToken(hmac: Buffer, options: ExpireDelegationTokenOptions = {}): Promise<number> {
     return expireDelegationToken(this.#cluster, hmac, options);
   }
 
-  /** The tokens that this client may see. */
+  /** Lists the delegation tokens that this client may see. */
   describeDelegationTokens(
     options: DescribeDelegationTokensOptions = {},
   ): Promise<readonly DelegationToken[]> {
     return describeDelegationTokens(this.#cluster, options);
   }
 
-  /** The quotas that match a filter; all without one (KIP-546). */
+  /** Lists the quotas that match a filter, or all quotas without a filter (KIP-546). */
   describeClientQuotas(
     filter: QuotaFilter = {},
     options: DescribeClientQuotasOptions = {},
@@ -735,7 +750,7 @@ export class Admin implements AsyncDisposable {
 
   // Transactions
 
-  /** All transactional ids of all coordinators, sorted (KIP-664). */
+  /** Lists the transactional ids of all coordinators, sorted by id (KIP-664). */
   listTransactions(options: ListTransactionsOptions = {}): Promise<readonly TransactionListing[]> {
     return listTransactions(this.#cluster, options);
   }
@@ -749,8 +764,8 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * The producers that the leaders of partitions remember (KIP-664); returns one outcome for each partition and does
-   * not throw.
+   * Describes the producers that the leaders of partitions remember (KIP-664); returns one outcome for each
+   * partition and does not throw.
    */
   describeProducers(
     partitions: readonly TopicPartition[],

@@ -51,7 +51,7 @@ export interface BrokerDescription {
   readonly host: string;
   readonly port: number;
   readonly rack: string | null;
-  /** Whether it is registered but fenced (KIP-1073). */
+  /** Whether the broker is registered but fenced (KIP-1073). */
   readonly isFenced: boolean;
 }
 
@@ -59,19 +59,19 @@ export interface BrokerDescription {
 export interface ControllerDescription {
   readonly id: number;
   readonly endpoints: readonly QuorumEndpoint[];
-  /** Whether it is the active controller. */
+  /** Whether this node is the active controller. */
   readonly isActive: boolean;
 }
 
 /** The brokers and controllers of a cluster. */
 export interface ClusterDescription {
-  /** Null for brokers that have none. */
+  /** The id of the cluster; null if the brokers have none. */
   readonly clusterId: string | null;
   /** The broker that forwards requests to the controller; null while there is none. */
   readonly controllerId: number | null;
-  /** In order of their ids. */
+  /** The brokers, sorted by id. */
   readonly brokers: readonly BrokerDescription[];
-  /** Null if the broker does not list them, or not for this client. */
+  /** The controllers; null if the broker does not list them, or does not list them for this client. */
   readonly controllers: readonly ControllerDescription[] | null;
   readonly features: readonly FeatureDescription[];
   /** The operations that this client may perform on the cluster, if requested (KIP-430). */
@@ -85,7 +85,7 @@ export const describeClusterOptions = declareOptions({
   includeFencedBrokers: flag().or(false),
 });
 
-/** Options of describing the cluster. */
+/** Options for describing the cluster. */
 export interface DescribeClusterOptions extends TypeOf<typeof describeClusterOptions>, Named {}
 
 /** Describes the cluster: brokers, controllers and features. */

@@ -61,17 +61,17 @@ export type ConfigType = NameOf<typeof types> | "unknown";
 /** A setting and its value. */
 export interface ConfigValue {
   readonly name: string;
-  /** Null if it is not set, or sensitive: brokers do not send those. */
+  /** The value; null if it is not set or is sensitive, because brokers do not send sensitive values. */
   readonly value: string | null;
   readonly source: ConfigSource;
-  /** Whether it is Kafka's own default. */
+  /** Whether the value is Kafka's own default. */
   readonly isDefault: boolean;
-  /** Whether it cannot be changed while the broker runs. */
+  /** Whether the setting cannot be changed while the broker runs. */
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;
 }
 
-/** One of the sources of a value. The first one with a value counts. */
+/** One of the sources of a setting's value. The first source that has a value takes precedence. */
 export interface ConfigSynonym {
   readonly name: string;
   readonly value: string | null;

@@ -59,7 +59,7 @@ export interface ConfigResource {
 
 export const describeConfigsOptions = declareOptions({
   ...callFields,
-  /** Only these settings. Default: all. */
+  /** The names of the settings to describe. Default: all. */
   names: listOf(text()),
   /** Lists the sources of each value. Default true. */
   includeSynonyms: flag().or(true),
@@ -67,15 +67,15 @@ export const describeConfigsOptions = declareOptions({
   includeDocumentation: flag().or(false),
 });
 
-/** Options of describing settings. */
+/** Options for describing settings. */
 export interface DescribeConfigsOptions extends TypeOf<typeof describeConfigsOptions>, Named {}
 
 /** A change of one setting. */
 export interface ConfigChange {
   readonly name: string;
-  /** `null` restores the default. */
+  /** The new value. `null` restores the default. */
   readonly value: string | number | boolean | null;
-  /** `append` and `subtract` are for lists. Default `set`. */
+  /** How the value is applied. `append` and `subtract` are for lists. Default `set`. */
   readonly operation?: "set" | "append" | "subtract" | undefined;
 }
 

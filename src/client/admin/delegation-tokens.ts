@@ -51,17 +51,17 @@ const BROKER_DEFAULT_MS = -1;
 export interface DelegationToken {
   /** The user name for SCRAM. */
   readonly tokenId: string;
-  /** The password for SCRAM, in base64. Renewing and expiring the token needs it as well. */
+  /** The password for SCRAM, in base64. Renewing and expiring the token requires it as well. */
   readonly hmac: Buffer;
-  /** Such as `User:alice`. */
+  /** The owner of the token, such as `User:alice`. */
   readonly owner: string;
-  /** The principal that requested it (KIP-373); the owner if the broker does not send it. */
+  /** The principal that requested the token (KIP-373); the owner if the broker does not send it. */
   readonly requester: string;
   readonly renewers: readonly string[];
   readonly issueTimestamp: number;
-  /** Its end, unless it is renewed. */
+  /** The time at which the token expires, unless it is renewed. */
   readonly expiryTimestamp: number;
-  /** Its latest end. */
+  /** The time beyond which the token cannot be renewed. */
   readonly maxTimestamp: number;
 }
 
@@ -69,43 +69,43 @@ export const createDelegationTokenOptions = declareOptions({
   ...callFields,
   /** The owner of the token, such as `User:alice`. Default: this client's principal (KIP-373). */
   owner: text(),
-  /** Principals that may renew it besides the owner. */
+  /** Principals that may renew the token besides the owner. */
   renewers: listOf(text()),
-  /** Default: `delegation.token.max.lifetime.ms` of the broker. */
+  /** The maximum lifetime of the token. Default: `delegation.token.max.lifetime.ms` of the broker. */
   maxLifetimeMs: duration(),
 });
 
-/** Options of creating a token. */
+/** Options for creating a token. */
 export interface CreateDelegationTokenOptions
   extends TypeOf<typeof createDelegationTokenOptions>, Named {}
 
 export const renewDelegationTokenOptions = declareOptions({
   ...callFields,
-  /** Default: `delegation.token.expiry.time.ms` of the broker. */
+  /** How long the token is valid from now on. Default: `delegation.token.expiry.time.ms` of the broker. */
   renewPeriodMs: duration(),
 });
 
-/** Options of renewing a token. */
+/** Options for renewing a token. */
 export interface RenewDelegationTokenOptions
   extends TypeOf<typeof renewDelegationTokenOptions>, Named {}
 
 export const expireDelegationTokenOptions = declareOptions({
   ...callFields,
-  /** From now. Default: at once. */
+  /** The time from now until the token expires. Default: at once. */
   expiryPeriodMs: duration(),
 });
 
-/** Options of expiring a token. */
+/** Options for expiring a token. */
 export interface ExpireDelegationTokenOptions
   extends TypeOf<typeof expireDelegationTokenOptions>, Named {}
 
 export const describeDelegationTokensOptions = declareOptions({
   ...callFields,
-  /** Default: all owners whose tokens this client may see. */
+  /** The owners whose tokens are listed. Default: all owners whose tokens this client may see. */
   owners: listOf(text()),
 });
 
-/** Options of listing tokens. */
+/** Options for listing tokens. */
 export interface DescribeDelegationTokensOptions
   extends TypeOf<typeof describeDelegationTokensOptions>, Named {}
 
@@ -144,7 +144,7 @@ export async function createDelegationToken(
   };
 }
 
-/** Extends the lifetime of a token. Returns its end in milliseconds since 1970. */
+/** Extends the lifetime of a token. Returns its expiry time in milliseconds since 1970. */
 export async function renewDelegationToken(
   cluster: Cluster,
   hmac: Buffer,
@@ -168,7 +168,7 @@ export async function expireDelegationToken(
   return response.expiryTimestampMs;
 }
 
-/** The tokens that this client may see. */
+/** Lists the delegation tokens that this client may see. */
 export async function describeDelegationTokens(
   cluster: Cluster,
   options: DescribeDelegationTokensOptions = {},

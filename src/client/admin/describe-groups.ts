@@ -75,7 +75,7 @@ export const describeGroupsOptions = declareOptions({
   includeTopology: flag().or(false),
 });
 
-/** Options of describing groups. */
+/** Options for describing groups. */
 export interface DescribeGroupsOptions extends TypeOf<typeof describeGroupsOptions>, Named {}
 
 /** A group, with its type if you know it: then one request is enough. */

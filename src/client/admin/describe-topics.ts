@@ -40,32 +40,32 @@ const PARTITIONS_PER_ANSWER = 2_000;
 /** A partition in the cluster's metadata. Replicas are broker ids. */
 export interface PartitionDescription {
   readonly partition: number;
-  /** Null while it has none. */
+  /** The leader; null while the partition has none. */
   readonly leader: number | null;
   readonly leaderEpoch: number | null;
-  /** The first one is the preferred leader. */
+  /** The replicas. The first one is the preferred leader. */
   readonly replicas: readonly number[];
   /** The in-sync replicas, including the leader. */
   readonly isr: readonly number[];
   readonly offlineReplicas: readonly number[];
   /** Replicas that may become leader although they are not in sync (KIP-966); null if the broker does not send them. */
   readonly eligibleLeaderReplicas: readonly number[] | null;
-  /** The last known ones, if there are none any more (KIP-966). */
+  /** The last known eligible leader replicas, if the partition no longer has any (KIP-966). */
   readonly lastKnownElr: readonly number[] | null;
 }
 
 /** A topic in the cluster's metadata. */
 export interface TopicDescription {
   readonly name: string;
-  /** Null if the broker does not support topic ids (KIP-516). */
+  /** The id of the topic; null if the broker does not support topic ids (KIP-516). */
   readonly topicId: string | null;
-  /** Whether it is an internal topic of Kafka, such as `__consumer_offsets`. */
+  /** Whether the topic is an internal topic of Kafka, such as `__consumer_offsets`. */
   readonly isInternal: boolean;
-  /** In order of their numbers. */
+  /** The partitions, sorted by number. */
   readonly partitions: readonly PartitionDescription[];
-  /** That of its first partition. */
+  /** The number of replicas of the topic's first partition. */
   readonly replicationFactor: number;
-  /** The operations that this client may perform on it, if requested (KIP-430). */
+  /** The operations that this client may perform on the topic, if requested (KIP-430). */
   readonly authorizedOperations: readonly AclOperation[] | null;
 }
 
@@ -75,20 +75,20 @@ export const listTopicsOptions = declareOptions({
   includeInternal: flag().or(false),
 });
 
-/** Options of listing topics. */
+/** Options for listing topics. */
 export interface ListTopicsOptions extends TypeOf<typeof listTopicsOptions>, Named {}
 
 export const describeTopicsOptions = declareOptions({
   ...callFields,
   includeAuthorizedOperations: flag(),
-  /** The most partitions in one response. Default: 2000, which brokers may lower. */
+  /** The maximum number of partitions in one response. Default: 2000, which brokers may lower. */
   partitionsPerAnswer: whole(),
 });
 
-/** Options of describing topics. */
+/** Options for describing topics. */
 export interface DescribeTopicsOptions extends TypeOf<typeof describeTopicsOptions>, Named {}
 
-/** All topics, sorted by name, in one request. */
+/** Lists all topics, sorted by name, in one request. */
 export async function listTopics(
   cluster: Cluster,
   options: ListTopicsOptions = {},

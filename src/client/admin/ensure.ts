@@ -19,7 +19,7 @@ export interface TopicDifference {
   /** `partitions`, `replicationFactor`, or the name of a setting. */
   readonly what: string;
   readonly wanted: string | number;
-  /** Null for a setting that the broker does not support. */
+  /** The topic's actual value; null for a setting that the broker does not support. */
   readonly found: string | number | null;
 }
 
@@ -43,9 +43,9 @@ export class TopicMismatch extends KafkaError {
 
 export const ensureOptions = declareOptions({
   ...callFields,
-  /** Adds missing partitions. Keys then go to other partitions than before. */
+  /** Adds missing partitions. Existing keys may then map to different partitions. */
   grow: flag(),
-  /** Changes settings with other values. */
+  /** Changes settings whose values differ from the declaration. */
   alter: flag(),
 });
 

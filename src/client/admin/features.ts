@@ -41,18 +41,18 @@ export interface FeatureDescription {
 /** The features of a cluster, sorted by name. */
 export interface Features {
   readonly features: readonly FeatureDescription[];
-  /** Increases with every change; null before the first. */
+  /** The epoch of the features, which increases with every change; null before the first change. */
   readonly epoch: number | null;
 }
 
 /** A feature and its new level. */
 export interface FeatureUpdate {
   readonly feature: string;
-  /** 0 turns the feature off. */
+  /** The new level. 0 turns the feature off. */
   readonly level: number;
   /**
-   * `upgrade` is the default; `safeDowngrade` refuses to lose metadata, `unsafeDowngrade` does not
-   * (KIP-778).
+   * The kind of change. `upgrade` is the default; `safeDowngrade` refuses to lose metadata, `unsafeDowngrade` does
+   * not (KIP-778).
    */
   readonly change?: "upgrade" | "safeDowngrade" | "unsafeDowngrade" | undefined;
 }

@@ -15,13 +15,13 @@ import { groupStateOf, type GroupState, type GroupType } from "./names/group-typ
 /** The fields that members of all types of groups have. */
 export interface GroupMember {
   readonly memberId: string;
-  /** Of a static member (KIP-345). */
+  /** The instance id of a static member (KIP-345); null for other members. */
   readonly instanceId: string | null;
   readonly rackId: string | null;
   readonly clientId: string;
   /** Address of the client as the broker sees it. */
   readonly host: string;
-  /** The partitions that it reads. */
+  /** The partitions that the member reads. */
   readonly assignment: readonly TopicPartition[];
 }
 
@@ -34,12 +34,12 @@ export interface GroupDescription {
   readonly protocolType: string;
   /** The assignor, such as `range`; empty if there is none at the moment. */
   readonly assignor: string;
-  /** `host:port`. */
+  /** The address of the group's coordinator, as `host:port`. */
   readonly coordinator: string;
-  /** Node id of its coordinator. */
+  /** The node id of the group's coordinator. */
   readonly coordinatorId: number;
   readonly members: readonly GroupMember[];
-  /** The operations that this client may perform on it, if requested (KIP-430). */
+  /** The operations that this client may perform on the group, if requested (KIP-430). */
   readonly authorizedOperations: readonly AclOperation[] | null;
 }
 
@@ -52,7 +52,7 @@ export interface DescribedBy {
 
 /** A member of a classic group. */
 export interface ClassicGroupMember extends GroupMember {
-  /** The topics that it subscribes to; empty for members that are no consumers. */
+  /** The topics that the member subscribes to; empty for members that are not consumers. */
   readonly topics: readonly string[];
 }
 
@@ -66,11 +66,11 @@ export interface ClassicGroupDescription extends GroupDescription {
 export interface ConsumerGroupMember extends GroupMember {
   readonly memberEpoch: number;
   readonly topics: readonly string[];
-  /** The pattern that it subscribes to, in RE2 syntax. */
+  /** The pattern that the member subscribes to, in RE2 syntax. */
   readonly topicPattern: string | null;
-  /** The partitions that it gets in the current rebalance. */
+  /** The partitions that the member gets in the current rebalance. */
   readonly targetAssignment: readonly TopicPartition[];
-  /** Whether it still uses the classic protocol; null if the broker does not send it (KIP-1099). */
+  /** Whether the member still uses the classic protocol; null if the broker does not report this (KIP-1099). */
   readonly isClassic: boolean | null;
 }
 

@@ -45,7 +45,7 @@ const offsetDeleteCall = apiCall(ApiKey.OFFSET_DELETE, offsetDeleteRequest, offs
 const OFFSET_FETCH_GROUPS_VERSION = 8;
 /** Groups in one request, which limits the time for decoding a response. */
 const GROUPS_PER_REQUEST_MAX = 100;
-/** For commits from outside the group. */
+/** The generation id for commits from outside the group. */
 const NO_GENERATION = -1;
 
 /** The committed offset of a group in a partition. */
@@ -54,7 +54,7 @@ export interface GroupOffset extends TopicPartition {
   readonly offset: number;
   /** The leader epoch of the record before it, if it is known (KIP-320). */
   readonly leaderEpoch: number | null;
-  /** Free text that was stored with the offset. */
+  /** A free-form string that was stored with the offset. */
   readonly metadata: string;
 }
 
@@ -63,26 +63,26 @@ export type GroupOffsetsQuery =
   | string
   | {
       readonly group: string;
-      /** Only these. Default: all with an offset. */
+      /** The partitions to read. Default: all with a committed offset. */
       readonly partitions?: readonly TopicPartition[] | undefined;
     };
 
 export const groupOffsetsOptions = declareOptions({
   ...callFields,
-  /** Waits for transactions that commit offsets to end (KIP-447). Default false. */
+  /** Waits until transactions that commit offsets have ended (KIP-447). Default false. */
   requireStable: flag().or(false),
 });
 
-/** Options of reading the offsets of groups. */
+/** Options for reading the offsets of groups. */
 export interface GroupOffsetsOptions extends TypeOf<typeof groupOffsetsOptions>, Named {}
 
 export const oneGroupOffsetsOptions = declareOptions({
   ...groupOffsetsOptions.fields,
-  /** Only these. Default: all with an offset. */
+  /** The partitions to read. Default: all with a committed offset. */
   partitions: topicPartitions,
 });
 
-/** Options of reading the offsets of one group. */
+/** Options for reading the offsets of one group. */
 export interface OneGroupOffsetsOptions extends TypeOf<typeof oneGroupOffsetsOptions>, Named {}
 
 /** An offset to set for a group. */

@@ -42,11 +42,11 @@ const LEAVE_REASON_VERSION = 5;
 export interface GroupListing {
   readonly group: string;
   readonly type: GroupType;
-  /** `Unknown` if the broker does not support KIP-518. */
+  /** The state of the group; `Unknown` if the broker does not support KIP-518. */
   readonly state: GroupState;
-  /** `consumer` for groups of consumers; empty for a group that only stores offsets. */
+  /** The protocol type: `consumer` for groups of consumers; empty for a group that only stores offsets. */
   readonly protocolType: string;
-  /** Node id of its coordinator. */
+  /** The node id of the group's coordinator. */
   readonly coordinatorId: number;
 }
 
@@ -60,7 +60,7 @@ export const listGroupsOptions = declareOptions({
   protocolTypes: listOf(text()),
 });
 
-/** Options of listing groups. Default: all. */
+/** Options for listing groups. Default: all. */
 export interface ListGroupsOptions extends TypeOf<typeof listGroupsOptions>, Named {}
 
 /** A member to remove: a static one by its instance id, or any by its member id. */
@@ -68,14 +68,14 @@ export type MemberSelector = { readonly instanceId: string } | { readonly member
 
 export const removeMembersOptions = declareOptions({
   ...callFields,
-  /** For the broker's log (KIP-800). */
+  /** The reason for the removal, which the broker logs (KIP-800). */
   reason: text(),
 });
 
-/** Options of removing members. */
+/** Options for removing members. */
 export interface RemoveMembersOptions extends TypeOf<typeof removeMembersOptions>, Named {}
 
-/** All groups of all coordinators, sorted by name. */
+/** Lists the groups of all coordinators, sorted by name. */
 export async function listGroups(
   cluster: Cluster,
   options: ListGroupsOptions = {},

@@ -28,9 +28,9 @@ export interface GroupPartitionLag extends TopicPartition {
   readonly committed: number | null;
   /** The offset of the next record to be written; null if the partition no longer exists. */
   readonly end: number | null;
-  /** Offsets between the two, including transaction markers; null if one of them is unknown. */
+  /** The number of offsets from `committed` to `end`, including transaction markers; null if either is unknown. */
   readonly lag: number | null;
-  /** The member that reads it, if members were requested. */
+  /** The member that reads the partition, if members were requested. */
   readonly member: GroupMember | null;
 }
 
@@ -39,9 +39,9 @@ export interface GroupLag {
   readonly group: string;
   /** The sum over all partitions with a known lag. */
   readonly lag: number;
-  /** Sorted by topic and partition. */
+  /** The lag of each partition, sorted by topic and partition. */
   readonly partitions: readonly GroupPartitionLag[];
-  /** Set if members were requested. */
+  /** The description of the group, if members were requested. */
   readonly description: AnyGroupDescription | null;
 }
 
@@ -56,7 +56,7 @@ export const groupLagOptions = declareOptions({
   readCommitted: flag().or(false),
 });
 
-/** Options of measuring lag. */
+/** Options for measuring lag. */
 export interface GroupLagOptions extends TypeOf<typeof groupLagOptions>, Named {}
 
 /**

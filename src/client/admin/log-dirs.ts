@@ -42,22 +42,25 @@ const alterReplicaLogDirsCall = apiCall(
 /** A replica of a partition in a log directory. */
 export interface LogDirReplica extends TopicPartition {
   readonly sizeBytes: number;
-  /** Number of records behind the high watermark; for a future replica behind the current one. */
+  /**
+   * The number of records by which the replica trails the high watermark. For a future replica, by which it trails
+   * the current replica.
+   */
   readonly offsetLag: number;
-  /** Whether it will replace the replica in another directory. */
+  /** Whether this is a future replica, which will replace the current one in another directory. */
   readonly isFuture: boolean;
 }
 
 /** A log directory of a broker. */
 export interface LogDir {
   readonly path: string;
-  /** `KAFKA_STORAGE_ERROR` if it is offline; the other fields are then empty. */
+  /** The error `KAFKA_STORAGE_ERROR` if the directory is offline; the other fields are then empty. */
   readonly error: KafkaError | undefined;
-  /** Size of its volume; null if the broker does not support KIP-827. */
+  /** The size of the directory's volume; null if the broker does not support KIP-827. */
   readonly totalBytes: number | null;
-  /** Free bytes of its volume; null if the broker does not support KIP-827. */
+  /** The free bytes of the directory's volume; null if the broker does not support KIP-827. */
   readonly usableBytes: number | null;
-  /** Whether it gets no new replicas. */
+  /** Whether the directory is cordoned, so that it gets no new replicas. */
   readonly isCordoned: boolean;
   readonly replicas: readonly LogDirReplica[];
 }
@@ -82,9 +85,9 @@ export interface Replica extends TopicPartition {
 
 /** The directories of a replica. */
 export interface ReplicaLogDirs {
-  /** Null if the broker has no such replica. */
+  /** The directory of the current replica; null if the broker has no such replica. */
   readonly current: ReplicaPlace | null;
-  /** Null unless it is being moved. */
+  /** The directory to which the replica is being moved; null if it is not being moved. */
   readonly future: ReplicaPlace | null;
 }
 
@@ -106,11 +109,11 @@ export type ReplicaOutcome<Value = undefined> = PartitionOutcome<Value> & Replic
 
 export const describeLogDirsOptions = declareOptions({
   ...callFields,
-  /** Only these partitions. Default: all. */
+  /** The partitions to describe. Default: all. */
   partitions: topicPartitions,
 });
 
-/** Options of describing log directories. */
+/** Options for describing log directories. */
 export interface DescribeLogDirsOptions extends TypeOf<typeof describeLogDirsOptions>, Named {}
 
 type WireLogDir = ElementOf<DescribeLogDirsResponse["results"]>;
@@ -186,7 +189,7 @@ function logDirOf(wire: WireLogDir): LogDir {
   };
 }
 
-/** Size of the replicas on all brokers. Replicas that are being moved count twice. */
+/** Returns the sizes of the replicas on all brokers. Replicas that are being moved count twice. */
 export async function replicaSizes(
   cluster: Cluster,
   options: DescribeLogDirsOptions = {},

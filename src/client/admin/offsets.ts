@@ -66,9 +66,9 @@ export interface OffsetQuery extends TopicPartition {
 
 /** The result of a query. */
 export interface FoundOffset {
-  /** Null if there is no such record. */
+  /** The offset that was found; null if there is no such record. */
   readonly offset: number | null;
-  /** The timestamp of the record, milliseconds since 1970; null if the place is no record. */
+  /** The timestamp of the record, milliseconds since 1970; null if the offset does not denote a record. */
   readonly timestamp: number | null;
   /** The epoch of the leader that wrote the record. */
   readonly leaderEpoch: number | null;
@@ -76,11 +76,11 @@ export interface FoundOffset {
 
 export const listOffsetsOptions = declareOptions({
   ...callFields,
-  /** Makes the end the last stable offset, before open transactions. Default false. */
+  /** Uses the last stable offset as the end, so that open transactions are left out. Default false. */
   readCommitted: flag().or(false),
 });
 
-/** Options of finding offsets. */
+/** Options for finding offsets. */
 export interface ListOffsetsOptions extends TypeOf<typeof listOffsetsOptions>, Named {}
 
 /** Finds offsets, with one request to each leader; one outcome for each query. */
@@ -204,7 +204,7 @@ export async function topicOffsetsOf(
 
 /** A partition and the records to delete. */
 export interface RecordsToDelete extends TopicPartition {
-  /** Deletes records before this offset; `end` means all. */
+  /** The offset before which records are deleted; `end` means all. */
   readonly before: number | "end";
 }
 

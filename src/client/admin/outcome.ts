@@ -2,7 +2,7 @@ import { assert } from "../../core/assert.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
 import type { KafkaError } from "../errors.ts";
 
-/** A value, or the error why there is none. */
+/** A value, or the error that explains why there is none. */
 export type Settled<Value> =
   | { readonly value: Value; readonly error: undefined }
   | { readonly value: undefined; readonly error: KafkaError };

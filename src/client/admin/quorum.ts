@@ -51,16 +51,16 @@ export interface QuorumEndpoint {
 /** A replica of the metadata log. */
 export interface QuorumReplica {
   readonly replicaId: number;
-  /** Null for quorums with static voters (KIP-853). */
+  /** The id of the metadata log directory; null for quorums with static voters (KIP-853). */
   readonly directoryId: string | null;
   readonly logEndOffset: number;
   /** Number of records behind the leader. */
   readonly lag: number;
-  /** Milliseconds since 1970; null before the first Fetch. */
+  /** The time of the replica's last Fetch, in milliseconds since 1970; null before the first one. */
   readonly lastFetchTimestamp: number | null;
-  /** When it last had the whole log, in milliseconds since 1970. */
+  /** When the replica last had the whole log, in milliseconds since 1970. */
   readonly lastCaughtUpTimestamp: number | null;
-  /** Empty for observers, and if the broker does not send them. */
+  /** The addresses of a voter; empty for observers, and if the broker does not send them. */
   readonly endpoints: readonly QuorumEndpoint[];
 }
 
@@ -69,7 +69,7 @@ export interface QuorumDescription {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly highWatermark: number;
-  /** Sorted by id, like the observers. */
+  /** The voters, sorted by id like the observers. */
   readonly voters: readonly QuorumReplica[];
   readonly observers: readonly QuorumReplica[];
 }
@@ -82,7 +82,7 @@ export interface NewVoter {
   readonly endpoints: readonly QuorumEndpoint[];
 }
 
-/** A voter, by its id and that of its directory. */
+/** A voter, identified by its node id and its directory id. */
 export interface VoterKey {
   readonly voterId: number;
   readonly directoryId: string;
@@ -90,11 +90,11 @@ export interface VoterKey {
 
 export const voterOptions = declareOptions({
   ...callFields,
-  /** A cluster with another id refuses the call with `INCONSISTENT_CLUSTER_ID`. */
+  /** The expected cluster id. A cluster with another id refuses the call with `INCONSISTENT_CLUSTER_ID`. */
   clusterId: text(),
 });
 
-/** Options of changing the voters. */
+/** Options for changing the voters. */
 export interface VoterOptions extends TypeOf<typeof voterOptions>, Named {}
 
 type WireReplica = ElementOf<

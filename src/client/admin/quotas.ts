@@ -37,8 +37,8 @@ const MatchType = { EXACT: 0, DEFAULT: 1, ANY: 2 } as const;
 export type QuotaEntityType = "user" | "client-id" | "ip";
 
 /**
- * The entity of a quota: a user, a client id, both together, or an IP address. `null` means the default of all without
- * a quota of their own.
+ * The entity of a quota: a user, a client id, both together, or an IP address. `null` means the default for all
+ * entities without a quota of their own.
  */
 export type QuotaEntity = Readonly<Partial<Record<QuotaEntityType, string | null>>>;
 
@@ -55,11 +55,11 @@ export interface ClientQuotas {
 
 export const describeClientQuotasOptions = declareOptions({
   ...callFields,
-  /** Only entities with exactly the types in the filter. Default false. */
+  /** Matches only entities with exactly the types in the filter. Default false. */
   strict: flag().or(false),
 });
 
-/** Options of listing quotas. */
+/** Options for listing quotas. */
 export interface DescribeClientQuotasOptions
   extends TypeOf<typeof describeClientQuotasOptions>, Named {}
 
@@ -71,7 +71,7 @@ export interface QuotaAlteration {
 
 const entityTypes: readonly QuotaEntityType[] = ["user", "client-id", "ip"];
 
-/** The quotas that match a filter; all without one (KIP-546). */
+/** Lists the quotas that match a filter, or all quotas without a filter (KIP-546). */
 export async function describeClientQuotas(
   cluster: Cluster,
   filter: QuotaFilter = {},

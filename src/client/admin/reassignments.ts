@@ -51,7 +51,7 @@ export type ElectionType = "preferred" | "unclean";
 
 /** The result of an election. */
 export interface ElectedLeader {
-  /** False if the right replica was the leader already. */
+  /** Whether a new leader was elected; false if the right replica was already the leader. */
   readonly elected: boolean;
 }
 
@@ -70,7 +70,7 @@ export const reassignOptions = declareOptions({
 /** Options of a reassignment. */
 export interface ReassignOptions extends TypeOf<typeof reassignOptions>, Named {}
 
-/** A reassignment under way. Replicas are broker ids. */
+/** A reassignment in progress. Replicas are broker ids. */
 export interface OngoingReassignment extends TopicPartition {
   /** All current replicas, including those that are added and removed. */
   readonly replicas: readonly number[];
@@ -215,7 +215,7 @@ export async function alterPartitionReassignments(
   return reassignments.map((item) => partitionOutcome(item, resultOf(settled, item)));
 }
 
-/** The reassignments under way, of all partitions or of some (KIP-455). */
+/** Lists the reassignments in progress, of all partitions or of the given ones (KIP-455). */
 export async function listPartitionReassignments(
   cluster: Cluster,
   partitions: readonly TopicPartition[] | null = null,

@@ -28,11 +28,11 @@ export type ResetPlace =
 
 export const resetGroupOffsetsOptions = declareOptions({
   ...callFields,
-  /** Partitions of these topics. Default: all with a committed offset. */
+  /** The topics whose partitions are reset. Default: all with a committed offset. */
   topics: listOf(text()),
 });
 
-/** Options of resetting offsets. */
+/** Options for resetting offsets. */
 export interface ResetGroupOffsetsOptions extends TypeOf<typeof resetGroupOffsetsOptions>, Named {}
 
 /** The new offset of a group in a partition. */

@@ -60,9 +60,9 @@ export interface ScramUpsertion {
   readonly user: string;
   readonly mechanism: ScramMechanism;
   readonly password: string | Uint8Array;
-  /** 4096 to 16384. Default 4096. */
+  /** The number of iterations, from 4096 to 16384. Default 4096. */
   readonly iterations?: number | undefined;
-  /** Default: random. */
+  /** The salt. Default: random. */
   readonly salt?: Uint8Array | undefined;
 }
 

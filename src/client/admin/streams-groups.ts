@@ -17,7 +17,7 @@ export interface StreamsTask {
 
 /** The progress of a member with a task. */
 export interface StreamsTaskOffset extends StreamsTask {
-  /** The sum over the changelogs of its state. */
+  /** The sum of the offsets in the changelogs of the task's state. */
   readonly offset: number;
 }
 
@@ -32,7 +32,7 @@ export interface StreamsTasks {
 export interface StreamsGroupMember extends GroupMember {
   readonly memberEpoch: number;
   readonly topologyEpoch: number;
-  /** Members with the same id share the state on a machine. */
+  /** The id of the member's process. Members with the same id share the state on a machine. */
   readonly processId: string;
   /** The address for interactive queries. */
   readonly userEndpoint: { readonly host: string; readonly port: number } | null;
@@ -40,18 +40,18 @@ export interface StreamsGroupMember extends GroupMember {
   readonly taskOffsets: readonly StreamsTaskOffset[];
   readonly taskEndOffsets: readonly StreamsTaskOffset[];
   readonly tasks: StreamsTasks;
-  /** The tasks that it gets in the current rebalance. */
+  /** The tasks that the member gets in the current rebalance. */
   readonly targetTasks: StreamsTasks;
-  /** Whether it still uses the classic protocol. */
+  /** Whether the member still uses the classic protocol. */
   readonly isClassic: boolean;
 }
 
 /** An internal topic of a topology. */
 export interface StreamsInternalTopic {
   readonly name: string;
-  /** 0: as many as the source topics have. */
+  /** The number of partitions. 0 means as many as the source topics have. */
   readonly partitions: number;
-  /** 0: the broker's default. */
+  /** The replication factor. 0 means the broker's default. */
   readonly replicationFactor: number;
   readonly configs: Readonly<Record<string, string>>;
 }
@@ -69,9 +69,9 @@ export interface StreamsSubtopology {
 export interface StreamsNode {
   readonly name: string;
   readonly kind: "source" | "processor" | "sink" | "unknown";
-  /** For sources; empty if they are chosen at runtime. */
+  /** The topics of a source; empty if they are chosen at runtime. */
   readonly sourceTopics: readonly string[];
-  /** For sinks; null if it is chosen at runtime. */
+  /** The topic of a sink; null if it is chosen at runtime. */
   readonly sinkTopic: string | null;
   readonly stores: readonly string[];
   /** Names of the next nodes. */
@@ -95,11 +95,11 @@ export interface StreamsGroupDescription extends GroupDescription {
   readonly type: "Streams";
   readonly groupEpoch: number;
   readonly assignmentEpoch: number;
-  /** Null before a member has sent the topology. */
+  /** The epoch of the topology; null before a member has sent the topology. */
   readonly topologyEpoch: number | null;
   readonly subtopologies: readonly StreamsSubtopology[];
   readonly members: readonly StreamsGroupMember[];
-  /** Set if it was requested and the broker has it. */
+  /** The topology, if it was requested and the broker has it. */
   readonly topology: StreamsTopology | null;
   readonly topologyStatus: "notRequested" | "notStored" | "error" | "available" | "unknown";
 }

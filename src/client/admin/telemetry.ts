@@ -16,8 +16,8 @@ const subscriptionsCall = apiCall(
 );
 
 /**
- * The id of this client in the metrics that brokers collect (KIP-714). A client without one gets a new id. Throws
- * `UNSUPPORTED_API` if no broker collects metrics.
+ * Returns the id of this client in the metrics that brokers collect (KIP-714). A client without one gets a new id.
+ * Throws `UNSUPPORTED_API` if no broker collects metrics.
  */
 export async function clientInstanceId(
   cluster: Cluster,

@@ -52,15 +52,15 @@ const assignments = listOf(listOf(whole()));
 
 export const newTopic = declareOptions({
   name: text().required(),
-  /** Default, and -1: `num.partitions` of the broker. */
+  /** The number of partitions. Default, and -1: `num.partitions` of the broker. */
   partitions: whole({ min: -1 }),
-  /** Default, and -1: `default.replication.factor` of the broker. */
+  /** The number of replicas. Default, and -1: `default.replication.factor` of the broker. */
   replicationFactor: whole({ min: -1 }),
-  /** Instead of the two numbers: the broker ids of each partition, the preferred leader first. */
+  /** The broker ids of each partition, the preferred leader first. Replaces `partitions` and `replicationFactor`. */
   assignments,
   /** Settings by Kafka's names, such as `retention.ms`. */
   config: settings(),
-  /** Another name of `config`. */
+  /** An alias of `config`. */
   configs: settings(),
 });
 
@@ -73,7 +73,7 @@ export interface CreatedTopic {
   readonly topicId: string | null;
   readonly partitions: number | null;
   readonly replicationFactor: number | null;
-  /** Its settings, including defaults; null without permission to see them. */
+  /** The topic's settings, including defaults; null without permission to see them. */
   readonly configs: readonly ConfigValue[] | null;
 }
 
@@ -85,7 +85,7 @@ export const createTopicsOptions = declareOptions({
   waitForLeaders: flag().or(true),
 });
 
-/** Options of creating topics. */
+/** Options for creating topics. */
 export interface CreateTopicsOptions extends TypeOf<typeof createTopicsOptions>, Named {}
 
 /** A topic by its name, or by its id (KIP-516). */
@@ -115,7 +115,7 @@ export const createPartitionsOptions = declareOptions({
   waitForLeaders: flag().or(true),
 });
 
-/** Options of adding partitions to topics. */
+/** Options for adding partitions to topics. */
 export interface CreatePartitionsOptions extends TypeOf<typeof createPartitionsOptions>, Named {}
 
 export const growOptions = declareOptions({
@@ -124,7 +124,7 @@ export const growOptions = declareOptions({
   assignments: assignments,
 });
 
-/** Options of adding partitions to a topic. */
+/** Options for adding partitions to a topic. */
 export interface GrowOptions extends TypeOf<typeof growOptions>, Named {}
 
 type CreateAnswer = ElementOf<CreateTopicsResponse["topics"]>;

@@ -93,7 +93,7 @@ export interface TransactionListing {
   readonly transactionalId: string;
   readonly producerId: number;
   readonly state: TransactionState;
-  /** Node id of its coordinator. */
+  /** The node id of the transaction coordinator. */
   readonly coordinatorId: number;
 }
 
@@ -103,11 +103,11 @@ export const listTransactionsOptions = declareOptions({
   producerIds: listOf(whole()),
   /** Only transactions that have been open for longer (KIP-994). */
   runningLongerThanMs: duration(),
-  /** In RE2 syntax (KIP-1152). */
+  /** A pattern for the transactional ids, in RE2 syntax (KIP-1152). */
   transactionalIdPattern: text(),
 });
 
-/** Options of listing transactional ids. Default: all. */
+/** Options for listing transactional ids. Default: all. */
 export interface ListTransactionsOptions extends TypeOf<typeof listTransactionsOptions>, Named {}
 
 /** A transactional id with its transaction. */
@@ -118,7 +118,7 @@ export interface TransactionDescription {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly timeoutMs: number;
-  /** Milliseconds since 1970; null without an open transaction. */
+  /** When the open transaction began, in milliseconds since 1970; null without an open transaction. */
   readonly startTimestamp: number | null;
   /** The partitions of the open transaction. */
   readonly partitions: readonly TopicPartition[];
@@ -129,21 +129,21 @@ export interface ProducerState {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly lastSequence: number;
-  /** The timestamp of its last batch, milliseconds since 1970. */
+  /** The timestamp of the producer's last batch, in milliseconds since 1970. */
   readonly lastTimestamp: number;
-  /** Null before the first marker of a coordinator. */
+  /** The epoch of the coordinator that wrote the last marker; null before the first marker. */
   readonly coordinatorEpoch: number | null;
-  /** First offset of its open transaction; null without one. */
+  /** The first offset of the producer's open transaction; null without one. */
   readonly currentTransactionStartOffset: number | null;
 }
 
 export const describeProducersOptions = declareOptions({
   ...callFields,
-  /** Asks this replica. Default: the leaders. */
+  /** The broker whose replicas are asked. Default: the leaders. */
   brokerId: whole(),
 });
 
-/** Options of describing producers. */
+/** Options for describing producers. */
 export interface DescribeProducersOptions extends TypeOf<typeof describeProducersOptions>, Named {}
 
 /** A transaction to abort in one partition (KIP-664). */
@@ -154,11 +154,11 @@ export type AbortTransactionSpec = TopicPartition &
         readonly producerEpoch: number;
         readonly coordinatorEpoch: number;
       }
-    /** Its first offset in the partition. Producer and epochs are then looked up. */
+    /** The transaction's first offset in the partition. Producer and epochs are then looked up. */
     | { readonly startOffset: number }
   );
 
-/** The new identity that fences earlier producers. */
+/** The new producer id and epoch, which fence earlier producers. */
 export interface FencedProducer {
   readonly producerId: number;
   readonly producerEpoch: number;

@@ -17,7 +17,7 @@ import {
 } from "../options/kinds.ts";
 import { declareOptions, unionOf } from "../options/options.ts";
 
-/** What a client needs of the platform. */
+/** The parts of the platform that a client needs. */
 export interface ClientPlatform extends Pick<Platform, "clock" | "network" | "random"> {
   /** Carries the requests of codecs to schema registries instead of the machine's network. The test kit sets it. */
   readonly registryHttp?: HttpCaller | undefined;
@@ -25,14 +25,14 @@ export interface ClientPlatform extends Pick<Platform, "clock" | "network" | "ra
 
 /** Options of every call on the cluster. */
 export const callFields = {
-  /** For the whole call, including retries. Default: the client's `requestTimeoutMs`. */
+  /** The timeout of the whole call, including retries. Default: the client's `requestTimeoutMs`. */
   timeoutMs: duration(),
-  /** Stops waiting. */
+  /** A signal that cancels the wait. */
   signal: abortSignal(),
 };
 export const callOptions = declareOptions(callFields);
 
-/** Limits of a call on the cluster. */
+/** The timeout and abort signal of a call on the cluster. */
 export interface CallOptions extends TypeOf<typeof callOptions>, Named {}
 
 export const connectCall = declareOptions({
@@ -80,11 +80,11 @@ const saslOptions = unionOf<SaslOptions>({
 
 export const clusterOptions = declareOptions({
   platform: unchecked<ClientPlatform>("clock, network and randomness").required(),
-  /** One or more `host:port`. */
+  /** The bootstrap addresses: one or more `host:port`. */
   bootstrap: listOf(text()).required(),
-  /** Names this client in logs and quotas of brokers. Default `moldau`. */
+  /** The name of this client in the logs and quotas of brokers. Default `moldau`. */
   clientId: text().or("moldau"),
-  /** For one connection attempt, and for one response. Default 30,000. */
+  /** The timeout of one connection attempt, and of one response. Default 30,000. */
   requestTimeoutMs: timeout().or(30_000),
   /**
    * Where the client logs: `console`, pino, an object with `error`, `warn`, `info` and `debug`, or a level such as
@@ -97,7 +97,7 @@ export const clusterOptions = declareOptions({
   sasl: saslOptions,
   /** The rack of this client (`client.rack`), so that it can read from a replica nearby. */
   rack: text(),
-  /** Until an unused connection is closed (`connections.max.idle.ms`). Default: nine minutes. */
+  /** How long an unused connection stays open (`connections.max.idle.ms`). Default: nine minutes. */
   connectionIdleMaxMs: duration(),
   /** How old metadata may become before it is refreshed (`metadata.max.age.ms`). Default 300,000. */
   metadataMaxAgeMs: duration().or(300_000),

@@ -148,7 +148,10 @@ export class Cluster {
     return Cluster.#open(options, call, false);
   }
 
-  /** The same for addresses of controllers, which answer a part of the admin's calls, also without any broker. */
+  /**
+   * Like {@link connect}, but for addresses of controllers. They answer some of the admin's calls, even if no
+   * broker runs.
+   */
   static connectToControllers(options: ClusterOptions, call?: ConnectCall): Promise<Cluster> {
     return Cluster.#open(options, call, true);
   }
@@ -196,12 +199,12 @@ export class Cluster {
     }
   }
 
-  /** Names this client in logs and quotas of brokers. */
+  /** The name of this client in the logs and quotas of brokers. */
   get clientId(): string {
     return this.#clientId;
   }
 
-  /** `null` if brokers have none. */
+  /** The id of the cluster; `null` if the brokers have none. */
   get clusterId(): string | null {
     return this.#cache.clusterId;
   }
@@ -225,7 +228,7 @@ export class Cluster {
     return new Deadline(clock, timeoutMs ?? this.requestTimeoutMs, signal, random);
   }
 
-  /** Sends a request to any broker. It must not change anything. */
+  /** Sends a request to any broker. The request must not change anything. */
   async ask<Req extends Fields, Res extends Fields>(
     call: ApiCall<Req, Res>,
     body: InputOf<Message<Req>>,
@@ -236,8 +239,8 @@ export class Cluster {
   }
 
   /**
-   * Limits of a request that any broker can answer. The default is half of the request timeout, so that one silent
-   * broker does not use up all the time.
+   * The timeout and signal of a request that any broker can answer. The default is half of the request timeout, so
+   * that one silent broker does not use up all the time.
    */
   anyBrokerBounds(deadline: Deadline): ReturnType<Cluster["bounds"]> {
     const bounds = this.bounds(deadline);
@@ -256,7 +259,7 @@ export class Cluster {
     return this.brokers.size > 1 ? Math.ceil(this.requestTimeoutMs / 2) : this.requestTimeoutMs;
   }
 
-  /** Limits of one request within a deadline. */
+  /** The timeout and signal of one request within a deadline. */
   bounds(deadline: Deadline): { readonly timeoutMs: number; readonly signal?: AbortSignal } {
     const timeoutMs = Math.min(this.requestTimeoutMs, Math.max(1, deadline.remainingMs()));
     return { timeoutMs, ...(deadline.signal === undefined ? {} : { signal: deadline.signal }) };
@@ -333,10 +336,10 @@ export class Cluster {
   }
 
   /**
-   * Takes a leader from another response than Metadata (KIP-951: `currentLeader` and `nodeEndpoints`), which saves a
-   * refresh.
+   * Accepts a leader from a response other than Metadata (KIP-951: `currentLeader` and `nodeEndpoints`), which
+   * saves a refresh.
    *
-   * @returns whether it is newer than the cached one
+   * @returns whether the leader is newer than the cached one
    */
   learnLeader(
     topic: string,
@@ -367,7 +370,7 @@ export class Cluster {
     return found.leaderId;
   }
 
-  /** Marks cached metadata as outdated that an error shows to be wrong, so that the next call requests it again. */
+  /** Marks cached metadata as outdated if the error shows it to be wrong, so that the next call requests it again. */
   forget(thrown: unknown): void {
     if (!(thrown instanceof KafkaError)) {
       if (isRetriableError(thrown)) this.#cache.markAllStale();
@@ -416,7 +419,7 @@ export class Cluster {
     return this.#pool.node(nodeId)?.open(channel);
   }
 
-  /** Closes the connection of a channel to this broker, also if it is still being opened. */
+  /** Closes the connection of a channel to this broker, even if it is still being opened. */
   closeConnectionTo(nodeId: number, channel: string): void {
     const endpoint = this.#pool.node(nodeId);
     if (endpoint !== undefined) this.#pool.closeChannel(endpoint, channel);

@@ -37,7 +37,7 @@ type Answer = Omit<ElementOf<FindCoordinatorResponse["coordinators"]>, "key">;
 export interface CoordinatorsOptions {
   /** Connects to any broker. */
   readonly connect: () => Promise<BrokerConnection>;
-  /** For one response. */
+  /** The timeout of one response. */
   readonly timeoutMs: () => number;
 }
 

@@ -57,7 +57,8 @@ export type CommitMode =
   /** Only by `commit()` or in a transaction. */
   | "manual"
   /**
-   * Like `processed`, at another interval. 0 commits as soon as a record is processed and the last commit is answered.
+   * Like `processed`, at a different interval. 0 commits as soon as a record is processed and the last commit is
+   * answered.
    */
   | { readonly everyMs: number };
 
@@ -109,37 +110,37 @@ export const consumeOptions = declareOptions({
   group: text(),
   /** Reads these partitions of each topic, without a group. Default: all, including new ones. */
   partitions: listOf(whole()),
-  /** Default `earliest`. */
+  /** Where to begin in a partition without a committed offset. Default `earliest`. */
   from: startPlace.or("earliest"),
   /**
-   * Default: the same as `from` for `earliest`, `latest` and a duration; `fail` for offsets and `none`; else
-   * `earliest`.
+   * Where to continue if an offset is not in the log. Default: the same as `from` for `earliest`, `latest` and a
+   * duration; `fail` for offsets and `none`; else `earliest`.
    */
   onOutOfRange: outOfRangePolicy,
-  /** Default `processed`. */
+  /** When offsets are committed. Default `processed`. */
   commit: commitMode.or("processed"),
-  /** Stops at the end that each partition has when reading begins. Default: reads without an end. */
+  /** Stops at the end that each partition has when reading begins. Default: reads forever. */
   until: oneOf("end"),
-  /** `read_committed` skips records of open and aborted transactions. Default `read_committed`. */
+  /** The isolation level. `read_committed` skips records of open and aborted transactions. Default `read_committed`. */
   isolation: oneOf("read_committed", "read_uncommitted").or("read_committed"),
   /** Closes the consumer when aborted. Its loops end normally. */
   signal: abortSignal(),
-  /** Default `throw`. */
+  /** What to do with records that their codecs cannot decode. Default `throw`. */
   onDecodeError: decodeErrorPolicy.or("throw"),
 
-  /** The broker waits until it has this many bytes. Default 1. */
+  /** The number of bytes that the broker waits for before it responds. Default 1. */
   fetchMinBytes: wireBytes().or(1),
-  /** How long the broker waits for them. Default 500. */
+  /** How long the broker waits for `fetchMinBytes`. Default 500. */
   fetchWaitMs: wireDuration().or(500),
-  /** The largest response, unless its first batch is larger. Default 50 MiB. */
+  /** The maximum size of a response, unless its first batch is larger. Default 50 MiB. */
   fetchMaxBytes: wireBytes().or(50 * MIB),
-  /** The most bytes of one partition in a response, unless its first batch is larger. Default 1 MiB. */
+  /** The maximum bytes of one partition in a response, unless its first batch is larger. Default 1 MiB. */
   fetchPartitionMaxBytes: wireBytes().or(MIB),
-  /** The most bytes to buffer for all partitions, including pending responses. Default 64 MiB. */
+  /** The maximum bytes to buffer for all partitions, including pending responses. Default 64 MiB. */
   prefetchMaxBytes: bytes().or(64 * MIB),
   /**
-   * The most bytes to buffer for one partition. With much more than one response, buffered records survive the short
-   * garbage collections and cost more. Default 1 MiB.
+   * The maximum bytes to buffer for one partition. With much more than one response, buffered records survive minor
+   * garbage collections and cost more time. Default 1 MiB.
    */
   prefetchPartitionBytes: bytes().or(MIB),
   /**
@@ -149,28 +150,29 @@ export const consumeOptions = declareOptions({
   decompressedMaxBytes: bytes().or(256 * MIB),
   /** Whether to verify the checksums of batches. Default true. */
   checkCrcs: flag().or(true),
-  /** The rack of this consumer, so that it can read from a replica nearby (KIP-392). Default: that of the client. */
+  /** The rack of this consumer, so that it can read from a replica nearby (KIP-392). Default: the client's rack. */
   rack: text(),
   /** How often to look for new topics and partitions. Default 60,000. */
   metadataMaxAgeMs: duration().or(60_000),
 
   /** Makes this a static member (KIP-345), which can restart within the session timeout without a rebalance. */
   instanceId: text(),
-  /** `auto` uses the new protocol (KIP-848) if the broker serves it. Default `auto`. */
+  /** The group protocol. `auto` uses the new protocol (KIP-848) if the broker serves it. Default `auto`. */
   groupProtocol: oneOf("auto", "classic", "consumer").or("auto"),
   /**
-   * Classic protocol, in order of preference. Default: only `cooperative-sticky`, because members that offer others as
-   * well revoke all partitions in each rebalance (KIP-429). If the group does not support it, all four are offered.
-   * Other clients can only join the group if they support one of the offered assignors.
+   * The assignors for the classic protocol, in order of preference. Default: only `cooperative-sticky`, because
+   * members that offer others as well revoke all partitions in each rebalance (KIP-429). If the group does not
+   * support it, all four are offered. Other clients can only join the group if they support one of the offered
+   * assignors.
    */
   assignors,
-  /** New protocol: `uniform` or `range`. Default: the first one of the broker. */
+  /** The assignor for the new protocol: `uniform` or `range`. Default: the broker's first assignor. */
   remoteAssignor: text(),
-  /** Classic protocol. Default 45,000. */
+  /** The session timeout in the classic protocol. Default 45,000. */
   sessionTimeoutMs: wireDuration().or(45_000),
-  /** Classic protocol. Default 3,000. */
+  /** The interval between heartbeats in the classic protocol. Default 3,000. */
   heartbeatIntervalMs: wireDuration().or(3_000),
-  /** How long a rebalance waits for records in process. Default 60,000. */
+  /** How long a rebalance waits for records that are being processed. Default 60,000. */
   rebalanceTimeoutMs: wireDuration().or(60_000),
   /** The longest time between requests for records. After that the member leaves the group. Default 300,000. */
   maxPollIntervalMs: duration().or(300_000),

@@ -50,13 +50,13 @@ const ASSIGNORS: MembershipOptions["assignors"] = ["cooperative-sticky"];
 /** Most other clients offer one of these by default. */
 const OTHER_ASSIGNORS: MembershipOptions["assignors"] = ["range", "roundrobin", "sticky"];
 
-/** The position of a consumer in a partition, and the end of that. */
+/** The position of a consumer in a partition, and the end of that partition. */
 export interface PartitionLag extends TopicPartition {
   /** Offset of the next record. */
   readonly position: number;
   /** The end of the records that this consumer can read, as of the last response. */
   readonly end: number;
-  /** Offsets between position and end. */
+  /** The number of offsets between `position` and `end`. */
   readonly lag: number;
 }
 
@@ -75,25 +75,25 @@ export interface ConsumerParts {
 }
 
 /**
- * Reads topics, alone or as a member of a group. It returns the records of a partition in order, each once. It retries
- * by itself; an error that no retry helps with ends the loop with a `KafkaError`.
+ * Reads topics, alone or as a member of a group. It returns the records of a partition in order, each once. It
+ * retries by itself; a non-retriable error ends the loop with a `KafkaError`.
  *
- * It starts when the program asks for the first record, or calls {@link ready}. One loop runs at a time: over single
- * records (`for await (const record of consumer)`), over {@link batches}, with {@link forEach}, as a stream, or with
- * calls of {@link poll}.
+ * It starts when the program asks for the first record, or calls {@link ready}. One loop runs at a time: over
+ * single records (`for await (const record of consumer)`), over {@link batches}, with {@link forEach}, as a stream,
+ * or with calls of {@link poll}.
  *
- * A record counts as processed when the program asks for the next one, after the body of the loop has returned. In a
- * group the consumer commits processed records once a second (see the option `commit`), before partitions are revoked,
- * at the end of the loop and on {@link close}. So after a crash at most the last second is processed again, and no
- * record is lost. Committed offsets never go back, unless the program seeks.
+ * A record counts as processed when the program asks for the next one, after the body of the loop has returned. In
+ * a group the consumer commits processed records once a second (see the option `commit`), before partitions are
+ * revoked, at the end of the loop and on {@link close}. So after a crash at most the last second is processed
+ * again, and no record is lost. Committed offsets never go back, unless the program seeks.
  *
- * If a loop is left by an error or by `break`, its record or batch is not processed, and the next loop begins with it.
- * If it is processed before a `break`, say so in the body: with `await consumer.commit()`, or, without a group, with
- * `consumer.seek(record, record.offset + 1)`. The same skips a record that cannot be processed.
+ * If a loop is left by an error or by `break`, its record or batch is not processed, and the next loop begins with
+ * it. If it is processed before a `break`, say so in the body: with `await consumer.commit()`, or, without a group,
+ * with `consumer.seek(record, record.offset + 1)`. The same skips a record that cannot be processed.
  *
- * If a loop has ended and no other one starts soon, the consumer releases its connections and memory, and leaves its
- * group, so that others read its partitions. The next loop or call continues where it was, unless another member has
- * committed since.
+ * If a loop has ended and no other one starts soon, the consumer releases its connections and memory, and leaves
+ * its group, so that others read its partitions. The next loop or call continues where it was, unless another
+ * member has committed since.
  */
 export class Consumer<const T extends TopicsToRead = TopicsToRead>
   implements AsyncIterable<RecordOf<T>>, AsyncDisposable
@@ -285,7 +285,7 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
 
   // Seeking
 
-  /** Continues to read a partition at this offset. Later commits follow, even back. */
+  /** Continues to read a partition at this offset. Later commits follow the new position, even if it is lower. */
   seek(partition: TopicPartition, offset: number): void {
     checkPlace(partition, offset);
     this.#core.seek(this.#core.assigned(partition), offset);
@@ -396,15 +396,15 @@ export class Consumer<const T extends TopicsToRead = TopicsToRead>
   // Closing
 
   /**
-   * Ends loops, commits processed records and leaves the group. Waits up to `drainMs` (default 5,000) for a record that
-   * a loop is processing; after that another member reads it again. When the option `signal` closes the consumer, it
-   * waits as long as necessary.
+   * Ends loops, commits processed records and leaves the group. Waits up to `drainMs` (default 5,000) for a record
+   * that a loop is processing; after that another member reads it again. When the option `signal` closes the
+   * consumer, it waits as long as necessary.
    *
-   * If the body of the loop itself waits for this call, its record is not waited for: call `commit()` before if it is
-   * processed, or leave the loop with `break` and close the consumer after it. Records from {@link poll} are only
-   * waited for if `drainMs` is set.
+   * If the body of the loop itself waits for this call, its record is not waited for: call `commit()` before if it
+   * is processed, or leave the loop with `break` and close the consumer after it. Records from {@link poll} are
+   * only waited for if `drainMs` is set.
    *
-   * Rejects if offsets could not be committed. The consumer is closed all the same.
+   * Rejects if offsets could not be committed. The consumer is closed anyway.
    */
   close(options: ConsumerCloseOptions = {}): Promise<void> {
     try {

@@ -18,17 +18,17 @@ import type { TopicPartition } from "../../core/topic-partition.ts";
  * Durations are milliseconds of the monotonic clock. Payloads are not copied: do not change them.
  */
 
-/** A connection was opened, could not be opened, or ended. */
+/** A connection was opened, could not be opened, or was closed. */
 export interface ConnectionEvent {
   readonly kind: "opened" | "failed" | "closed";
-  /** `host:port`. */
+  /** The address of the broker, as `host:port`. */
   readonly broker: string;
-  /** -1 while it is not known, as for the first connection. */
+  /** The id of the broker; -1 while it is not known, as for the first connection. */
   readonly nodeId: number;
   readonly clientId: string;
-  /** Until it was opened or failed. For a closed connection the time that it was open. */
+  /** The time until the connection was opened or failed. For a closed connection, the time that it was open. */
   readonly durationMs: number;
-  /** Why it failed or ended. */
+  /** Why the connection failed or was closed. */
   readonly error?: unknown;
 }
 
@@ -43,14 +43,14 @@ export interface MetadataEvent {
   readonly brokers: number;
   /** Number of topics in the response. */
   readonly topics: number;
-  /** For `leader-learned`. */
+  /** The partition of a `leader-learned` event. */
   readonly partition?: TopicPartition;
   readonly error?: unknown;
 }
 
 /** A request and its result. */
 export interface RequestTrace {
-  /** Kafka's name, such as `Fetch`. */
+  /** Kafka's name of the API, such as `Fetch`. */
   readonly api: string;
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -59,7 +59,7 @@ export interface RequestTrace {
   readonly nodeId: number;
   readonly clientId: string;
   readonly requestBytes: number;
-  /** Set with the response: its size, and the time since the request was sent. */
+  /** The size of the response, and the time since the request was sent. Both are set when the response arrives. */
   responseBytes?: number;
   durationMs?: number;
   error?: unknown;
@@ -72,16 +72,16 @@ export interface ProducerBatchTrace {
   readonly nodeId: number;
   readonly clientId: string;
   readonly records: number;
-  /** After compression. */
+  /** The size after compression. */
   readonly bytes: number;
-  /** Before compression. */
+  /** The size before compression. */
   readonly uncompressedBytes: number;
   readonly compression: string;
-  /** 1 for the first attempt. */
+  /** The number of the attempt, starting at 1. */
   readonly attempt: number;
   /** How long the first record of the batch had waited when it was sent. */
   readonly queuedMs: number;
-  /** Set with the response: the offset of the first record (-1 with acks 0). */
+  /** The offset of the first record (-1 with acks 0). Set when the response arrives. */
   baseOffset?: number;
   durationMs?: number;
   error?: unknown;
@@ -91,13 +91,16 @@ export interface ProducerBatchTrace {
 export interface ConsumerFetchTrace {
   readonly nodeId: number;
   readonly clientId: string;
-  /** `undefined` without a group. */
+  /** The consumer's group; `undefined` without one. */
   readonly group?: string | undefined;
   /** Partitions in the request. Unchanged partitions of a fetch session are left out. */
   readonly partitions: number;
   readonly sessionId: number;
   readonly sessionEpoch: number;
-  /** Set with the response: bytes of compressed records, and partitions that had some. */
+  /**
+   * The bytes of compressed records, and the number of partitions that had records. Both are set when the response
+   * arrives.
+   */
   bytes?: number;
   partitionsWithRecords?: number;
   durationMs?: number;
@@ -130,7 +133,10 @@ export interface CommitTrace {
   error?: unknown;
 }
 
-/** A producer or consumer waits for a schema registry that is away or refuses the login, or the registry answers again. */
+/**
+ * A producer or consumer waits for a schema registry that is unavailable or refuses the login, or the registry
+ * answers again.
+ */
 export interface RegistryEvent {
   readonly kind: "unavailable" | "available";
   readonly clientId: string;
@@ -138,7 +144,7 @@ export interface RegistryEvent {
   readonly topic: string;
   /** Failed attempts so far. */
   readonly failures: number;
-  /** Since the first of them. */
+  /** The time since the first failed attempt. */
   readonly durationMs: number;
   readonly error?: unknown;
 }

@@ -19,7 +19,7 @@ export class Distribution {
   }
 }
 
-/** Counters of one producer. Totals never fall. */
+/** Counters of one producer. Totals never decrease. */
 export class ProducerMetrics {
   readonly kind = "producer";
   readonly transactionalId: string | undefined;
@@ -34,7 +34,7 @@ export class ProducerMetrics {
   bytesSent = 0;
   /** Bytes of buffered records. */
   bufferedBytes = 0;
-  /** From `send` until the batch is sent. */
+  /** The time from `send` until the batch is sent. */
   readonly queueTimeMs = new Distribution();
   /** `throttleTimeMs` of Produce responses. */
   readonly throttleTimeMs = new Distribution();
@@ -44,12 +44,12 @@ export class ProducerMetrics {
   }
 }
 
-/** Counters of one consumer. Totals never fall. */
+/** Counters of one consumer. Totals never decrease. */
 export class ConsumerMetrics {
   readonly kind = "consumer";
   readonly group: string | undefined;
   readonly groupInstanceId: string | undefined;
-  /** Empty before the first join. */
+  /** The member id; empty before the first join. */
   memberId = "";
   recordsConsumed = 0;
   bytesConsumed = 0;
@@ -163,7 +163,7 @@ export class ClientMetrics {
     else this.#delete(metrics);
   }
 
-  /** Adds a consumer again that was removed. */
+  /** Adds a consumer that was removed earlier. */
   restore(metrics: ConsumerMetrics): void {
     this.#departed.delete(metrics);
     this.#consumers.add(metrics);

@@ -49,7 +49,9 @@ export interface OffsetFailure extends TopicPartition {
   readonly error: KafkaError;
 }
 
-/** The offsets of some partitions were not stored. Those that are not in `failures` were. */
+/**
+ * The offsets of some partitions were not stored. The offsets of the partitions that are not in `failures` were stored.
+ */
 export class OffsetCommitError extends KafkaError {
   readonly failures: readonly OffsetFailure[];
 

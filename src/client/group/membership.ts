@@ -9,18 +9,18 @@ export interface OffsetToCommit extends TopicPartition {
   readonly offset: number;
   /** The leader epoch of the record before it, -1 if it is not known (KIP-320). */
   readonly leaderEpoch: number;
-  /** Free text that is stored with the offset. Default empty. */
+  /** A free-form string that is stored with the offset. Default empty. */
   readonly metadata?: string | undefined;
 }
 
 /** Identifies a member to its coordinator, in commits and transactions (KIP-447). */
 export interface GroupMetadata {
   readonly group: string;
-  /** Empty before the first join, and for commits from outside the group. */
+  /** The member id; empty before the first join, and for commits from outside the group. */
   readonly memberId: string;
   /** The generation of a classic group, or the member epoch (KIP-848); -1 before the first join. */
   readonly generationId: number;
-  /** Of a static member (KIP-345). */
+  /** The instance id of a static member (KIP-345); null for other members. */
   readonly instanceId: string | null;
 }
 
@@ -123,17 +123,17 @@ export interface MembershipOptions {
   /** `auto` uses the new protocol if the broker serves it, unless the group is a classic one with members. */
   readonly protocol: "auto" | "classic" | "consumer";
   readonly subscription: Subscription;
-  /** Of a static member (KIP-345). */
+  /** The instance id of a static member (KIP-345). */
   readonly instanceId?: string | undefined;
   readonly rack?: string | undefined;
-  /** Classic protocol, in order of preference. */
+  /** The assignors for the classic protocol, in order of preference. */
   readonly assignors: readonly ("range" | "roundrobin" | "sticky" | "cooperative-sticky")[];
   /**
    * Classic protocol: assignors to add if the group supports none of `assignors`. From then on the member gives all
    * partitions up in each rebalance, because the group may choose any of them (KIP-429).
    */
   readonly otherAssignors?: MembershipOptions["assignors"] | undefined;
-  /** New protocol: `uniform` or `range`. Default: the first one of the broker. */
+  /** The assignor for the new protocol: `uniform` or `range`. Default: the broker's first assignor. */
   readonly remoteAssignor?: string | undefined;
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;

@@ -38,17 +38,20 @@ export type Partitioner = (record: PartitionerInput) => number;
 export const IN_FLIGHT_REQUESTS_MAX = 5;
 
 export const producerOptions = declareOptions({
-  /** An idempotent producer needs `-1`, which is the same as `all` [`acks`]. Default -1. */
+  /**
+   * The acknowledgements that a write waits for. An idempotent producer needs `-1`, which is the same as `all`
+   * [`acks`]. Default -1.
+   */
   acks: oneOf(-1, 0, 1, "all").or(-1),
-  /** Sequence numbers prevent duplicates after a retry. Default: true with acks -1 [`enable.idempotence`]. */
+  /** Whether sequence numbers prevent duplicates after a retry. Default: true with acks -1 [`enable.idempotence`]. */
   idempotent: flag(),
   /** Compression of batches [`compression.type`]. Default `none`. */
   compression: oneOf(...compressionCodecs).or("none"),
-  /** Default: the same as in Kafka [`compression.gzip.level`, `compression.zstd.level`]. */
+  /** The compression level. Default: the same as in Kafka [`compression.gzip.level`, `compression.zstd.level`]. */
   compressionLevel: whole({ min: -Infinity }),
   /**
    * How long a batch waits for more records [`linger.ms`]. By default a record is sent in the same tick, unless a
-   * request to the broker is under way: then more records are added until the response.
+   * request to the broker is in flight: then more records are added until the response.
    */
   lingerMs: duration(),
   /** Size of a batch before compression [`batch.size`]. Default 64 KiB. */
@@ -63,11 +66,11 @@ export const producerOptions = declareOptions({
    * How long a record may take until it is acknowledged, including retries [`delivery.timeout.ms`]. Default 120,000.
    */
   deliveryTimeoutMs: timeout().or(120_000),
-  /** Timeout of one response. Default: that of the client [`request.timeout.ms`]. */
+  /** Timeout of one response. Default: the client's timeout [`request.timeout.ms`]. */
   requestTimeoutMs: timeout(),
   /** Pause before the first retry. It doubles up to a second [`retry.backoff.ms`]. Default 100. */
   retryBackoffMs: duration().or(RETRY_BACKOFF.firstMs),
-  /** Requests to one broker without a response [`max.in.flight.requests.per.connection`]. Default 5. */
+  /** The maximum number of requests in flight to one broker [`max.in.flight.requests.per.connection`]. Default 5. */
   inFlightRequestsMax: count().or(IN_FLIGHT_REQUESTS_MAX),
   /** Chooses partitions. Default: by the murmur2 hash of the key, as in Kafka; sticky without a key (KIP-794). */
   partitioner: callback<Partitioner>(),
@@ -79,7 +82,7 @@ export const producerOptions = declareOptions({
   onError: callback<(error: Error, records: FailedRecords) => void>(),
 });
 
-/** Options of a producer. Times are in milliseconds. Brackets have the names of Apache Kafka's settings. */
+/** Options of a producer. Times are in milliseconds. The names in brackets are Apache Kafka's settings. */
 export interface ProducerOptions extends TypeOf<typeof producerOptions>, Named {}
 
 /** {@link ProducerOptions} with defaults and derived values. */

@@ -22,11 +22,11 @@ import type {
 import { nodeWritable, webWritable } from "./engine/streams.ts";
 
 /**
- * Writes records to topics: typed topics, or topics by name with text and bytes. Records of a partition keep the order
- * of the calls, even after retries. An idempotent producer, which is the default, writes each record once.
+ * Writes records to topics: typed topics, or topics by name with strings and bytes. Records of a partition keep the
+ * order of the calls, even after retries. An idempotent producer, which is the default, writes each record once.
  *
- * Records of one tick are sent together, and while a request is under way more records are added to the next batch. So
- * a single awaited `send` does not wait, and many make large batches.
+ * Records of one tick are sent together, and while a request is in flight more records are added to the next batch.
+ * So a single awaited `send` does not wait, and many concurrent calls make large batches.
  */
 export class Producer implements AsyncDisposable {
   readonly #engine: EngineLike;
@@ -77,8 +77,8 @@ export class Producer implements AsyncDisposable {
   }
 
   /**
-   * Sends records in order. Once all are settled, rejects with the first error; the other records are written then. To
-   * get the result of each, call `send` for each without waiting in between.
+   * Sends records in order. Once all are settled, rejects with the first error; the other records have been written
+   * by then. To get the result of each, call `send` for each without waiting in between.
    */
   sendAll<T extends TopicLike>(
     topic: T,

@@ -21,8 +21,8 @@ import type { TransactionVersion } from "./transactions/transaction-coordinator.
 export const transactionalProducerOptions = declareOptions({
   ...without(producerOptions.fields, "acks", "idempotent", "onError"),
   /**
-   * After this time the coordinator aborts an open transaction; at most `transaction.max.timeout.ms` of the broker
-   * [`transaction.timeout.ms`]. Default 60,000.
+   * The time after which the coordinator aborts an open transaction; at most `transaction.max.timeout.ms` of the
+   * broker [`transaction.timeout.ms`]. Default 60,000.
    */
   transactionTimeoutMs: wireDuration().or(60_000),
 });
@@ -35,9 +35,9 @@ const id = text();
 const transactionBody = callback();
 
 export const transactionOptions = declareOptions({
-  /** How often the function may run. Default 5. */
+  /** How many times the function may run. Default 5. */
   attemptsMax: count().or(5),
-  /** Stops waiting and retrying. */
+  /** A signal that cancels waiting and retrying. */
   signal: abortSignal(),
 });
 

@@ -8,13 +8,13 @@ import type { RecordLoop } from "./reading-core.ts";
 import { RecordTaker, type LoopOwner, type TakenFrom } from "./record-taker.ts";
 
 export const batchesOptions = declareOptions({
-  /** The most records of one batch. Default 500. */
+  /** The maximum number of records in one batch. Default 500. */
   max: count().or(500),
   /** A batch ends with the record that brings it to this many bytes, after decompression. Without it, only `max` counts. */
   maxBytes: bytes(),
   /**
-   * How long to wait for more records after the first one of a batch, in milliseconds; 0 takes those that are there.
-   * Default 0.
+   * How long to wait for more records after the first one of a batch, in milliseconds; 0 takes only the buffered
+   * records. Default 0.
    */
   withinMs: duration().or(0),
 });

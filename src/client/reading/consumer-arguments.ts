@@ -25,7 +25,7 @@ export function checkWork(work: unknown): void {
 export const consumerCloseOptions = declareOptions({
   /**
    * How long to wait for records that loops are processing; records that take longer are read again. Without it the
-   * consumer waits for 5,000, or not at all if the body of the loop itself waits for this call.
+   * consumer waits for 5,000 ms, or not at all if the body of the loop itself waits for this call.
    */
   drainMs: duration(),
 });

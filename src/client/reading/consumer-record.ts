@@ -71,7 +71,7 @@ export class ConsumerRecord<
     return this.#origin.baseOffset + this.#offsetDelta;
   }
 
-  /** Milliseconds since 1970, or -1. */
+  /** The timestamp in milliseconds since 1970, or -1. */
   get timestamp(): number {
     const { timestampType, baseTimestamp } = this.#origin;
     return timestampType === "LogAppendTime" ? baseTimestamp : baseTimestamp + this.#timestampDelta;

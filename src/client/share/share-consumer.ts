@@ -53,21 +53,21 @@ export type ShareRecordOf<T> = T extends readonly (infer Each)[]
       : ShareRecord;
 
 /**
- * A member of a share group (KIP-932), which delivers records like a queue: one by one, to any member, without order. A
- * record is locked for the member that gets it, which accepts, releases or rejects it. Released records, and those
- * whose lock expires, are delivered again, so each is delivered at least once. The group setting
+ * A member of a share group (KIP-932), which delivers records like a queue: one by one, to any member, without
+ * order. A record is locked for the member that gets it, which accepts, releases or rejects it. Released records,
+ * and those whose lock expires, are delivered again, so each is delivered at least once. The group setting
  * `share.auto.offset.reset` says where a new group begins: at the end, unless it is `earliest`.
  *
- * The consumer acquires the records that its loop can start, and renews their locks while the loop works on them. So a
- * job may take any time, and the backlog stays available to other members.
+ * The consumer acquires the records that its loop can start, and renews their locks while the loop works on them.
+ * So a job may take any time, and the backlog stays available to other members.
  *
- * The consumer joins when the program asks for the first record, or calls {@link ready}. One loop runs at a time: over
- * single records (`for await (const record of consumer)`), over {@link batches}, or with {@link forEach}. It retries by
- * itself; an error that no retry helps with ends the loop with a `KafkaError`.
+ * The consumer joins when the program asks for the first record, or calls {@link ready}. One loop runs at a time:
+ * over single records (`for await (const record of consumer)`), over {@link batches}, or with {@link forEach}. It
+ * retries by itself; a non-retriable error ends the loop with a `KafkaError`.
  *
  * Unless the option `acknowledge` is `explicit`, a record is accepted when the program asks for the next one, and
- * released if it leaves the loop by `break` or an error. The program can acknowledge it itself before. If no other loop
- * starts soon, the consumer releases its records and leaves the group; the next loop joins again.
+ * released if it leaves the loop by `break` or an error. The program can also acknowledge it earlier. If no other
+ * loop starts soon, the consumer releases its records and leaves the group; the next loop joins again.
  */
 export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
   implements AsyncIterable<ShareRecordOf<T>>, AsyncDisposable
@@ -210,10 +210,10 @@ export class ShareConsumer<const T extends TopicsToShare = TopicsToShare>
   // Closing
 
   /**
-   * Ends loops, sends acknowledgements, releases records and leaves the group. Waits up to `drainMs` for records that a
-   * loop is processing (default 5,000; 0 if the body of the loop itself waits for this call); after that they are
-   * delivered again. When the option `signal` closes the consumer, it waits as long as necessary. Records that are
-   * acquired already still reach the loop for up to a second.
+   * Ends loops, sends acknowledgements, releases records and leaves the group. Waits up to `drainMs` for records
+   * that a loop is processing (default 5,000; 0 if the body of the loop itself waits for this call); after that
+   * they are delivered again. When the option `signal` closes the consumer, it waits as long as necessary. Records
+   * that are already acquired still reach the loop for up to a second.
    */
   close(options: ConsumerCloseOptions = {}): Promise<void> {
     try {

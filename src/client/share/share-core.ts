@@ -26,7 +26,7 @@ import type { ShareRecord } from "./share-record.ts";
 export interface RefusedAcknowledgement extends TopicPartition {
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** `gap`: there are no records at these offsets. */
+  /** The acknowledgement that was refused. `gap`: there are no records at these offsets. */
   readonly acknowledgement: "accept" | "release" | "reject" | "renew" | "gap";
   readonly error: KafkaError;
 }

@@ -17,7 +17,7 @@ export interface LeaseSession {
 /** A lock is renewed after this share of its remaining time. */
 const RENEW_AFTER = 0.5;
 
-/** Renews the lock of a record while it is in process, until {@link end} or the end of its scope. */
+/** Renews the lock of a record while it is being processed, until {@link end} or the end of its scope. */
 export class ShareLease implements Disposable {
   readonly #record: LeasedRecord;
   readonly #session: LeaseSession;
@@ -33,7 +33,7 @@ export class ShareLease implements Disposable {
     this.#schedule();
   }
 
-  /** Aborted if the lock was lost. Another member may get the record, so stop processing it. */
+  /** A signal that is aborted if the lock was lost. Another member may get the record, so stop processing it. */
   get signal(): AbortSignal {
     return this.#lost.signal;
   }

@@ -31,13 +31,13 @@ export type AcknowledgeMode =
 /** How many records a member acquires (KIP-1206). */
 export type AcquireMode =
   /**
-   * `maxRecords` from each broker, rounded up to whole batches. The fastest, but the records that a member has not
-   * started when it ends count as delivered.
+   * `maxRecords` from each broker, rounded up to whole batches. This is the fastest mode, but the records that a
+   * member has not started when it exits count as delivered.
    */
   | "batch_optimized"
   /**
-   * The records that the loop can start now, from one broker at a time. After 500 jobs in a row that take less time than
-   * a request, also those of the next 100 ms at most. Brokers before 4.2 return whole batches all the same.
+   * The records that the loop can start now, from one broker at a time. After 500 jobs in a row that take less time
+   * than a request, also those of the next 100 ms at most. Brokers before 4.2 return whole batches anyway.
    */
   | "record_limit";
 
@@ -69,18 +69,18 @@ export const retryOptions = declareOptions({
   delayMaxMs: wireDuration(),
 });
 
-/** How a share consumer tries failed jobs again. Times are in milliseconds. */
+/** How a share consumer retries failed jobs. Times are in milliseconds. */
 export interface ShareRetryOptions extends TypeOf<typeof retryOptions>, Named {}
 
 export const shareOptions = declareOptions({
   /** The share group to join. */
   group: text().required(),
-  /** Default `implicit`. */
+  /** How records are acknowledged. Default `implicit`. */
   acknowledge: oneOf("implicit", "explicit").or("implicit"),
   /**
-   * Tries a job again after a growing delay if the program releases it, or if the function of `forEach` throws, which
-   * then does not end the loop. The job stays locked meanwhile, and other jobs go on. Default: with `deadLetter` `{}`;
-   * without it a released job is delivered again at once, and dropped at the group's delivery limit.
+   * Retries a job after a growing delay if the program releases it, or if the function of `forEach` throws, which
+   * then does not end the loop. The job stays locked meanwhile, and other jobs continue. Default: with `deadLetter`
+   * `{}`; without it a released job is delivered again at once, and dropped at the group's delivery limit.
    */
   retry: retryOptions,
   /**
@@ -93,19 +93,19 @@ export const shareOptions = declareOptions({
    * any time. Otherwise they expire after `share.record.lock.duration.ms` of the group. Default true.
    */
   renewLocks: flag().or(true),
-  /** The most records of one response. With 1, no record is acquired ahead. Default 500. */
+  /** The maximum number of records in one response. With 1, no record is acquired ahead. Default 500. */
   maxRecords: whole({ min: 1 }).or(500),
-  /** Default `record_limit`. */
+  /** How many records a member acquires (KIP-1206). Default `record_limit`. */
   acquireMode: oneOf("batch_optimized", "record_limit").or("record_limit"),
   /** Closes the consumer when aborted. Its loops end normally. */
   signal: abortSignal(),
-  /** Default `throw`. */
+  /** What to do with records that their codecs cannot decode. Default `throw`. */
   onDecodeError: decodeErrorPolicy.or("throw"),
-  /** The broker waits until it has this many bytes. Default 1. */
+  /** The number of bytes that the broker waits for before it responds. Default 1. */
   fetchMinBytes: wireBytes().or(1),
-  /** How long the broker waits for them. Default 500. */
+  /** How long the broker waits for `fetchMinBytes`. Default 500. */
   fetchWaitMs: wireDuration().or(500),
-  /** The largest response, unless its first batch is larger. Default 50 MiB. */
+  /** The maximum size of a response, unless its first batch is larger. Default 50 MiB. */
   fetchMaxBytes: wireBytes().or(50 * MIB),
   /**
    * The largest size of a decompressed batch, which protects the memory. A larger one ends the loop with
@@ -114,7 +114,7 @@ export const shareOptions = declareOptions({
   decompressedMaxBytes: bytes().or(256 * MIB),
   /** Whether to verify the checksums of batches. Default true. */
   checkCrcs: flag().or(true),
-  /** The rack of this member. Default: that of the client. */
+  /** The rack of this member. Default: the client's rack. */
   rack: text(),
   /** The longest time between requests for records. After that the member leaves the group until its next request, but keeps its locks. Default 300,000. */
   maxPollIntervalMs: duration().or(300_000),

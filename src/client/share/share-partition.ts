@@ -12,7 +12,7 @@ export class SharePartition implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
   readonly topicId: Uuid;
-  /** `topic-partition`. */
+  /** The name of the partition, as `topic-partition`. */
   readonly name: string;
   /** Topic id and partition. */
   readonly key: string;

@@ -84,15 +84,15 @@ export class ShareRecord<
     return this.#isAcknowledged;
   }
 
-  /** The record is processed and not delivered again. */
+  /** Accepts the record: it is processed and will not be delivered again. */
   accept(): Promise<void> {
     return this.#acknowledge(AcknowledgeType.ACCEPT);
   }
 
   /**
-   * The record could not be processed this time. It is delivered again to any member, up to the delivery limit, or tried
-   * again as the option `retry` says. `cause` is for the log and the dead letter. A lost lock is no error here, because
-   * the record is then delivered again as well.
+   * Releases a record that could not be processed this time. It is delivered again to any member, up to the
+   * delivery limit, or retried as the option `retry` says. `cause` is for the log and the dead letter. A lost lock
+   * is not an error here, because the record is then delivered again as well.
    */
   release(cause?: unknown): Promise<void> {
     if (this.#refused !== undefined || this.#holder.ended !== undefined) return Promise.resolve();
@@ -102,13 +102,16 @@ export class ShareRecord<
     return released.catch(() => undefined);
   }
 
-  /** The record cannot be processed. It is not delivered again, and goes to `deadLetter` with `cause` if there is one. */
+  /**
+   * Rejects a record that cannot be processed. It is not delivered again, and goes to `deadLetter` with `cause` if
+   * there is one.
+   */
   reject(cause?: unknown): Promise<void> {
     return this.#fail(true, cause) ?? this.#acknowledge(AcknowledgeType.REJECT);
   }
 
   /**
-   * Starts the lock again, for work that takes longer (KIP-1222). Rejects with `UNSUPPORTED_VERSION` on brokers before
+   * Renews the lock, for work that takes longer (KIP-1222). Rejects with `UNSUPPORTED_VERSION` on brokers before
    * 4.2, and with `INVALID_RECORD_STATE` if the group does not allow it (`share.renew.acknowledge.enable`).
    */
   renew(): Promise<void> {
@@ -131,8 +134,8 @@ export class ShareRecord<
   }
 
   /**
-   * Renews the lock until the record is acknowledged or the lease ends, for work that goes on after the body of the loop.
-   * The signal of the lease is aborted if the lock is lost all the same.
+   * Renews the lock until the record is acknowledged or the lease ends, for work that continues after the body of
+   * the loop. The signal of the lease is aborted if the lock is lost anyway.
    */
   lease(): ShareLease {
     this.#lease?.end();

@@ -13,13 +13,13 @@ import { stringifyJson, stringifyJsonWithBigints } from "./json-writer.ts";
  * `In` is the type for producers, `Out` the type for consumers. They differ if a schema transforms values.
  */
 export interface Codec<In, Out = In> {
-  /** For messages and documentation, such as `json`. */
+  /** The name for messages and documentation, such as `json`. */
   readonly name: string;
-  /** Not called for null. Returns a promise for schemas that validate asynchronously. */
+  /** Encodes a value. Not called for null. Returns a promise for schemas that validate asynchronously. */
   encode(value: In): Uint8Array | Promise<Uint8Array>;
   /**
-   * `bytes` are a view of the received bytes, which do not change. `header` is the value of the header that
-   * `schemaHeader` names, if the record has it.
+   * Decodes a value. `bytes` are a view of the received bytes, which do not change. `header` is the value of the
+   * header that `schemaHeader` names, if the record has it.
    */
   decode(bytes: Buffer, header?: Buffer | null): Out | Promise<Out>;
   /** The header that names the schema of a record, for codecs with a schema registry. */
@@ -33,7 +33,7 @@ export interface Codec<In, Out = In> {
 /** Codecs without arguments, by name. */
 export interface NamedCodecs {
   readonly string: Codec<string>;
-  /** Also accepts text, which is encoded in UTF-8. */
+  /** Raw bytes. Also accepts a string, which is encoded in UTF-8. */
   readonly bytes: Codec<Uint8Array | string, Buffer>;
   readonly json: Codec<unknown>;
   readonly int32: Codec<number>;

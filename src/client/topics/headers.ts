@@ -13,7 +13,7 @@ export type HeadersInput =
  * last one.
  */
 export class Headers implements Iterable<RecordHeader> {
-  /** For records without headers. */
+  /** The headers of records that have none. */
   static readonly none: Headers = new Headers([]);
   readonly #headers: readonly RecordHeader[];
 
@@ -43,12 +43,12 @@ export class Headers implements Iterable<RecordHeader> {
     return this.#headers.filter(({ key }) => key === name).map(({ value }) => value);
   }
 
-  /** The last value of a name as UTF-8 text. */
+  /** The last value of a name as a UTF-8 string. */
   text(name: string): string | undefined {
     return this.get(name)?.toString("utf8");
   }
 
-  /** Names and texts for logs, with the last value of each name. */
+  /** The headers as strings for logs, with the last value of each name. */
   toJSON(): Record<string, string | null> {
     return Object.fromEntries(
       this.#headers.map(({ key, value }) => [key, value?.toString("utf8") ?? null]),

@@ -34,12 +34,13 @@ const reference = declareOptions({
 });
 
 export const schemaCodecOptions = declareOptions({
-  /** The schema registry: its URL, or an object with a login too. */
+  /** The schema registry: its URL, or an object with the URL and credentials. */
   registry: anyOf(text(), registryOptions).required(),
   /**
-   * The program's schema: its text, an object for Avro and JSON Schema, or for `jsonSchema` a Standard Schema such as
-   * zod's. Values are sent with it, and records of other versions are read with its names and defaults. Default: values
-   * are sent with the newest schema of the subject at the first record, and read as they were written.
+   * The program's schema: its source as a string, an object for Avro and JSON Schema, or for `jsonSchema` a
+   * Standard Schema such as zod's. Values are sent with it, and records of other versions are read with its names
+   * and defaults. Default: values are sent with the newest schema of the subject at the first record, and read as
+   * they were written.
    */
   schema: unchecked<string | object>("the text of a schema, or an object"),
   /** Whether `schema` is registered with the first record that is sent. Otherwise the registry must have it. Default true. */
@@ -63,8 +64,8 @@ export const schemaCodecOptions = declareOptions({
 export interface SchemaCodecOptions extends TypeOf<typeof schemaCodecOptions> {}
 
 /**
- * Avro with a schema registry. Values are as in JSON, with `Buffer` for bytes, `bigint` for numbers beyond 2^53 and text
- * for decimals. `moldau schema types` prints the types: `T` for reading, and `Input` for sending.
+ * Avro with a schema registry. Values are as in JSON, with `Buffer` for bytes, `bigint` for numbers beyond 2^53 and
+ * strings for decimals. `moldau schema types` prints the types: `T` for reading, and `Input` for sending.
  */
 export function avro<T = unknown, Input = T>(options: SchemaCodecOptions): Codec<Input, T> {
   return schemaCodec("avro", "AVRO", options);

@@ -3,7 +3,7 @@ import { flag, mapOf, oneOf, settings, unchecked, whole } from "../options/kinds
 import { checkArgument, unionOf } from "../options/options.ts";
 import { codecFor, type Codec, type CodecLike, type InputOf, type OutputOf } from "./codec.ts";
 
-/** The headers of a typed topic by name; those with a `?` are optional. All are UTF-8 text. */
+/** The headers of a typed topic by name; those with a `?` are optional. All are UTF-8 strings. */
 export type HeaderShape = Readonly<Record<string, "string" | "string?">>;
 
 /** The typed headers of a record. */
@@ -21,21 +21,24 @@ export interface TopicOptions<
   C extends Readonly<Record<string, string | number | boolean>>,
   T extends boolean = boolean,
 > {
-  /** Default `bytes`. Keys may always be null. */
+  /** The codec of the keys. Default `bytes`. Keys may always be null. */
   readonly key?: K;
-  /** Default `bytes`. */
+  /** The codec of the values. Default `bytes`. */
   readonly value?: V;
-  /** Whether values may be null, which deletes a key. They may also if `config` has `cleanup.policy=compact`. Default false. */
+  /**
+   * Whether values may be null, which deletes a key. Null is also allowed if `config` has `cleanup.policy=compact`.
+   * Default false.
+   */
   readonly tombstones?: T;
   /** Headers that programs rely on. Producers may add others. */
   readonly headers?: H;
-  /** For `admin.ensure`. Default: the broker's `num.partitions`. */
+  /** The number of partitions, for `admin.ensure`. Default: the broker's `num.partitions`. */
   readonly partitions?: number;
-  /** For `admin.ensure`. Default: the broker's `default.replication.factor`. */
+  /** The number of replicas, for `admin.ensure`. Default: the broker's `default.replication.factor`. */
   readonly replicationFactor?: number;
-  /** For `admin.ensure`: settings by Kafka's names, such as `cleanup.policy`. */
+  /** The settings for `admin.ensure`, by Kafka's names, such as `cleanup.policy`. */
   readonly config?: C;
-  /** Another name of `config`. */
+  /** An alias of `config`. */
   readonly configs?: C;
 }
 
@@ -86,7 +89,7 @@ export interface Topic<
   readonly partitions: number | undefined;
   readonly replicationFactor: number | undefined;
   readonly config: Readonly<Record<string, string>>;
-  /** Only exists as a type, from which other types are inferred. */
+  /** A field that exists only in the type, so that other types can be inferred from it. */
   readonly types?:
     | { readonly valueIn: (value: VIn) => void; readonly valueOut: VOut; readonly headers: H }
     | undefined;

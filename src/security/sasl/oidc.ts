@@ -6,7 +6,7 @@ import { SaslError } from "./sasl-error.ts";
 
 /** Options to get tokens with client credentials (RFC 6749, KIP-768). */
 export interface OidcOptions {
-  /** `https://…` (`sasl.oauthbearer.token.endpoint.url`). */
+  /** The URL of the token endpoint, `https://…` (`sasl.oauthbearer.token.endpoint.url`). */
   readonly tokenEndpoint: string;
   readonly clientId: string;
   readonly clientSecret: string;
@@ -17,11 +17,11 @@ export interface OidcOptions {
   readonly extensions?: Readonly<Record<string, string>> | undefined;
   /** Default 10,000. */
   readonly timeoutMs?: number | undefined;
-  /** Options of TLS, for an endpoint with a certificate of a private authority. */
+  /** Options of TLS, for an endpoint with a certificate from a private CA. */
   readonly tls?: TlsOptions | undefined;
   /** Encodes id and secret as in a URL, as RFC 6749 requires (`sasl.oauthbearer.header.urlencode`). Default false, as in Kafka. */
   readonly urlEncode?: boolean | undefined;
-  /** Allows to send the secret to another machine in clear text. Default false. */
+  /** Allows sending the secret to another machine in clear text. Default false. */
   readonly allowHttp?: boolean | undefined;
 }
 

@@ -13,14 +13,16 @@ export interface ScramOptions {
   readonly mechanism: "SCRAM-SHA-256" | "SCRAM-SHA-512";
   readonly username: string;
   readonly password: string;
-  /** Name and password are the id and the HMAC of a delegation token (KIP-48). Default false. */
+  /** Whether name and password are the id and the HMAC of a delegation token (KIP-48). Default false. */
   readonly tokenAuth?: boolean | undefined;
 }
 
 /** Sends a token of an identity provider (RFC 7628, KIP-255). */
 export interface OAuthBearerOptions {
   readonly mechanism: "OAUTHBEARER";
-  /** Called for the first connection, and again after four fifths of the token's lifetime. */
+  /**
+   * The source of tokens. It is called for the first connection, and again after four fifths of the token's lifetime.
+   */
   readonly token: OAuthTokenSource;
 }
 

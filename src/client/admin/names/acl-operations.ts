@@ -21,7 +21,7 @@ export const aclOperations = enumeration([
 ]);
 const OPERATION_BITS = 32;
 
-/** Something that an ACL allows or denies. */
+/** An operation that an ACL allows or denies. */
 export type AclOperation = NameOf<typeof aclOperations> | "unknown";
 
 /** The operations in a bit field (KIP-430), or null if they were not requested. */

@@ -13,7 +13,7 @@ export interface NodeDescription {
   readonly host: string | null;
   readonly port: number | null;
   readonly rack: string | null;
-  /** Whether it is the active controller. */
+  /** Whether this node is the active controller. */
   readonly isActive: boolean;
   /** Registered, but not in service; null for a controller. */
   readonly isFenced: boolean | null;

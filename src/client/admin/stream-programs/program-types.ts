@@ -1,10 +1,13 @@
 /** What programs of `moldau/streams` report. This file has only types, because the console's page imports it too. */
 
-/** Counts are since the start of each instance. A figure that is unknown is missing. */
+/**
+ * The metrics of a stream program, or of a part of it. Counts begin at the start of each instance. An unknown
+ * metric is missing.
+ */
 export interface StreamFigures {
-  /** Records that were taken in. */
+  /** The number of input records. */
   readonly records?: number | undefined;
-  /** The same per second, between the last two reports. */
+  /** Input records per second, between the last two reports. */
   readonly rate?: number | undefined;
   /** Records that wait to be read. */
   readonly lag?: number | undefined;
@@ -21,19 +24,19 @@ export interface StreamFigures {
 /** A step of a topology. */
 export interface StreamStep {
   readonly id: string;
-  /** Such as `source`, `filter`, `aggregate` or `sink`. */
+  /** The kind of step, such as `source`, `filter`, `aggregate` or `sink`. */
   readonly kind: string;
   readonly name?: string | undefined;
-  /** Such as the window. */
+  /** A detail of the step, such as its window. */
   readonly detail?: string | undefined;
-  /** The ids of the steps that feed it. */
+  /** The ids of the steps that feed this step. */
   readonly inputs: readonly string[];
-  /** The topic that it reads or writes. */
+  /** The topic that the step reads or writes. */
   readonly topic?: string | undefined;
-  /** Only a step that reads a topic has lag. */
+  /** Whether the step reads a topic. Only such a step has lag. */
   readonly reads: boolean;
   readonly hasState: boolean;
-  /** Every instance has all of it, so its figures are not added up. */
+  /** Whether every instance has all of the step's data, so that its metrics are not added up. */
   readonly isGlobal: boolean;
   readonly figures: StreamFigures;
 }
@@ -42,9 +45,9 @@ export interface StreamStep {
 export interface StreamTask {
   readonly stage: string;
   readonly partition: number;
-  /** `active`, `restoring` or `standby`. */
+  /** The role of the task: `active`, `restoring` or `standby`. */
   readonly role: string;
-  /** Records of the changelogs that it has yet to read. */
+  /** The number of changelog records that the task has yet to read. */
   readonly restoreLag?: number | undefined;
   /** The stream time in milliseconds. It is missing if no step uses time, or no record has set it. */
   readonly streamTime?: number | undefined;
@@ -69,13 +72,13 @@ export interface InstanceStatus {
   readonly instance: string;
   readonly memberId: string;
   readonly atMs: number;
-  /** Such as `running`, `rebalancing` or `restoring`. */
+  /** The phase of the instance, such as `running`, `rebalancing` or `restoring`. */
   readonly phase: string;
   readonly endpoint?: string | undefined;
   readonly tasks: readonly StreamTask[];
   /** The number of tasks in the whole program. */
   readonly programTasks: number;
-  /** Present once an error has stopped the instance. */
+  /** The error that has stopped the instance, if there is one. */
   readonly failure?: StreamFailure | undefined;
   readonly steps: readonly StreamStep[];
   readonly figures: StreamFigures;
@@ -91,12 +94,12 @@ export interface StreamInstance extends Pick<
   readonly tasks?: readonly StreamTask[] | undefined;
 }
 
-/** A program with the figures of all its instances together. */
+/** A program with the metrics of all its instances together. */
 export interface StreamProgram {
   readonly name: string;
-  /** `resetting`: a reset has begun and not ended. `unknown`: an instance does not report. */
+  /** The state of the program. `resetting`: a reset has begun and not ended. `unknown`: an instance does not report. */
   readonly state: "running" | "rebalancing" | "restoring" | "stopped" | "resetting" | "unknown";
-  /** Present if the program is stopped because its last instance has failed. */
+  /** The error, if the program is stopped because its last instance has failed. */
   readonly failure?: StreamFailure | undefined;
   readonly instances: readonly StreamInstance[];
   /** The topology of the newest status; empty if there is none. */

@@ -3,7 +3,9 @@ import { EventSubscribers } from "../../event-subscribers.ts";
 
 /** Partitions that were assigned to this consumer, or revoked. */
 export interface Rebalance {
-  /** `lost`: nothing could be committed before, and other members may read them already. */
+  /**
+   * What happened. `lost`: nothing could be committed first, and other members may already be reading the partitions.
+   */
   readonly kind: "assigned" | "revoked" | "lost";
   readonly partitions: readonly TopicPartition[];
 }

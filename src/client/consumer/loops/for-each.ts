@@ -20,7 +20,10 @@ export const forEachOptions = declareOptions({
    * `"key"`: one record of each key in a partition at a time; records without a key do not wait. Default 1.
    */
   concurrency: anyOf(count(), oneOf("partition", "key")).or(1),
-  /** For `"key"`: the most records that are in process or wait for another one with their key. Default 1,000. */
+  /**
+   * For `"key"`: the maximum number of records that are being processed or wait for another one with their key.
+   * Default 1,000.
+   */
   maxAtWork: count().or(1_000),
 });
 

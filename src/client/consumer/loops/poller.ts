@@ -11,9 +11,9 @@ import type {
 } from "../core/consumer-core.ts";
 
 export const pollOptions = declareOptions({
-  /** The most records to return. Default 500. */
+  /** The maximum number of records to return. Default 500. */
   max: count().or(500),
-  /** Stops waiting. */
+  /** A signal that cancels the wait. */
   signal: abortSignal(),
 });
 

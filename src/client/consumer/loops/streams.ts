@@ -14,7 +14,7 @@ import type {
 } from "../core/consumer-core.ts";
 
 export const readableOptions = declareOptions({
-  /** Records that the stream buffers. Default 16. */
+  /** The number of records that the stream buffers. Default 16. */
   highWaterMark: whole().or(16),
   /**
    * What is committed. `manual`: only offsets that the program passes to `commit()`, because later streams of a

@@ -45,7 +45,7 @@ const specVersions: ReadonlyMap<number, number> = new Map([
 
 /** An offset that ListOffsets has found. */
 export interface PartitionOffset extends TopicPartition {
-  /** -1 if no record has this timestamp or a later one. */
+  /** The offset; -1 if no record has this timestamp or a later one. */
   readonly offset: number;
   /** The timestamp of the record, -1 for an {@link OffsetSpec}. */
   readonly timestamp: number;
@@ -63,7 +63,7 @@ export interface OffsetQuery extends TopicPartition {
 
 export const listOffsetsOptions = declareOptions({
   ...callFields,
-  /** Makes the end the last stable offset, before open transactions. Default false. */
+  /** Uses the last stable offset as the end, so that open transactions are left out. Default false. */
   readCommitted: flag().or(false),
 });
 

@@ -25,7 +25,7 @@ const NO_EPOCH = -1;
 export class AssignedPartition implements TopicPartition, ChunkOwner {
   readonly topic: string;
   readonly partition: number;
-  /** `topic-partition`. */
+  /** The name of the partition, as `topic-partition`. */
   readonly name: string;
   /** `undefined` if programs get the bytes. */
   readonly decoder: TopicDecoder | undefined;

@@ -4,7 +4,7 @@ import type { GroupMetadata } from "../membership.ts";
 /** The data of a member that its group's leader has. */
 export interface AssignorMember {
   readonly memberId: string;
-  /** Of a static member (KIP-345). */
+  /** The instance id of a static member (KIP-345); null for other members. */
   readonly instanceId: string | null;
   readonly topics: readonly string[];
   /** The partitions that the member owns, and the generation in which it got them (-1 if it is not known). */

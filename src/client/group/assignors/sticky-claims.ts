@@ -10,7 +10,7 @@ import type { AssignorMember, TopicLayouts } from "./assignor.ts";
 /** The partitions that a member of a sticky group had, and the generation in which it got them. */
 export interface Claim {
   readonly partitions: readonly TopicPartition[];
-  /** -1 if it is not known. */
+  /** The generation; -1 if it is not known. */
   readonly generation: number;
 }
 

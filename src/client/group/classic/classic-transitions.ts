@@ -300,7 +300,7 @@ export type Refusal =
   /** Find the coordinator again. */
   | "coordinator"
   | "later"
-  /** No retry helps. */
+  /** The error is not retriable. */
   | "fatal";
 
 /** How a member reacts to an error code of JoinGroup, SyncGroup, Heartbeat or OffsetCommit. */

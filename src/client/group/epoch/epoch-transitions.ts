@@ -195,7 +195,7 @@ export type Refusal =
   | "later"
   /** Another process still has the instance id. */
   | "unreleased"
-  /** No retry helps. */
+  /** The error is not retriable. */
   | "fatal";
 
 /** How a member reacts to an error code of ConsumerGroupHeartbeat. */

@@ -7,14 +7,14 @@ export interface FailedRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly NewHeader[];
-  /** Milliseconds since 1970. */
+  /** The timestamp, in milliseconds since 1970. */
   readonly timestamp: number;
 }
 
 /** Posted records that failed together. They are read from the batch when the program iterates. */
 export interface FailedRecords extends Iterable<FailedRecord> {
   readonly topic: string;
-  /** -1 if no partition was chosen. */
+  /** The partition; -1 if none was chosen. */
   readonly partition: number;
   readonly count: number;
 }

@@ -40,31 +40,31 @@ import { TracedDelivery } from "../records/traced-delivery.ts";
 const RECORDS_PER_TIME = 64;
 
 export const sendOptions = declareOptions({
-  /** Stops waiting. A record that is in a batch already may still be sent. */
+  /** A signal that cancels the wait. A record that is already in a batch may still be sent. */
   signal: abortSignal(),
 });
 
-/** Options of sending. */
+/** Options for sending. */
 export interface SendOptions extends TypeOf<typeof sendOptions>, Named {}
 
 export const flushOptions = declareOptions({
-  /** Stops waiting. */
+  /** A signal that cancels the wait. */
   signal: abortSignal(),
-  /** Milliseconds. Default: until all records are settled, which the delivery timeout limits. */
+  /** How long to wait, in milliseconds. Default: until all records are settled, which the delivery timeout limits. */
   timeoutMs: duration(),
 });
 
-/** Options of flushing. */
+/** Options for flushing. */
 export interface FlushOptions extends TypeOf<typeof flushOptions>, Named {}
 
 export const closeOptions = declareOptions({
-  /** Stops waiting. */
+  /** A signal that cancels the wait. */
   signal: abortSignal(),
   /** How long to keep sending buffered records, in milliseconds; 0 drops them. Default: until all are sent. */
   drainMs: duration(),
 });
 
-/** Options of closing a producer. */
+/** Options for closing a producer. */
 export interface CloseOptions extends TypeOf<typeof closeOptions>, Named {}
 
 /** What a `Producer` needs of its engine, which others may share. */

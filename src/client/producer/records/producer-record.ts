@@ -1,15 +1,15 @@
 import type { Headers, HeadersInput, HeaderValue } from "../../topics/headers.ts";
 import type { AnyTopic, Topic } from "../../topics/topic.ts";
 
-/** A record for a topic by name. Key and value are bytes, or text in UTF-8. */
+/** A record for a topic by name. Key and value are bytes, or strings that are encoded in UTF-8. */
 export interface RawRecord {
-  /** Records with the same key go to the same partition. Default null. */
+  /** The key. Records with the same key go to the same partition. Default null. */
   readonly key?: Uint8Array | string | null | undefined;
   readonly value: Uint8Array | string | null;
   readonly headers?: HeadersInput | Headers | undefined;
-  /** Default: chosen by the partitioner. */
+  /** The partition. Default: chosen by the partitioner. */
   readonly partition?: number | undefined;
-  /** Milliseconds since 1970; default now. */
+  /** The timestamp, in milliseconds since 1970. Default: now. */
   readonly timestamp?: number | undefined;
 }
 
@@ -25,12 +25,12 @@ type HeadersPart<H> =
 export type TopicRecord<T> =
   T extends Topic<infer K, infer _KeyOut, infer V, infer _ValueOut, infer H>
     ? {
-        /** Records with the same key go to the same partition. Default null. */
+        /** The key. Records with the same key go to the same partition. Default null. */
         readonly key?: K | null | undefined;
         readonly value: V;
-        /** Default: chosen by the partitioner. */
+        /** The partition. Default: chosen by the partitioner. */
         readonly partition?: number | undefined;
-        /** Milliseconds since 1970; default now. */
+        /** The timestamp, in milliseconds since 1970. Default: now. */
         readonly timestamp?: number | undefined;
       } & HeadersPart<H>
     : never;
@@ -54,8 +54,11 @@ export interface UntypedRecord {
 export interface RecordMetadata {
   readonly topic: string;
   readonly partition: number;
-  /** -1 if the broker did not send it: with acks 0, or when a retry found the record written already. */
+  /** The offset; -1 if the broker did not send it: with acks 0, or when a retry found the record written already. */
   readonly offset: number;
-  /** Milliseconds since 1970: that of the record, or of the broker with `message.timestamp.type=LogAppendTime`. */
+  /**
+   * The timestamp in milliseconds since 1970: the record's own, or the broker's with
+   * `message.timestamp.type=LogAppendTime`.
+   */
   readonly timestamp: number;
 }

@@ -24,13 +24,13 @@ export type OffsetSource =
   | { readonly metadata: GroupMetadata; readonly offsets: readonly OffsetToCommit[] };
 
 export const endOptions = declareOptions({
-  /** Stops waiting. */
+  /** A signal that cancels the wait. */
   signal: abortSignal(),
-  /** Milliseconds. Default: the producer's `blockTimeoutMs`. */
+  /** How long to wait, in milliseconds. Default: the producer's `blockTimeoutMs`. */
   timeoutMs: duration(),
 });
 
-/** Limits for ending a transaction. */
+/** The timeout and abort signal for ending a transaction. */
 export interface EndOptions extends TypeOf<typeof endOptions>, Named {}
 
 /** The producer, as its transactions see it. */
@@ -47,7 +47,7 @@ export interface TransactionOwner {
  * with the function that it was created for.
  */
 export class Transaction {
-  /** 1 for the first run of the function. */
+  /** The number of this run of the function, starting at 1. */
   readonly attempt: number;
   readonly #owner: TransactionOwner;
   #isOver = false;
@@ -57,7 +57,7 @@ export class Transaction {
     this.attempt = attempt;
   }
 
-  /** Whether it was committed or aborted, or is being so. */
+  /** Whether the transaction is committed or aborted, or is being committed or aborted. */
   get isOver(): boolean {
     return this.#isOver;
   }
@@ -155,7 +155,7 @@ export class Transaction {
     await this.#owner.abort(bounds);
   }
 
-  /** Its owner calls this when the transaction has ended. */
+  /** The owner of the transaction calls this when the transaction has ended. */
   end(): void {
     this.#isOver = true;
   }
