@@ -1,97 +1,52 @@
 import { checkRestoreMarks } from "../backup/restore/directory-marks.ts";
-import { Broker } from "../broker/broker.ts";
-import { InternalTopicLog } from "../broker/partition/coordinator-log.ts";
-import { LeaderLease } from "../broker/partition/leader-lease.ts";
-import { authorizedRoute } from "../broker/authorization/authorized-route.ts";
-import { routes } from "../broker/handlers.ts";
-import type { ListenerKind, Route } from "../broker/handlers/route.ts";
-import {
-  GROUP_METADATA_TOPIC,
-  TRANSACTION_STATE_TOPIC,
-} from "../broker/metadata/internal-topics.ts";
-import { sendMarker } from "../broker/transactions/write-marker.ts";
+import type { Broker } from "../broker/broker.ts";
+import type { Route } from "../broker/handlers/route.ts";
 import type { BrokerConfig } from "../config/broker-config.ts";
-import {
-  enabledMechanisms,
-  plainUsers,
-  usesSasl,
-  usesTls,
-} from "../config/security/listener-security.ts";
-import { principalMapping } from "../config/security/principal-mapping.ts";
+import { usesSasl } from "../config/security/listener-security.ts";
 import {
   isWholeCluster,
   nodeListeners,
-  otherControllerAddresses,
   SECURITY_PROTOCOLS,
   type Listener as ListenerSetting,
   type NodeListeners,
-  type SecurityProtocol,
 } from "../config/listeners.ts";
 import { tieringConfigOf } from "../config/tiering/tiering-config.ts";
 import { logConfigOf } from "../config/log-config.ts";
-import {
-  bootstrapContent,
-  writeBootstrapSnapshot,
-  type InitialQuorum,
-} from "../controller/format.ts";
-import { assert } from "../core/assert.ts";
 import { MoldauError } from "../core/errors.ts";
-import { TransactionCoordinator } from "../coordinator/transaction/transaction-coordinator.ts";
-import { transactionSettingsOf } from "../coordinator/transaction/transaction-settings.ts";
-import { groupCoordinatorSettingsOf } from "../coordinator/group/group-coordinator-settings.ts";
-import { GroupCoordinator } from "../coordinator/group/group-coordinator.ts";
-import { ConfigResourceType, scramKey, type EndpointImage } from "../metadata/image.ts";
-import type { Clock } from "../platform/clock.ts";
+import { ConfigResourceType, type EndpointImage } from "../metadata/image.ts";
 import type { Platform } from "../platform/platform.ts";
-import { randomUuid } from "../platform/random.ts";
-import type { VoterEndpoint } from "../raft/voters/voter-set.ts";
-import { scramMechanisms } from "../security/sasl/scram-mechanisms.ts";
-import type { FormatOptions } from "../storage/directories/log-directories.ts";
 import type { ConfigLookup } from "../storage/directories/log-folders.ts";
 import { LogManager } from "../storage/log-manager.ts";
 import { storageSettingsOf } from "../storage/storage-settings.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { StandardAuthorizer } from "../security/authorizer/standard-authorizer.ts";
+import { ListenerRoutes } from "./listener-routes.ts";
+import { makeBroker } from "./node-broker.ts";
+import { formatOptions } from "./node-format.ts";
+import {
+  OpenListeners,
+  LOCAL_HOST,
+  type OpenListener,
+  type HandlerOfListener,
+} from "./open-listeners.ts";
 import { followAcls, authorizerOf } from "./security/node-authorizer.ts";
-import { Acceptor, UNREAD_ANSWERS_MS_MAX, UNREAD_RECORDS_MS_MAX } from "./connections/acceptor.ts";
-import { ConnectionFiles } from "./connections/connection-files.ts";
-import type { FrameHandler } from "./connections/connection.ts";
-import { ConnectionGate } from "./connections/connection-gate.ts";
-import { ConnectionRates } from "./connections/connection-rates.ts";
-import { connectionBoundsOf, ConnectionLimits } from "./connections/connection-limits.ts";
+import { UNREAD_RECORDS_MS_MAX } from "./connections/acceptor.ts";
 import { brokerQuestions } from "./broker-questions.ts";
-import { makeDispatcher } from "./dispatch.ts";
-import { tokenVerifierOf } from "./security/listener-tokens.ts";
-import { refusedCertificates, renewOwnConnections } from "./security/certificate-changes.ts";
+import { renewOwnConnections } from "./security/certificate-changes.ts";
 import { certificateEnds } from "./security/certificate-ends.ts";
 import { refuseTieredDirectories, refuseTieredLogs } from "./tiered-topics.ts";
-import { ListenerTls } from "./security/listener-tls.ts";
-import { SaslAuthenticator } from "./security/sasl-authenticator.ts";
+import type { ListenerTls } from "./security/listener-tls.ts";
 import { nodeSecurityOf, type NodeSecurity } from "./security/node-security.ts";
 import { joinNotice } from "./join-notice.ts";
-import { loadTiering, type NodeTiering } from "./load-tiering.ts";
+import { loadTiering } from "./load-tiering.ts";
 import { NodeRoles } from "./node-roles.ts";
 import type { NodePhase, NodeState } from "./node-state.ts";
 import { brokerWatchOf, otherControllersOf } from "./other-controllers.ts";
-import { controllerAdminRoutes } from "./controller-admin-routes.ts";
-import { controllerRoutes } from "./controller-routes.ts";
-import { electionRoutes, metadataLogRoutes } from "./quorum-routes.ts";
-import { ReceiveBuffers } from "./connections/receive-buffers.ts";
-import { TokenCredentials } from "./security/token-credentials.ts";
-import { UnreadAnswers } from "./connections/unread-answers.ts";
 import { RepeatedLines } from "./repeated-lines.ts";
 import { RequestMetrics } from "./request-metrics.ts";
-import { refuseEarlyRequests } from "./security/early-requests.ts";
 import { ProtectionGuard, type ProtectionOverride } from "./security/protection-guard.ts";
 import { startCoordinators } from "./start-coordinators.ts";
 
-/** Bound on incomplete requests if `queued.max.request.bytes` sets none. */
-const REQUEST_BYTES_MAX = 256 * 1024 * 1024;
-/** How long a stopping node waits until the last responses are made and sent. */
-const DRAIN_MAX_MS = 300;
-/** How long it then waits for clients to close their connections. */
-const CLOSING_MAX_MS = 50;
-const DRAIN_CHECK_MS = 5;
 /** After this time of waiting for the other nodes of the cluster, the log says so. */
 const JOIN_NOTICE_MS = 5000;
 
@@ -118,15 +73,6 @@ export interface NodeOptions {
   readonly signal?: AbortSignal;
   /** Replaces handlers, so that a test kit can answer with errors. */
   readonly replaceRoute?: (route: Route) => Route;
-}
-
-/** An open listener. */
-export interface OpenListener {
-  readonly name: string;
-  readonly kind: ListenerKind;
-  readonly host: string;
-  readonly port: number;
-  readonly protocol: SecurityProtocol;
 }
 
 /** What a node knows of the leader of its quorum. */
@@ -195,12 +141,8 @@ class Node implements RunningNode {
   readonly metrics = new RequestMetrics();
   readonly #options: NodeOptions;
   readonly #logManager: LogManager;
-  readonly #acceptors: { readonly acceptor: Acceptor; readonly listener: OpenListener }[] = [];
-  readonly #buffers: ReceiveBuffers;
-  readonly #answers: UnreadAnswers;
-  readonly #files: ConnectionFiles;
+  readonly #listeners: OpenListeners;
   readonly #lines: RepeatedLines;
-  readonly #rates: ConnectionRates;
   readonly #protection: ProtectionGuard;
   readonly authorizer: StandardAuthorizer | undefined;
   /** The certificates of the connections that this node opens. */
@@ -218,18 +160,15 @@ class Node implements RunningNode {
     const { config, platform, logger } = options;
     this.#options = options;
     this.nodeId = config.nodeId;
-    const { clock } = platform;
-    this.#buffers = new ReceiveBuffers({ maxBytes: requestBytesMax(config), clock });
-    this.#rates = new ConnectionRates({ config, clock, image: () => this.#broker?.image });
     this.#protection = new ProtectionGuard(options);
-    this.#files = new ConnectionFiles(platform.disk);
-    this.#answers = new UnreadAnswers({
-      clock,
-      onShort: () => {
-        for (const { acceptor } of this.#acceptors) acceptor.closeUnread(UNREAD_ANSWERS_MS_MAX);
-      },
+    this.#lines = new RepeatedLines(logger.child({ module: "server" }), platform.clock);
+    this.#listeners = new OpenListeners({
+      platform,
+      config,
+      logger,
+      lines: this.#lines,
+      image: () => this.#broker?.image,
     });
-    this.#lines = new RepeatedLines(logger.child({ module: "server" }), clock);
     this.authorizer = authorizerOf(config, logger, this.#lines);
     config.onChange(() => this.#logManager.update(storageSettingsOf(config)));
     if (tieringConfigOf(config) === undefined)
@@ -241,7 +180,7 @@ class Node implements RunningNode {
       logger: logger.child({ module: "storage" }),
       settings: storageSettingsOf(config),
       nodeId: this.nodeId,
-      format: formatOptions(options),
+      format: formatOptions(platform, config, options.clusterId),
       onDirectoryFailure: (directory) => {
         this.#roles?.lifecycle?.directoryFailed().catch((error: unknown) => {
           // The metadata log may be in the same directory; then the node stops anyway.
@@ -275,33 +214,25 @@ class Node implements RunningNode {
       logManager: this.#logManager,
       roles: this.#roles,
       broker: this.broker,
-      certificateEnds: () =>
-        certificateEnds([...this.#acceptors.map(({ acceptor }) => acceptor.tls), ...this.#ownTls]),
-      connectionCounts: () =>
-        new Map(this.#acceptors.map((one) => [one.listener.name, one.acceptor.connectionCount])),
+      certificateEnds: () => certificateEnds([...this.#listeners.tls, ...this.#ownTls]),
+      connectionCounts: () => this.#listeners.connectionCounts(),
     };
   }
 
   get listeners(): readonly OpenListener[] {
-    return this.#acceptors.map(({ listener }) => listener);
+    return this.#listeners.all;
   }
 
   get connectionCount(): number {
-    return this.#acceptors.reduce((sum, { acceptor }) => sum + acceptor.connectionCount, 0);
+    return this.#listeners.connectionCount;
   }
 
   get host(): string {
-    return this.#firstListener.host;
+    return this.#listeners.first.host;
   }
 
   get port(): number {
-    return this.#firstListener.port;
-  }
-
-  get #firstListener(): OpenListener {
-    const first = this.listeners.find(({ kind }) => kind === "broker") ?? this.listeners[0];
-    if (first === undefined) throw new Error("the node has no listener");
-    return first;
+    return this.#listeners.first.port;
   }
 
   async start(): Promise<void> {
@@ -309,8 +240,8 @@ class Node implements RunningNode {
     const settings = nodeListeners(config);
     this.#checkAborted();
     this.#protection.checkRecord();
-    await this.#listen(settings.brokers, "broker");
-    await this.#listen(settings.controllers, "controller");
+    await this.#listeners.open(settings.brokers, "broker");
+    await this.#listeners.open(settings.controllers, "controller");
     this.#checkAborted();
     const isNameless = ({ host }: { readonly host: string }): boolean => host === "";
     if (settings.advertised.some(isNameless) || settings.advertisedControllers.some(isNameless)) {
@@ -326,14 +257,42 @@ class Node implements RunningNode {
     if (this.authorizer !== undefined) followAcls(this.authorizer, roles.quorum);
     this.#roles = roles;
     this.#protection.watchRegistrations(roles);
-    const { quorum } = roles;
-    const broker = this.#makeBroker(roles, security, tiering);
+    const routes = new ListenerRoutes({
+      ...this.#options,
+      roles,
+      authorizer: this.authorizer,
+      protection: this.#protection,
+      lines: this.#lines,
+      metrics: this.metrics,
+      onDefect: (error) => this.#fail(error),
+    });
+    const broker = makeBroker({
+      ...this.#options,
+      logManager: this.#logManager,
+      roles,
+      listeners: this.#listeners,
+      routes,
+      security,
+      protection: this.#protection,
+      tiering,
+    });
     this.#broker = broker;
     this.#options.onOpen?.(this);
+    await this.#joinAndServe(roles, broker, (listener) => routes.handlerFor(broker, listener));
+  }
+
+  /** Joins the cluster, loads the logs, and serves each listener as soon as the node is ready for its requests. */
+  async #joinAndServe(
+    roles: NodeRoles,
+    broker: Broker,
+    handlerFor: HandlerOfListener,
+  ): Promise<void> {
+    const { config, platform } = this.#options;
+    const { quorum } = roles;
     if (!roles.isOnlyController) {
       // The wait for the others may be long, and has elections.
       this.#logManager.reserveSpace();
-      this.#serve(broker, "controller");
+      this.#listeners.serve(handlerFor, "controller");
       await this.#joinCluster(roles);
     }
     try {
@@ -342,9 +301,7 @@ class Node implements RunningNode {
       await this.#protection.restoreRegistration(roles);
       throw error;
     }
-    broker.fetchMemory.whenShort(() => {
-      for (const { acceptor } of this.#acceptors) acceptor.closeUnread(UNREAD_RECORDS_MS_MAX);
-    });
+    broker.fetchMemory.whenShort(() => this.#listeners.closeUnread(UNREAD_RECORDS_MS_MAX));
     broker.applyBrokerConfigs(quorum.head);
     this.#phase = "loading";
     await this.#loadLogs(quorum);
@@ -357,10 +314,10 @@ class Node implements RunningNode {
     await roles.lifecycle?.unfence();
     await broker.replicas.settled();
     this.#checkAborted();
-    this.#serve(broker, "broker", (listener) => !usesSasl(listener));
-    if (roles.isOnlyController) this.#serve(broker, "controller");
+    this.#listeners.serve(handlerFor, "broker", (listener) => !usesSasl(listener));
+    if (roles.isOnlyController) this.#listeners.serve(handlerFor, "controller");
     if (this.#options.beforeLogins !== undefined) await this.#options.beforeLogins(this);
-    this.#serve(broker, "broker", usesSasl);
+    this.#listeners.serve(handlerFor, "broker", usesSasl);
     broker.backup?.start();
     this.#phase = "serving";
     this.#protection.watchAcls(quorum, (error) => {
@@ -404,13 +361,6 @@ class Node implements RunningNode {
     this.#checkAborted();
   }
 
-  #serve(broker: Broker, kind: ListenerKind, isChosen?: (listener: OpenListener) => boolean): void {
-    for (const { acceptor, listener } of this.#acceptors) {
-      if (listener.kind !== kind || isChosen?.(listener) === false) continue;
-      acceptor.serve(this.#dispatcherFor(broker, listener));
-    }
-  }
-
   close(): Promise<void> {
     this.#closing ??= this.#stop();
     return this.#closing;
@@ -426,12 +376,11 @@ class Node implements RunningNode {
         logger.error("a resource of the node could not be released", { error });
       }
     };
-    for (const { acceptor } of this.#acceptors) {
+    for (const acceptor of this.#listeners.acceptors()) {
       await step(() => acceptor.stopListening());
       acceptor.closeConnections();
     }
-    this.#buffers.close();
-    this.#answers.close();
+    this.#listeners.releaseBuffers();
     this.#lines.close();
     for (const tls of this.#ownTls) tls.close();
     await step(() => this.#broker?.close());
@@ -452,91 +401,33 @@ class Node implements RunningNode {
     const roles = this.#roles;
     // Other nodes of the quorum reach this one until it has left.
     const hasOtherNodes = roles?.hasOtherNodes === true;
-    const acceptors = this.#acceptors.filter(
-      ({ listener }) => !hasOtherNodes || listener.kind === "broker",
-    );
+    const acceptors = this.#listeners.acceptors(hasOtherNodes ? "broker" : undefined);
     // Brokers that stop at the same time must still reach each other for the last recovery point.
     const backup = this.#broker?.backup;
     if (backup !== undefined) await backup.finish();
-    for (const { acceptor } of acceptors) await acceptor.stopListening();
+    for (const acceptor of acceptors) await acceptor.stopListening();
     await roles?.lifecycle?.beginControlledShutdown();
     const ownership = this.#broker?.tiering?.ownership;
     if (ownership !== undefined) await Promise.all([ownership.signOff(), backup?.warnOfUnsaved()]);
-    for (const { acceptor } of acceptors) acceptor.finishConnections();
+    for (const acceptor of acceptors) acceptor.finishConnections();
     this.#broker?.close();
-    await this.#drain(acceptors.map(({ acceptor }) => acceptor));
-    for (const { acceptor } of acceptors) acceptor.closeConnections();
+    await this.#listeners.drain(acceptors);
+    for (const acceptor of acceptors) acceptor.closeConnections();
     const brokerEpoch = roles?.lifecycle?.brokerEpoch ?? -1;
     await roles?.close();
-    for (const { acceptor } of this.#acceptors) {
+    for (const acceptor of this.#listeners.acceptors()) {
       await acceptor.stopListening();
       acceptor.closeConnections();
     }
-    this.#buffers.close();
-    this.#answers.close();
+    this.#listeners.releaseBuffers();
     this.#lines.close();
     for (const tls of this.#ownTls) tls.close();
     await this.#logManager.close({ brokerEpoch });
   }
 
-  /** Waits a short time until all responses are sent and the clients have closed their connections. */
-  async #drain(acceptors: readonly Acceptor[]): Promise<void> {
-    const { clock } = this.#options.platform;
-    const startMs = clock.monotonicMs();
-    for (;;) {
-      const passedMs = clock.monotonicMs() - startMs;
-      const isBusy = acceptors.some((acceptor) => acceptor.isBusy);
-      if (passedMs >= (isBusy ? DRAIN_MAX_MS : CLOSING_MAX_MS)) return;
-      if (acceptors.every(({ connectionCount }) => connectionCount === 0)) return;
-      await delay(clock, DRAIN_CHECK_MS);
-    }
-  }
-
   #checkAborted(): void {
     if (this.#options.signal?.aborted !== true) return;
     throw new MoldauError("the start was aborted", { code: "START_ABORTED" });
-  }
-
-  async #listen(settings: readonly ListenerSetting[], kind: ListenerKind): Promise<void> {
-    const { config, platform } = this.#options;
-    const limits = new ConnectionLimits(connectionBoundsOf(config));
-    config.onChange(() => {
-      limits.bounds = connectionBoundsOf(config);
-    });
-    const { interBroker } = nodeListeners(config);
-    for (const setting of settings) {
-      const { name, protocol } = setting;
-      const acceptor = new Acceptor({
-        network: platform.network,
-        clock: platform.clock,
-        lines: this.#lines,
-        limits,
-        gate: new ConnectionGate(platform.clock, this.#rates, setting.name),
-        isForBrokers: name === interBroker && settings.length > 1,
-        ownConnectionsMax: () => config.getFor(setting.name, "max.connections"),
-        hasFiles: () => this.#files.allow(this.connectionCount),
-        buffers: this.#buffers,
-        answers: this.#answers,
-        frameBytesMax: config.get("socket.request.max.bytes"),
-        loginFrameBytesMax: usesSasl(setting)
-          ? config.getFor(name, "sasl.server.max.receive.size")
-          : undefined,
-        idleMaxMs: config.get("connections.max.idle.ms"),
-        nameOfPeer: principalMapping(config.getFor(setting.name, "ssl.principal.mapping.rules")),
-      });
-      const host = setting.host === "" ? ANY_INTERFACE : setting.host;
-      const tls = usesTls(setting) ? this.#tlsOf(setting) : undefined;
-      const { port } = await acceptor.listen(host, setting.port, tls);
-      this.#acceptors.push({
-        acceptor,
-        listener: { name, kind, host: setting.host, port, protocol },
-      });
-    }
-  }
-
-  #tlsOf({ name: listener }: ListenerSetting): ListenerTls {
-    const { config, platform, logger } = this.#options;
-    return new ListenerTls({ ...platform, config, listener, logger });
   }
 
   #startRoles(
@@ -578,138 +469,6 @@ class Node implements RunningNode {
     };
   }
 
-  #makeBroker(
-    { incarnationId, quorum, channel, brokerWatches }: NodeRoles,
-    security: NodeSecurity,
-    tiering: NodeTiering | undefined,
-  ): Broker {
-    const { config, platform, logger } = this.#options;
-    return new Broker({
-      nodeId: this.nodeId,
-      clusterId: this.clusterId,
-      config,
-      clock: platform.clock,
-      random: platform.random,
-      network: platform.network,
-      computeThreads: platform.computeThreads,
-      security: security.brokers,
-      logger: logger.child({ module: "broker" }),
-      logManager: this.#logManager,
-      metadata: quorum,
-      controller: channel,
-      brokerWatches,
-      listeners: {
-        servedApis: (listenerName) => this.#routesFor(this.#kindOf(listenerName)),
-        kindOf: (listenerName) => this.#kindOf(listenerName),
-        refusedCertificates: (proposed) => refusedCertificates(platform, proposed),
-      },
-      makeTiering: tiering?.tieringMakerOf(this.#options, { quorum, incarnationId, security }),
-      makeBackup: tiering?.backupMakerOf(this.#options, security, this.#protection),
-      makeGroupCoordinator: (broker) =>
-        new GroupCoordinator({
-          clock: platform.clock,
-          random: platform.random,
-          logger: logger.child({ module: "coordinator" }),
-          log: new InternalTopicLog(platform.clock, broker.replicas, GROUP_METADATA_TOPIC),
-          lease: new LeaderLease({
-            clock: platform.clock,
-            config,
-            replicas: broker.replicas,
-            topic: GROUP_METADATA_TOPIC,
-            hasMetadataOf: (timeMs) => quorum.driver.isCurrentSince(timeMs),
-          }),
-          settings: groupCoordinatorSettingsOf(config),
-          removesDisconnected: this.#options.removesDisconnected,
-          shareState: broker.shareState,
-        }),
-      makeTransactionCoordinator: (broker) =>
-        new TransactionCoordinator({
-          clock: platform.clock,
-          logger: logger.child({ module: "coordinator" }),
-          log: new InternalTopicLog(platform.clock, broker.replicas, TRANSACTION_STATE_TOPIC),
-          settings: transactionSettingsOf(config),
-          newProducerId: () => broker.producerIds.next(),
-          writeMarker: (partition, marker) => sendMarker(broker, partition, marker),
-        }),
-    });
-  }
-
-  #kindOf(listenerName: string): ListenerKind {
-    return this.listeners.find(({ name }) => name === listenerName)?.kind ?? "broker";
-  }
-
-  #routesFor(kind: ListenerKind): readonly Route[] {
-    const served = routes.filter(({ listeners }) => listeners.includes(kind));
-    if (kind !== "controller" || this.#roles === undefined) return served;
-    const { quorum, quorumRequests, controller } = this.#roles;
-    const ofQuorum = [
-      ...electionRoutes(quorumRequests),
-      ...metadataLogRoutes(quorumRequests),
-      ...controllerRoutes(controller),
-      ...controllerAdminRoutes(quorum),
-    ];
-    const isReplaced = ({ key }: Route): boolean => ofQuorum.some((route) => route.key === key);
-    const all = [...served.filter((route) => !isReplaced(route)), ...ofQuorum];
-    if (this.authorizer !== undefined) return all;
-    return all.map((route) => refuseEarlyRequests(route, () => this.#protection.aclRisk(quorum)));
-  }
-
-  #dispatcherFor(broker: Broker, listener: OpenListener): ReturnType<typeof makeDispatcher> {
-    const table: (Route | undefined)[] = [];
-    const { replaceRoute } = this.#options;
-    for (const served of this.#routesFor(listener.kind)) {
-      const route = replaceRoute?.(served) ?? served;
-      table[route.key] =
-        this.authorizer === undefined
-          ? route
-          : authorizedRoute(route, listener.kind, this.authorizer);
-    }
-    const onFrame = makeDispatcher({
-      broker,
-      lines: this.#lines,
-      metrics: this.metrics,
-      routes: table,
-      listenerName: listener.name,
-      hasQuotas: listener.kind === "broker",
-      onDefect: (error) => this.#fail(error),
-    });
-    return usesSasl(listener) ? this.#afterLogin(broker, listener, onFrame) : onFrame;
-  }
-
-  #afterLogin(broker: Broker, { name }: OpenListener, onFrame: FrameHandler): FrameHandler {
-    const { config, platform } = this.#options;
-    const { clock, random } = platform;
-    const mechanisms = enabledMechanisms(config, name);
-    const tokens = mechanisms.includes("OAUTHBEARER")
-      ? tokenVerifierOf(platform, config, name)
-      : undefined;
-    const credentials = new TokenCredentials({ config, clock, random, image: () => broker.image });
-    const authenticator = new SaslAuthenticator({
-      clock,
-      random,
-      mechanisms,
-      users: {
-        verifyToken: (token) => {
-          assert(
-            tokens !== undefined,
-            "a listener that gets a token must be configured for OAUTHBEARER",
-          );
-          return tokens.verify(token);
-        },
-        tokenCredential: (mechanism, tokenId) => credentials.find(mechanism, tokenId),
-        plainPassword: (user) => plainUsers(config, name).get(user),
-        scramCredential: (mechanism, user) =>
-          broker.metadata.image.scram.get(scramKey(scramMechanisms[mechanism].type, user)),
-      },
-      lines: this.#lines,
-      sessionMaxMs: (mechanism) =>
-        config.getForMechanism(name, mechanism, "connections.max.reauth.ms"),
-      failureDelayMs: config.get("connection.failed.authentication.delay.ms"),
-      onFrame,
-    });
-    return authenticator.onFrame;
-  }
-
   #fail(error: Error): void {
     this.failure ??= error;
     this.#closing ??= this.letGo();
@@ -722,52 +481,4 @@ class Node implements RunningNode {
       });
     }
   }
-}
-
-/** The wildcard address of IPv4 and IPv6. */
-const ANY_INTERFACE = "::";
-const LOCAL_HOST = "localhost";
-
-function requestBytesMax(config: BrokerConfig): number {
-  const configured = config.get("queued.max.request.bytes");
-  return configured > 0 ? configured : REQUEST_BYTES_MAX;
-}
-
-/** How empty directories are formatted; `undefined` for one of several nodes without the id of their cluster. */
-function formatOptions({ platform, config, clusterId }: NodeOptions): FormatOptions | undefined {
-  if (clusterId === undefined && !isWholeCluster(config)) return undefined;
-  const clusterOptions = { clusterId: clusterId ?? randomUuid(platform.random) };
-  // A broker has the first records from the controllers.
-  if (!config.get("process.roles").includes("controller")) return clusterOptions;
-  const endpoints = nodeListeners(config).advertisedControllers.map(({ name, host, port }) => ({
-    name,
-    host: host === "" ? LOCAL_HOST : host,
-    port,
-  }));
-  return {
-    ...clusterOptions,
-    prepare: ({ path, id }) => {
-      assert(id !== undefined, "a directory must have an id when it is formatted", { path });
-      writeBootstrapSnapshot(
-        platform,
-        path,
-        { nodeId: config.nodeId, directoryId: id },
-        initialQuorumOf(config, endpoints),
-        bootstrapContent({}),
-      );
-    },
-  };
-}
-
-function initialQuorumOf(config: BrokerConfig, endpoints: readonly VoterEndpoint[]): InitialQuorum {
-  if (config.get("controller.quorum.voters").length > 0) return { kind: "static" };
-  // A controller that knows others joins their quorum, instead of beginning a cluster of its own.
-  if (otherControllerAddresses(config).length > 0) return { kind: "none" };
-  return { kind: "standalone", endpoints };
-}
-
-function delay(clock: Clock, delayMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    clock.setTimer(delayMs, resolve);
-  });
 }

@@ -1,0 +1,28 @@
+import type { Clock } from "./clock.ts";
+
+/**
+ * Resolves after `delayMs`, or as soon as the signal is aborted. It never rejects, so a caller that passes a signal
+ * checks the signal afterwards. It leaves no timer and no listener behind.
+ */
+export function sleep(
+  clock: Pick<Clock, "setTimer">,
+  delayMs: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  if (signal === undefined) return new Promise((resolve) => void clock.setTimer(delayMs, resolve));
+  return new Promise((resolve) => {
+    const end = (): void => {
+      timer.cancel();
+      signal.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = clock.setTimer(delayMs, end);
+    if (signal.aborted) end();
+    else signal.addEventListener("abort", end);
+  });
+}
+
+/** Resolves after the events that are ready now. Unlike `nextTurn`, it does not queue behind other long work. */
+export function yieldToEventLoop(clock: Pick<Clock, "defer">): Promise<void> {
+  return new Promise((resolve) => clock.defer(resolve));
+}
