@@ -3,6 +3,7 @@
  */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
+import { checkAssertions } from "./check-assertions.ts";
 import { checkLayers, readLayers, readSources } from "./check-layers.ts";
 import { checkSpreads } from "./check-spreads.ts";
 import { binary, printResult, programStep, runSteps, sourceFolders, type Step } from "../lib.ts";
@@ -17,6 +18,11 @@ const spreads: Step = {
   run: () => Promise.resolve(checkSpreads(readSources()).join("\n")),
 };
 
+const assertions: Step = {
+  name: "assertion messages",
+  run: () => Promise.resolve(checkAssertions(readSources()).join("\n")),
+};
+
 const { values } = parseArgs({ options: { "no-tests": { type: "boolean", default: false } } });
 
 // The type checker and the linter are Go programs, which are faster with fewer garbage collections.
@@ -25,6 +31,7 @@ process.env.GOGC ??= "400";
 const steps: readonly Step[] = [
   layers,
   spreads,
+  assertions,
   programStep("format", binary("oxfmt"), ["--check", ...sourceFolders]),
   programStep("types", binary("tsc"), ["-p", "."]),
   programStep("types of the page", binary("tsc"), ["-p", "src/console/page"]),
