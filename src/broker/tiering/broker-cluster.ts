@@ -15,9 +15,12 @@ import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 
-/** The partitions whose objects are looked for before the first claim. */
+/** Maximum number of partitions whose objects are looked up before the first claim. */
 const PROBED_PARTITIONS_MAX = 10;
-/** Brokers without the permission, or with a controller that refuses unknown settings, must still tier. */
+/**
+ * Errors that are not retried. Tiering must work even if the broker lacks the permission, or the controller
+ * refuses unknown settings.
+ */
 const PERMANENT_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.INVALID_CONFIG,
@@ -32,7 +35,7 @@ export interface BrokerClusterOptions {
   readonly controller: Pick<ControllerChannel, "send">;
 }
 
-/** Answers the questions of the claim from a broker's metadata and replicas. */
+/** Provides the bucket claim with facts from a broker's metadata and replicas. */
 export class BrokerCluster implements ClaimingCluster {
   readonly #options: BrokerClusterOptions;
   #hasWarned = false;

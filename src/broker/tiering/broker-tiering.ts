@@ -27,7 +27,7 @@ import { reportBucket, type BackupState } from "./report-bucket.ts";
 import { TieredReplica, type RecordDeletion } from "./tiered-replica.ts";
 import type { PartitionFigures, TieringFigures } from "./tiering-figures.ts";
 
-/** The pauses between two checks that the metadata are current. They double. */
+/** The backoff between checks that the metadata are current. It doubles from the minimum to the maximum. */
 const CONFIRM_MS_MIN = 10;
 const CONFIRM_MS_MAX = 1000;
 
@@ -38,7 +38,7 @@ export interface BrokerTieringOptions
   readonly config: BrokerConfig;
   readonly settings: TieringConfig;
   readonly objectStores: ObjectStores;
-  /** Whether this node has all metadata that the quorum had committed at that time; monotonic. */
+  /** Whether this node has all metadata that the quorum had committed at `timeMs` on the monotonic clock. */
   readonly hasMetadataOf: (timeMs: number) => boolean;
 }
 
@@ -47,22 +47,25 @@ export class BrokerTiering implements TieredSegments {
   readonly settings: TieringConfig;
   readonly store: ObjectStore;
   readonly reader: TieredReader;
-  /** The quota, the pools and the journal, for others that upload. */
+  /** The quota, the pools and the journal, which the backup also uses. */
   readonly context: TaskContext;
-  /** `undefined` if the bucket is read-only. */
+  /** The claim on the bucket, or `undefined` if the bucket is read-only. */
   readonly ownership: BucketOwnership | undefined;
-  /** Set it before the first metadata arrive. */
+  /** Decides what may change in the bucket. To replace it, set it before the first metadata arrive. */
   policy: BucketPolicy = {
     checkWritable: async () => void (await this.ownership?.claim.check()),
     keeps: (segment) => this.#pointGuard.keeps(segment),
   };
-  /** They are called when a catalogue was loaded, and whenever it changes. */
+  /** Listeners that are called when a catalogue has loaded, and whenever it changes. */
   readonly catalogueListeners = new Set<(catalogue: SegmentCatalogue) => void>();
   readonly #options: BrokerTieringOptions;
   readonly #topic: MetadataTopic;
   readonly #tasks: Readonly<Record<"copy" | "deletion" | "metadata", TaskGroup>>;
   readonly #replicas = new Map<string, TieredReplica>();
-  /** Partitions that this broker led when their topic was deleted. Apache Kafka leaves them to their last leader. */
+  /**
+   * Partitions that this broker led when their topic was deleted. Apache Kafka expects the last leader to
+   * delete their segments.
+   */
   readonly #lastLed = new Set<TopicIdPartition>();
   readonly #pointGuard: PassiveGuard;
   readonly #deletedTopics: TopicDeletion;
@@ -111,7 +114,10 @@ export class BrokerTiering implements TieredSegments {
     });
   }
 
-  /** `undefined` while it is loading. It may be behind the catalogue of another broker, so a miss is worth a retry. */
+  /**
+   * Returns `undefined` while the catalogue is loading. It may lag behind another broker's, so retry after a
+   * miss.
+   */
   catalogueOf(partition: TopicIdPartition): SegmentCatalogue | undefined {
     return this.#topic.catalogueOf(partition);
   }
@@ -123,7 +129,8 @@ export class BrokerTiering implements TieredSegments {
       .map((segment) => ({
         endOffset: segment.endOffset,
         lastEpoch:
-          segment.leaderEpochs.findLast((one) => one.startOffset <= segment.endOffset)?.epoch ?? -1,
+          segment.leaderEpochs.findLast((entry) => entry.startOffset <= segment.endOffset)?.epoch ??
+          -1,
         loadState: async () => {
           const { indexes } = await readManifest(store, segment);
           return {
@@ -182,7 +189,7 @@ export class BrokerTiering implements TieredSegments {
     });
   }
 
-  /** Comes after the replicas have applied the change. */
+  /** Called after the replicas have applied the change. */
   onMetadata(delta: MetadataDelta): void {
     if (this.#isClosed) return;
     this.#topic.onMetadata();
@@ -204,16 +211,16 @@ export class BrokerTiering implements TieredSegments {
     if (delta.deletedTopics.size > 0 && this.#lastLed.size > 0) this.#topicDeletion.wake();
   }
 
-  /** A replica was opened or moved, or has another state or other settings. */
+  /** Called when a replica was opened or moved, or its state or settings have changed. */
   update(partition: Partition): void {
     const key = partitionKey(partition);
     const { tiered, remoteLogDeleteOnDisable } = partition.log.config;
     let replica = this.#replicas.get(key);
     if (this.#isClosed || (replica === undefined && !tiered && !remoteLogDeleteOnDisable)) return;
-    // Their readers know only the disk.
+    // Internal topics are never tiered, because their readers read only from disk.
     if (isInternalTopic(partition.topic) || partition.topic === REMOTE_LOG_METADATA_TOPIC) return;
     const isWriter = partition.isLeader && !partition.isFilling && !this.settings.isReadOnly;
-    // A deletion that began while tiering was off must not go on once it is on again.
+    // A deletion that started while tiering was off must stop when tiering is on again.
     if (
       replica?.partition !== partition ||
       replica.isWriter !== isWriter ||
@@ -246,7 +253,7 @@ export class BrokerTiering implements TieredSegments {
       this.#lastLed.add({ topic, topicId, partition });
   }
 
-  /** Aborts the calls to the bucket. The next leader completes or removes what they leave. */
+  /** Aborts the calls to the bucket. The next leader completes or removes unfinished work. */
   close(): void {
     this.#isClosed = true;
     for (const replica of this.#replicas.values()) replica.stop();
@@ -296,7 +303,7 @@ export class BrokerTiering implements TieredSegments {
     for (let pauseMs = CONFIRM_MS_MIN; !hasMetadataOf(sinceMs); pauseMs *= 2) {
       await sleep(clock, Math.min(pauseMs, CONFIRM_MS_MAX), signal);
     }
-    // Changed defaults reach the logs in turns.
+    // Changed defaults are applied to the logs over several turns of the event loop.
     await replicas.settled();
     await sleep(clock, 0, signal);
   }

@@ -15,7 +15,7 @@ import { briefly } from "../backup/briefly.ts";
 import { BrokerCluster, type BrokerClusterOptions } from "./broker-cluster.ts";
 
 const HEARTBEATS_PER_BACKUP_INTERVAL = 4;
-/** The most that a slow bucket adds to a start, and to a stop. */
+/** Maximum time that a slow bucket adds to the start, and to the shutdown. */
 const START_MS_MAX = 3000;
 const LAST_HEARTBEAT_MS_MAX = 1000;
 
@@ -27,7 +27,7 @@ export interface BucketOwnershipOptions extends TaskGroupOptions, BrokerClusterO
   readonly incarnationId: Uuid;
 }
 
-/** Keeps up the claim of a broker that may change its bucket, with or without backups. */
+/** Maintains the claim of a broker that may change its bucket, with or without backups. */
 export class BucketOwnership {
   readonly claim: BucketClaim;
   readonly #tasks: TaskGroup;
@@ -36,7 +36,7 @@ export class BucketOwnership {
   readonly #heartbeatMs: number;
   #heartbeats: RepeatedTask | undefined;
   #binding: RepeatedTask | undefined;
-  /** The metadata that heartbeats depend on. */
+  /** The metadata that heartbeats depend on, serialised to detect changes. */
   #announced: string | undefined;
 
   constructor(options: BucketOwnershipOptions) {
@@ -59,8 +59,9 @@ export class BucketOwnership {
   }
 
   /**
-   * Comes before the broker serves. A cluster that has lost all its disks or was replaced must not
-   * take records. If the bucket does not answer, the broker starts, and the claim still protects it.
+   * Called before the broker serves requests. A cluster that has lost all its disks or was replaced must not
+   * accept records. If the bucket does not answer, the broker starts, and the claim still protects the
+   * bucket.
    * @throws MoldauError BUCKET_CLAIMED
    */
   async start(): Promise<void> {
@@ -68,10 +69,10 @@ export class BucketOwnership {
     const isNew = (): boolean => this.#cluster.ownerId() === undefined;
     let refusal: MoldauError | undefined;
     await briefly(context, "checking who owns the bucket", START_MS_MAX, async (signal) => {
-      // The first heartbeat reports a failure.
+      // A failure is ignored here, because the first heartbeat reports it.
       if (!isNew()) return void (await Promise.allSettled([this.claim.find()]));
       const found = await refusalOfNewCluster(context.store, { signal });
-      // Another broker of this cluster may have claimed it a moment ago.
+      // Another broker of this cluster may have claimed the bucket a moment ago.
       if (found !== undefined) await context.confirmMetadata(signal);
       if (isNew()) refusal = found;
     });
@@ -81,14 +82,17 @@ export class BucketOwnership {
       return this.#heartbeatMs;
     };
     this.#heartbeats = this.#tasks.start("this broker", heartbeat, this.#heartbeatMs);
-    // A task of its own, because heartbeats must not wait for a controller.
+    // This is a separate task, because heartbeats must not wait for a controller.
     this.#binding = this.#tasks.start("the cluster's metadata", async () => {
       await this.claim.retryBinding();
       return HEARTBEAT_MS_MAX;
     });
   }
 
-  /** Why the broker may not change the bucket, and why it takes no records. The other tasks report an outage. */
+  /**
+   * Why the broker may not change the bucket, and why it refuses records. An outage is left out, because the
+   * other tasks report it.
+   */
   refusals(): Record<"claim" | "produce", { readonly failure: MoldauError | undefined }> {
     const { failure } = this.#tasks;
     const { replacement } = this.claim;
@@ -99,7 +103,10 @@ export class BucketOwnership {
     };
   }
 
-  /** A broker that has just registered waits for a heartbeat that names it. */
+  /**
+   * Sends a heartbeat early after a change, because a newly registered broker waits for a heartbeat that
+   * names it.
+   */
   onMetadata(): void {
     const cluster = this.#cluster;
     const announced = JSON.stringify([cluster.ownerId(), cluster.binding(), cluster.members()]);
@@ -107,7 +114,7 @@ export class BucketOwnership {
     this.#announced = announced;
   }
 
-  /** Comes when the broker leads no more. From then on it changes nothing in the bucket. */
+  /** Called when the broker no longer leads any partition. From then on it changes nothing in the bucket. */
   signOff(): Promise<void> {
     this.close();
     return briefly(this.#context, "writing the last heartbeat", LAST_HEARTBEAT_MS_MAX, () =>

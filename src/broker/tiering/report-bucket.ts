@@ -2,9 +2,12 @@ import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { BucketReport, VerificationReport } from "../../protocol/bucket-report.ts";
 import type { PartitionFigures, TaskFigures } from "./tiering-figures.ts";
 
-/** Lost records may stay in the bucket for ever, and the operator cannot dismiss a warning. */
+/**
+ * How long a loss is reported. Lost records may stay in the bucket forever, and a warning cannot be
+ * dismissed.
+ */
 const LOSS_REPORTED_MS = 7 * 24 * 3_600_000;
-/** A string of the protocol has a limit, and a store's error may have any length. */
+/** Messages are truncated, because protocol strings have a length limit and a store's errors have none. */
 const MESSAGE_LENGTH_MAX = 2000;
 const NOT_VERIFIED: VerificationReport = {
   ageMs: -1,
@@ -14,7 +17,7 @@ const NOT_VERIFIED: VerificationReport = {
   retainedPartitions: [],
 };
 
-/** The figures of the backup that a report has. */
+/** The backup metrics that go into a report. */
 export interface BackupState extends Pick<TaskFigures, "failure"> {
   readonly isActive: boolean;
   readonly intervalMs: number;

@@ -16,7 +16,7 @@ import { within } from "../backup/within.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { PartitionFigures, RemoteFigures } from "./tiering-figures.ts";
 
-/** A deletion of records succeeds after this time, even if the catalogue cannot be written. */
+/** DeleteRecords succeeds after this time, even if the catalogue cannot be written. */
 const DELETION_WAIT_MS_MAX = 5000;
 
 export interface RecordDeletion {
@@ -29,7 +29,9 @@ export interface TieredReplicaOptions {
   readonly copyTasks: TaskGroup;
   readonly deletionTasks: TaskGroup;
   readonly metadataTasks: TaskGroup;
-  /** Whether it copies and deletes: this broker leads the partition, and the bucket is not read-only. */
+  /**
+   * Whether the replica copies and deletes: this broker leads the partition, and the bucket is not read-only.
+   */
   readonly isWriter: boolean;
   /** The offset from which the local segments must stay although they are tiered. */
   readonly retainedFrom: (partition: Partition) => number;
@@ -53,7 +55,10 @@ export class TieredReplica {
   readonly #repair: CatalogueRepair | undefined;
   readonly #repairTask: RepeatedTask | undefined;
   readonly #unsubscribe: (() => void) | undefined;
-  /** Tiering was switched off and on again, and segments in the catalogue may be about to be deleted. */
+  /**
+   * Whether tiering was switched off and on again, so that segments in the catalogue may be about to be
+   * deleted.
+   */
   #isResuming: boolean;
 
   constructor(partition: Partition, options: TieredReplicaOptions) {
@@ -88,7 +93,7 @@ export class TieredReplica {
     });
   }
 
-  /** Its settings or its state in the cluster have changed, or its log was replaced. */
+  /** Called when the replica's settings or cluster state have changed, or its log was replaced. */
   update(): void {
     this.partition.log.tiering.onRoll = () => this.#copyTask.wake();
     this.catalogueChanged();
@@ -164,7 +169,10 @@ export class TieredReplica {
     };
   }
 
-  /** Repeats an event, which changes nothing. When it has been read back, so have the deletions that were under way. */
+  /**
+   * Writes a duplicate event as a barrier. Once it has been read back, all earlier deletions have been read
+   * too.
+   */
   async #resume(signal: AbortSignal): Promise<void> {
     const context = this.#context;
     const catalogue = context.journal.catalogueOf(this.partition);

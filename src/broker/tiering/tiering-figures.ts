@@ -3,14 +3,14 @@ import type { OffsetRange, TopicIdPartition } from "../../tiering/catalogue/remo
 import type { Loss } from "../../tiering/tasks/lost-records.ts";
 import type { TieringCounts } from "../../tiering/tasks/task-context.ts";
 
-/** A replica of a tiered partition on this broker. */
+/** Metrics of one replica of a tiered partition on this broker. */
 export interface PartitionFigures extends TopicIdPartition {
   readonly isLeader: boolean;
   readonly logStartOffset: number;
   readonly localStartOffset: number;
   readonly localBytes: number;
   readonly localSegments: number;
-  /** `undefined` while its catalogue is loading. */
+  /** Metrics of the segments in the bucket, or `undefined` while the catalogue is loading. */
   readonly remote: RemoteFigures | undefined;
   /** On the leader: how long the next segment has been due for its copy; 0 if none is. */
   readonly copyWaitingMs: number;
@@ -18,15 +18,15 @@ export interface PartitionFigures extends TopicIdPartition {
   readonly loss: Loss | undefined;
   /** On the leader: the first offsets of its log that are neither on the disk nor in the bucket. */
   readonly missing: OffsetRange | undefined;
-  /** Why its last copy or deletion failed, until one succeeds. */
+  /** The error of the last copy or deletion, until one succeeds. */
   readonly failure: MoldauError | undefined;
 }
 
 export interface RemoteFigures {
-  /** Of all finished segments. Those of different leaders may overlap. */
+  /** Total size of all finished segments. Segments of different leaders may overlap. */
   readonly sizeBytes: number;
   readonly segments: number;
-  /** −1 if nothing is tiered. */
+  /** The highest tiered offset, or −1 if nothing is tiered. */
   readonly highestOffset: number;
   /** The closed segments that are not in the bucket yet; 0 with `remote.log.copy.disable`. */
   readonly copyLagSegments: number;
@@ -45,10 +45,10 @@ export interface TaskFigures {
 }
 
 export interface TieringFigures extends Readonly<TieringCounts> {
-  /** The time that copies have waited for their quota, added up. */
+  /** The total time that copies have waited for their quota. */
   readonly copyThrottledMs: number;
   readonly copy: TaskFigures;
   readonly deletion: TaskFigures;
-  /** Creating, reading and repairing `__remote_log_metadata`. */
+  /** The tasks that create, read and repair `__remote_log_metadata`. */
   readonly metadata: TaskFigures;
 }

@@ -3,12 +3,12 @@ import type { RemoteSegment } from "./remote-segment.ts";
 
 /** Which leader wrote which offsets of a log. A `Log` is one. */
 export interface LogHistory {
-  /** They reach back to the log start, which may lie in the bucket. */
+  /** The entries reach back to the log start offset, which may be in the bucket. */
   readonly leaderEpochs: { readonly entries: readonly LeaderEpochEntry[] };
   readonly logEndOffset: number;
 }
 
-/** Whether the segment has records of a leader that this log does not know yet. */
+/** Whether the segment has records of a leader epoch that this log does not know yet. */
 export function isFromLaterLeader(segment: RemoteSegment, history: LogHistory): boolean {
   const ownEpoch = history.leaderEpochs.entries.at(-1)?.epoch ?? -1;
   return segment.leaderEpochs.some(({ epoch }) => epoch > ownEpoch);

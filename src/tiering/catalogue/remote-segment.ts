@@ -12,9 +12,9 @@ export interface OffsetRange {
   readonly endOffset: number;
 }
 
-/** Enough of a segment to name its objects. */
+/** The fields of a segment that determine its object keys. */
 export interface SegmentName extends TopicIdPartition {
-  /** Random, so that two leaders never write the same object. */
+  /** The id is random, so that two leaders never write the same object. */
   readonly id: Uuid;
   readonly startOffset: number;
 }
@@ -25,15 +25,15 @@ export interface RemoteSegment extends SegmentName {
   readonly endOffset: number;
   readonly maxTimestampMs: number;
   readonly sizeBytes: number;
-  /** The leader epochs with their first offsets in this segment, rising. */
+  /** The leader epochs with their first offsets in this segment, in ascending order. */
   readonly leaderEpochs: readonly LeaderEpochEntry[];
   readonly isTransactionIndexEmpty: boolean;
-  /** The broker that began the copy, and when it did. */
+  /** The broker that started the copy, and the time at which it started. */
   readonly brokerId: number;
   readonly eventTimestampMs: number;
 }
 
-/** The life of a segment (KIP-405). Only a segment in `COPY_FINISHED` is read. */
+/** The lifecycle of a segment (KIP-405). Only a segment in `COPY_FINISHED` is read. */
 export const SegmentState = {
   COPY_STARTED: 0,
   COPY_FINISHED: 1,
@@ -42,7 +42,7 @@ export const SegmentState = {
 } as const;
 export type SegmentState = (typeof SegmentState)[keyof typeof SegmentState];
 
-/** A key for maps. A later topic of the same name has another one. */
+/** A map key for a partition. It contains the topic id, so a re-created topic gets a different key. */
 export function partitionKey({ topicId, partition }: Omit<TopicIdPartition, "topic">): string {
   return `${topicId}:${partition}`;
 }

@@ -3,7 +3,7 @@ import { sharedEndOffset, type LogHistory } from "./log-history.ts";
 import { SegmentState, type RemoteSegment, type TopicIdPartition } from "./remote-segment.ts";
 import type { SegmentEvent } from "./segment-event.ts";
 
-/** Deleted segments of a partition that are remembered, because an upload may land after its deletion. */
+/** Number of deleted segments to remember per partition, because an upload may complete after the deletion. */
 const DELETED_SEGMENTS_MAX = 256;
 
 /** Offsets of a log, both inclusive, and the finished segment that has them. */
@@ -11,8 +11,8 @@ export interface TieredRange {
   readonly segment: RemoteSegment;
   readonly startOffset: number;
   /**
-   * Below the end of the segment if the rest of it is not in this log, as after an unclean election. Records and abort
-   * markers beyond it must not be used.
+   * This offset is below the end of the segment if the rest of the segment diverges from this log, as after
+   * an unclean election. Records and abort markers beyond it must not be used.
    */
   readonly endOffset: number;
 }
@@ -26,9 +26,12 @@ export class SegmentCatalogue implements TopicIdPartition {
   readonly #finished = new Map<Uuid, RemoteSegment>();
   readonly #deleting = new Map<Uuid, RemoteSegment>();
   readonly #deleted = new Set<Uuid>();
-  /** The finished segments by start offset. Those of different leaders overlap. */
+  /** The finished segments by start offset. Segments of different leaders may overlap. */
   readonly #sorted: RemoteSegment[] = [];
-  /** For each of them, an offset beyond which neither it nor an earlier one ends. It rises, so it can be searched. */
+  /**
+   * For each entry of `#sorted`, an upper bound on the end offsets of that segment and all earlier ones. The
+   * bounds never decrease, which allows a binary search.
+   */
   readonly #reach: number[] = [];
   #sizeBytes = 0;
   #expiredOffset = -1;
@@ -40,7 +43,10 @@ export class SegmentCatalogue implements TopicIdPartition {
     this.partition = partition;
   }
 
-  /** The segments in `COPY_FINISHED`, of all histories, by start offset. The array changes with the catalogue. */
+  /**
+   * The segments in `COPY_FINISHED`, including divergent ones, by start offset. The array changes with the
+   * catalogue.
+   */
   get finished(): readonly RemoteSegment[] {
     return this.#sorted;
   }
@@ -74,7 +80,7 @@ export class SegmentCatalogue implements TopicIdPartition {
     return this.#expiredOffset;
   }
 
-  /** `undefined` for a segment that is unknown, or was deleted long ago. */
+  /** The state of a segment, or `undefined` if it is unknown or was deleted long ago. */
   stateOf(id: Uuid): SegmentState | undefined {
     if (this.#finished.has(id)) return SegmentState.COPY_FINISHED;
     if (this.#copying.has(id)) return SegmentState.COPY_STARTED;
@@ -82,7 +88,7 @@ export class SegmentCatalogue implements TopicIdPartition {
     return this.#deleted.has(id) ? SegmentState.DELETE_FINISHED : undefined;
   }
 
-  /** Ignores repeats and steps that are not allowed, as Kafka does: a former leader may write them late. */
+  /** Ignores duplicates and invalid transitions, as Kafka does, because a former leader may write them late. */
   apply(event: SegmentEvent): void {
     const { id } = event.segment;
     if (event.kind === "add") {
@@ -93,7 +99,7 @@ export class SegmentCatalogue implements TopicIdPartition {
       this.#finishDeletion(id, event.eventTimestampMs);
   }
 
-  /** The finished segments with this offset, of all histories. */
+  /** The finished segments that contain this offset, including divergent ones. */
   segmentsWith(offset: number): RemoteSegment[] {
     const found: RemoteSegment[] = [];
     for (const segment of this.#endingFrom(offset)) {
@@ -110,8 +116,9 @@ export class SegmentCatalogue implements TopicIdPartition {
   }
 
   /**
-   * The tiered parts of this log from an offset on, rising and without overlap. If the bucket lacks offsets, a range begins
-   * later than the one before it ended. Each step searches again, so the catalogue may change between steps.
+   * The tiered ranges of this log from `fromOffset` on, in ascending order and without overlap. Offsets that
+   * the bucket lacks leave a gap between ranges. Each step searches again, so the catalogue may change
+   * between steps.
    */
   *ranges(history: LogHistory, fromOffset: number): Generator<TieredRange, undefined> {
     let range = this.#firstRange(history, fromOffset);
@@ -122,8 +129,9 @@ export class SegmentCatalogue implements TopicIdPartition {
   }
 
   /**
-   * The last offset up to which the local records are in the bucket too, or −1 if nothing is. Unlike in Kafka it stops at a
-   * gap and at a segment that ends in another history. So the leader copies these records again before any replica deletes them.
+   * The last offset up to which the local records are in the bucket too, or −1 if nothing is. Unlike in Kafka
+   * it stops at a gap and at a segment that ends in a divergent history, so that the leader copies these
+   * records again before any replica deletes them.
    */
   highestOffset(history: LogHistory, localStartOffset: number): number {
     let next = localStartOffset;
@@ -134,7 +142,10 @@ export class SegmentCatalogue implements TopicIdPartition {
     return next > localStartOffset || this.find(history, next - 1) !== undefined ? next - 1 : -1;
   }
 
-  /** Of those that begin first, it prefers a segment that is wholly in this log, and then the one that reaches farthest. */
+  /**
+   * Among the ranges that begin first, prefers a segment that is wholly in this log, then the one that ends
+   * last.
+   */
   #firstRange(history: LogHistory, fromOffset: number): TieredRange | undefined {
     const offset = Math.max(fromOffset, history.leaderEpochs.entries[0]?.startOffset ?? 0);
     let best: TieredRange | undefined;
@@ -203,7 +214,7 @@ function take(segments: Map<Uuid, RemoteSegment>, id: Uuid): RemoteSegment | und
   return segment;
 }
 
-/** Binary search for a condition that holds from some item on. */
+/** Binary search for the first item that meets a condition, which must also hold for all later items. */
 export function firstIndex<T>(items: readonly T[], holds: (item: T) => boolean): number {
   let low = 0;
   let high = items.length;

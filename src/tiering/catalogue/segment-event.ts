@@ -24,7 +24,7 @@ const RecordType = { ADD: 0, UPDATE: 1, PARTITION_DELETE: 2, SNAPSHOT: 3 } as co
 /** Frame version, type and record version are varints of one byte each. */
 const FRAME_BYTES = 3;
 
-/** The value of a record. Its key is null. */
+/** Encodes an event as the value of a record. The key of the record is null. */
 export function encodeSegmentEvent(event: SegmentEvent): Buffer {
   const { id, topic, topicId, partition } = event.segment;
   const remoteLogSegmentId = { id, topicIdPartition: { name: topic, id: topicId, partition } };
@@ -78,7 +78,7 @@ function decodeAdd(body: Buffer): SegmentEvent {
   const record = decodeMessage(addRecord, RECORD_VERSION, body);
   const { id, topicIdPartition } = record.remoteLogSegmentId;
   const { startOffset, endOffset } = record;
-  // The name becomes a part of keys, and of paths in a folder.
+  // The topic name becomes part of object keys, and of file paths if the bucket is a folder.
   if (!/^[\w.-]+$/.test(topicIdPartition.name)) throw new Error("invalid topic name");
   if (startOffset < 0 || endOffset < startOffset) throw new Error("invalid offsets");
   if (record.segmentLeaderEpochs.length === 0) throw new Error("no leader epochs");
@@ -104,14 +104,19 @@ function decodeAdd(body: Buffer): SegmentEvent {
 function decodeUpdate(body: Buffer): SegmentEvent {
   const record = decodeMessage(updateRecord, RECORD_VERSION, body);
   const { name: topic, id: topicId, partition } = record.remoteLogSegmentId.topicIdPartition;
-  const state = Object.values(SegmentState).find((one) => one === record.remoteLogSegmentState);
+  const state = Object.values(SegmentState).find(
+    (candidate) => candidate === record.remoteLogSegmentState,
+  );
   if (state === undefined) throw new Error(`unknown state ${record.remoteLogSegmentState}`);
   const { brokerId, eventTimestampMs } = record;
   const segment = { id: record.remoteLogSegmentId.id, topic, topicId, partition };
   return { kind: "update", segment, state, brokerId, eventTimestampMs };
 }
 
-/** The partition of `__remote_log_metadata` that has the events of a partition. It hashes as Java's `Objects.hash` does. */
+/**
+ * The partition of `__remote_log_metadata` that has the events of a partition. The hash matches Java's
+ * `Objects.hash`.
+ */
 export function metadataPartitionOf(
   { topicId, partition }: Omit<TopicIdPartition, "topic">,
   partitionCount: number,

@@ -23,14 +23,15 @@ export interface SegmentFile extends ObjectSource {
 }
 
 /**
- * Checks the batches of a segment while a store reads them. Followers delete what the leader has tiered, so a damaged upload
- * would replace their sound copies. It keeps only a header in memory, whatever size a batch claims to have.
+ * Checks the batches of a segment while a store reads them. Followers delete what the leader has tiered, so a
+ * damaged upload would replace their intact copies. Only one header is kept in memory, whatever size a batch
+ * claims to have.
  */
 export class CheckedSource implements ObjectSource {
   readonly sizeBytes: number;
   readonly #file: SegmentFile;
   readonly #header = Buffer.alloc(BATCH_HEADER_BYTES);
-  /** Where the current batch begins, and how many of its bytes have passed. */
+  /** The position of the current batch, and how many of its bytes have been checked. */
   #position = 0;
   #seenBytes = 0;
   #checksum = 0;
@@ -42,7 +43,7 @@ export class CheckedSource implements ObjectSource {
     this.#nextOffset = file.baseOffset;
   }
 
-  /** @throws DamagedFileError, at the latest instead of giving the last bytes */
+  /** @throws DamagedFileError, at the latest from the call that would return the last bytes */
   async read(target: Uint8Array, position: number): Promise<void> {
     await this.#file.read(target, position);
     assert(
@@ -68,7 +69,7 @@ export class CheckedSource implements ObjectSource {
       : BATCH_HEADER_BYTES;
   }
 
-  /** Like {@link #takeRecords}, it returns the position of the first byte that it has not taken. */
+  /** Like {@link #takeRecords}, returns the position of the first byte that was not consumed. */
   #takeHeader(bytes: Uint8Array, start: number): number {
     const header = this.#header;
     const end = Math.min(bytes.length, start + this.#headerBytes - this.#seenBytes);
@@ -104,7 +105,10 @@ export class CheckedSource implements ObjectSource {
       : crc32c(bytes, start, end, this.#checksum);
   }
 
-  /** No checksum covers the offsets. They have gaps if the topic was once compacted. */
+  /**
+   * The checksum does not cover the offsets. Gaps are allowed, because the topic may once have been
+   * compacted.
+   */
   #offsetsFit(): boolean {
     try {
       return (

@@ -1,4 +1,4 @@
-/** The `.rsm-manifest` of Aiven's plugin. The plugin cannot read a manifest with further fields at the top. */
+/** The `.rsm-manifest` of Aiven's plugin. The plugin cannot read a manifest with unknown top-level fields. */
 import { MoldauError } from "../../core/errors.ts";
 import type { RemoteSegment, SegmentName } from "../catalogue/remote-segment.ts";
 import { objectKey } from "./object-keys.ts";
@@ -14,7 +14,10 @@ export interface IndexPlace {
 export interface SegmentManifest {
   /** The size of the `.log` object. */
   readonly sizeBytes: number;
-  /** The plugin downloads and caches in such parts. They leave no trace in the object. */
+  /**
+   * The size of the chunks in which the plugin downloads and caches. It does not affect the bytes of the
+   * object.
+   */
   readonly chunkBytes: number;
   /** A segment without aborted transactions has a transaction index of size 0. */
   readonly indexes: Readonly<Record<IndexKind, IndexPlace>>;
@@ -111,7 +114,7 @@ export function decodeSegmentOfManifest(bytes: Buffer, name: SegmentName): Remot
     endOffset,
     maxTimestampMs: at("maxTimestampMs") === -1 ? -1 : count("maxTimestampMs"),
     sizeBytes,
-    // Keys that are whole numbers come in rising order.
+    // JavaScript lists integer keys in ascending order.
     leaderEpochs: epochs.map((epoch) => ({
       epoch,
       startOffset: count("segmentLeaderEpochs", String(epoch)),
@@ -134,7 +137,7 @@ function parse(bytes: Buffer, key: string, ...root: string[]): Fields {
   } catch {
     throw damagedObject(key, "it is not JSON");
   }
-  const at = (...path: string[]): unknown => [...root, ...path].reduce(fieldOf, manifest);
+  const at = (...path: string[]): unknown => [...root, ...path].reduce(jsonField, manifest);
   const count = (...path: string[]): number => {
     const value = at(...path);
     if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
@@ -144,7 +147,7 @@ function parse(bytes: Buffer, key: string, ...root: string[]): Fields {
 }
 
 /** A field that is null counts as missing. */
-function fieldOf(value: unknown, name: string): unknown {
+function jsonField(value: unknown, name: string): unknown {
   if (typeof value !== "object" || value === null) return undefined;
   return Reflect.get(value, name) ?? undefined;
 }

@@ -1,4 +1,4 @@
-/** The names of objects, as Aiven's plugin for Apache Kafka gives them. The object store adds the prefix. */
+/** The object keys that Aiven's plugin for Apache Kafka uses. The object store adds the prefix. */
 import type { SegmentName, TopicIdPartition } from "../catalogue/remote-segment.ts";
 
 /** The objects of a segment, in the order of their upload. So a segment with a manifest is complete. */
@@ -17,12 +17,12 @@ export function objectKey(segment: SegmentName, kind: ObjectKind): string {
   return `${partitionPrefix(segment)}${offset}-${segment.id}.${kind}`;
 }
 
-/** `undefined` for an object that is not part of a segment. */
+/** Parses the key of a segment's object. Returns `undefined` for any other key. */
 export function parseObjectKey(
   key: string,
 ): { readonly segment: SegmentName; readonly kind: ObjectKind } | undefined {
   const [, topic = "", topicId = "", partition, offset, id = "", suffix] = KEY.exec(key) ?? [];
-  const kind = OBJECT_KINDS.find((one) => one === suffix);
+  const kind = OBJECT_KINDS.find((candidate) => candidate === suffix);
   const startOffset = Number(offset);
   if (kind === undefined || !Number.isSafeInteger(startOffset)) return undefined;
   return { segment: { topic, topicId, partition: Number(partition), startOffset, id }, kind };

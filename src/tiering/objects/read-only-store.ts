@@ -1,6 +1,6 @@
 import { ObjectStoreError, type ObjectStore } from "../../platform/object-store.ts";
 
-/** A store through which nothing can change, whatever its credentials allow. */
+/** Wraps a store so that writes and deletions fail, whatever its credentials allow. */
 export function readOnlyStore(store: ObjectStore): ObjectStore {
   const refuse = (): Promise<never> =>
     Promise.reject(new ObjectStoreError("denied", `${store.url} is open only for reading`));

@@ -50,7 +50,7 @@ export async function uploadSegment(
   await store.put(objectKey(segment, "rsm-manifest"), manifest, call);
 }
 
-/** The manifest goes first, so that a segment with a manifest is always complete. */
+/** Deletes the manifest first, so that a segment with a manifest is always complete. */
 export async function deleteSegment(
   store: ObjectStore,
   segment: SegmentName,

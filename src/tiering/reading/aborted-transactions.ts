@@ -20,7 +20,7 @@ import {
   type TieredPartition,
 } from "./tiered-partition.ts";
 
-/** Cached transactions that were aborted after the end of their segment. */
+/** Maximum number of cached transactions whose abort marker is in a later segment. */
 const LATER_ABORTS_MAX = 10_000;
 
 interface Parts {
@@ -37,7 +37,10 @@ interface Search {
   readonly found: AbortedTransaction[];
 }
 
-/** Finds the aborted transactions of tiered records. A transaction is in the index of the segment with its marker, which may be any later one. */
+/**
+ * Finds the aborted transactions of tiered records. A transaction is listed in the index of the segment that
+ * has its abort marker, which may be any later segment.
+ */
 export class AbortedTransactions {
   readonly #parts: Parts;
   readonly #later = new LruCache<readonly AbortedTransaction[]>(LATER_ABORTS_MAX);
@@ -46,14 +49,17 @@ export class AbortedTransactions {
     this.#parts = parts;
   }
 
-  /** Those with records in the chunk below the last stable offset, in the order of their markers. */
+  /**
+   * The aborted transactions with records in the chunk below the last stable offset, in the order of their
+   * markers.
+   */
   of(
     partition: TieredPartition,
     range: TieredRange,
     chunk: Chunk,
   ): readonly AbortedTransaction[] | PendingRead {
     if (!chunk.hasTransactions) return [];
-    const version = versionOf(partition, range);
+    const version = markerVersion(partition, range);
     if (chunk.aborted?.version === version) return chunk.aborted.transactions;
     return this.#parts.jobs.start(`${version} ${chunk.position}`, async () => {
       const stableEnd = stableEndOf(partition, range);
@@ -71,7 +77,7 @@ export class AbortedTransactions {
             upToOffset: stableEnd,
             found: [],
           })));
-      if (versionOf(partition, range) !== version) return;
+      if (markerVersion(partition, range) !== version) return;
       if (!isComplete) this.#later.set(version, later, 1 + later.length);
       chunk.aborted = { version, transactions: search.found.concat(later) };
     });
@@ -89,7 +95,8 @@ export class AbortedTransactions {
             { code: "KAFKA_STORAGE_ERROR" },
           );
         }
-        // Otherwise local retention has deleted a segment meanwhile, and its markers are only in the bucket.
+        // If this check fails, local retention has deleted a segment meanwhile, and its markers are only in
+        // the bucket.
         if (offset >= log.localStartOffset) return search.found.concat(local);
       }
       const range = findRange(partition, offset);
@@ -100,7 +107,9 @@ export class AbortedTransactions {
     }
   }
 
-  /** Returns true when later segments cannot have more. */
+  /**
+   * Adds the segment's matching transactions to `found`. Returns true if later segments cannot have any more.
+   */
   async #collect(
     { segment, endOffset }: TieredRange,
     { fromOffset, upToOffset, found }: Search,
@@ -120,7 +129,8 @@ export class AbortedTransactions {
           throw downloads.damagedIndex(segment, "transaction");
         }
         previousOffset = entry.lastOffset;
-        // The rest of the segment is of another history, in which the transaction may have ended differently.
+        // The rest of the segment belongs to a divergent history, in which the transaction may have ended
+        // differently.
         if (entry.lastOffset > endOffset) return false;
         if (entry.lastOffset >= fromOffset && entry.firstOffset < upToOffset) found.push(entry);
         if (entry.lastStableOffset >= upToOffset) return true;
@@ -140,13 +150,19 @@ function entryAt(page: Buffer, at: number): AbortedTransaction | undefined {
   }
 }
 
-/** A replica that has started from the bucket may still lack the markers of tiered records. */
+/**
+ * Stops at the last stable offset, because a replica that was bootstrapped from the bucket may still lack the
+ * markers of tiered records.
+ */
 function stableEndOf({ log }: TieredPartition, range: TieredRange): number {
   return Math.min(range.endOffset + 1, log.lastStableOffset);
 }
 
-/** While this stays the same, so do the markers: one that is truncated can only be replaced in another leader epoch. */
-function versionOf(partition: TieredPartition, range: TieredRange): string {
+/**
+ * A cache key that changes whenever the markers may change. A truncated marker can only be replaced in
+ * another leader epoch.
+ */
+function markerVersion(partition: TieredPartition, range: TieredRange): string {
   const epoch = partition.log.leaderEpochs.entries.at(-1)?.epoch;
   return `${range.segment.id} ${range.endOffset} ${stableEndOf(partition, range)} ${epoch}`;
 }

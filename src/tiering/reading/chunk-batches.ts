@@ -3,10 +3,13 @@ import { batchSizeAt, lastOffsetAt } from "../../records/record-batch.ts";
 import { emptyRead, type ReadOptions, type ReadResult } from "../../storage/reading/log-reader.ts";
 import type { Chunk, Span } from "./segment-layout.ts";
 
-/** A response keeps its whole chunk in memory until it is sent. So less than this share of a chunk is copied instead. */
+/**
+ * A response keeps its whole chunk in memory until it is sent, so reads below this share of a chunk are
+ * copied.
+ */
 const SHARED_PART_MIN = 1 / 8;
 
-/** Where the first batch that ends at `offset` or above begins in the chunk. */
+/** The position in the chunk of the first batch whose last offset is at least `offset`. */
 export function findBatch({ bytes, position }: Chunk, span: Span, offset: number): number {
   let at = span.position - position;
   while (at < bytes.length && lastOffsetAt(bytes, at) < offset) at += batchSizeAt(bytes, at);
@@ -36,7 +39,7 @@ export function takeBatches(
   const view = bytes.subarray(start, end);
   const isCopied = view.length < bytes.buffer.byteLength * SHARED_PART_MIN;
   const chunks = [isCopied ? Buffer.from(view) : view];
-  // A fetch counts its records as memory in use only if they have to be released.
+  // A fetch counts its records as memory in use only if they have a `release` function.
   const release = isCopied ? () => {} : chunk.retain();
   return {
     errorCode: ErrorCode.NONE,

@@ -1,16 +1,19 @@
 /** Buffers that are reused have a multiple of this size. Smaller downloads get a new buffer. */
 const STEP_BYTES = 256 * 1024;
-/** The most memory that free buffers take together. It is as much as one reader has downloaded ahead. */
+/** Maximum total size of free buffers. It equals the default read-ahead of one reader. */
 const FREE_BYTES_MAX = 32 * 1024 * 1024;
 
-/** The memory that a download of so many bytes takes. */
+/** The size of the buffer for a download of `sizeBytes`. */
 export function capacityFor(sizeBytes: number): number {
   return sizeBytes < STEP_BYTES ? sizeBytes : Math.ceil(sizeBytes / STEP_BYTES) * STEP_BYTES;
 }
 
 export interface ChunkBuffer {
   readonly bytes: Buffer;
-  /** Keeps the buffer from reuse until the returned function is called. A buffer that was never retained is not reused. */
+  /**
+   * Prevents reuse of the buffer until the returned function is called. A buffer that was never retained is
+   * not reused.
+   */
   readonly retain: () => () => void;
 }
 
@@ -27,7 +30,7 @@ export class ChunkBuffers {
       let isReleased = false;
       users++;
       return () => {
-        if (!isReleased && --users === 0) this.#give(bytes);
+        if (!isReleased && --users === 0) this.#recycle(bytes);
         isReleased = true;
       };
     };
@@ -38,7 +41,7 @@ export class ChunkBuffers {
     this.#free.length = 0;
   }
 
-  #give(bytes: Buffer): void {
+  #recycle(bytes: Buffer): void {
     if (bytes.length < STEP_BYTES) return;
     this.#free.push(bytes);
     while (this.#free.reduce((sum, { length }) => sum + length, 0) > FREE_BYTES_MAX)

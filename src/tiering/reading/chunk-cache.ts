@@ -16,19 +16,25 @@ import {
   type Span,
 } from "./segment-layout.ts";
 
-/** What consumers ask of a partition by default. So one fetch uses up a span, however many partitions take turns. */
+/**
+ * The default of `max.partition.fetch.bytes`, so that one fetch consumes a whole span, however many
+ * partitions take turns.
+ */
 const SPAN_BYTES_MAX = 1024 * 1024;
 /** The bounds of `chunk.size` for downloads. */
 const CHUNK_BYTES_MIN = 1024;
 const CHUNK_BYTES_MAX = 16 * 1024 * 1024;
-/** The spans of all layouts in memory. Each takes about 150 bytes. */
+/** Maximum number of spans in all cached layouts. Each takes about 150 bytes. */
 const SPANS_MAX = 100_000;
-/** A layout without its spans takes as much memory as so many spans. */
+/** The memory of a layout without its spans, measured in spans. */
 const LAYOUT_WEIGHT = 4;
-/** How long a chunk waits for its reader while memory is short. The time doubles whenever the reader has come too late. */
+/**
+ * How long a chunk is kept for its reader when memory is short. The time doubles whenever the reader came too
+ * late.
+ */
 const HOLD_MS_MIN = 2000;
 const HOLD_MS_MAX = 64_000;
-/** The layout of a damaged segment is made again after this time. */
+/** The layout of a damaged segment is reloaded after this time. */
 const RELOAD_MS = 10_000;
 
 export interface ChunkCacheOptions {
@@ -39,10 +45,10 @@ export interface ChunkCacheOptions {
   readonly cacheBytes: number;
 }
 
-/** Brings the batches of tiered segments into memory. No method waits. */
+/** Downloads and caches the batches of tiered segments. No method waits. */
 export class ChunkCache {
   readonly memory: ChunkMemory;
-  /** The most bytes of one download, unless a single batch is larger. */
+  /** Maximum size of one download, unless a single batch is larger. */
   readonly chunkBytes: number;
   readonly #options: ChunkCacheOptions;
   readonly #buffers = new ChunkBuffers();
@@ -79,7 +85,10 @@ export class ChunkCache {
     return span.content ?? (mayDownload ? this.#start(layout, [span]) : jobs.pause());
   }
 
-  /** Downloads the spans from `index` on that fit into `maxBytes`, and at least one. False if there is no memory to spare. */
+  /**
+   * Downloads the spans from `index` on that fit into `maxBytes`, and at least one. Returns false if there is
+   * no memory to spare.
+   */
   readAhead(layout: SegmentLayout, index: number, maxBytes: number): boolean {
     const first = layout.spans[index]!;
     const endPosition = first.position + Math.min(maxBytes, this.chunkBytes);
@@ -101,7 +110,8 @@ export class ChunkCache {
     const { downloads } = this.#options;
     const spanBytes = Math.min(SPAN_BYTES_MAX, this.chunkBytes);
     const layout = new SegmentLayout(segment, spanBytes);
-    // Only the manifest tells whether the object has plain batches.
+    // Only the manifest tells whether the plugin compressed or encrypted the object, which makes it
+    // unreadable.
     await downloads.manifest(segment);
     if (segment.sizeBytes > spanBytes) {
       for await (const page of downloads.pages(segment, "offset", OFFSET_ENTRY_BYTES))
@@ -135,7 +145,7 @@ export class ChunkCache {
         const bytes = await downloads.get(layout.segment, "log", range, buffer.bytes);
         const checked = await this.#check(layout, spans, bytes);
         if (checked.length > 0)
-          this.#keep(spans.slice(0, checked.length), {
+          this.#cacheChunk(spans.slice(0, checked.length), {
             checked,
             bytes,
             buffer,
@@ -150,7 +160,10 @@ export class ChunkCache {
     });
   }
 
-  /** Checks a span in each turn, and stops at the first that is not whole. Damage fails only the readers that reach it. */
+  /**
+   * Checks one span per turn of the event loop, and stops at the first incomplete span. Corruption fails only
+   * the readers that reach it.
+   */
   async #check(
     layout: SegmentLayout,
     spans: readonly Span[],
@@ -169,28 +182,31 @@ export class ChunkCache {
       }
     } catch (error) {
       if (checked.length > 0 && error instanceof MoldauError) return checked;
-      this.#distrust(layout);
+      this.#noteCorruption(layout);
       throw error;
     }
     return checked;
   }
 
-  /** The damage may be in the index. So if it lasts, the index is downloaded again. */
-  #distrust(layout: SegmentLayout): void {
+  /** The index itself may be corrupt, so it is downloaded again if the errors persist. */
+  #noteCorruption(layout: SegmentLayout): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - (layout.damagedAtMs ??= nowMs) < RELOAD_MS) return;
     this.#layouts.delete(layout.segment.id);
     this.#options.downloads.forget(layout.segment);
   }
 
-  #keep(spans: readonly Span[], { checked, bytes, buffer, reservation, holdMs }: Arrival): void {
+  #cacheChunk(
+    spans: readonly Span[],
+    { checked, bytes, buffer, reservation, holdMs }: DownloadedChunk,
+  ): void {
     const first = spans[0]!;
     const chunk: Chunk = {
       position: first.position,
       bytes: bytes.subarray(0, spans.at(-1)!.endPosition - first.position),
       firstOffset: first.offset,
       nextOffset: checked.at(-1)!.nextOffset,
-      hasTransactions: checked.some((one) => one.hasTransactions),
+      hasTransactions: checked.some((result) => result.hasTransactions),
       retain: buffer.retain,
       noteRead: (isFinished) => {
         first.misses = 0;
@@ -205,12 +221,12 @@ export class ChunkCache {
       release();
       if (this.memory.usedBytes === 0) this.#buffers.clear();
     });
-    // The download has only shown that the wanted offset is in a later span.
+    // The requested offset turned out to be in a later span, so this chunk can be evicted.
     if (first.askedOffset >= chunk.nextOffset) chunk.noteRead(true);
   }
 }
 
-interface Arrival {
+interface DownloadedChunk {
   readonly checked: readonly CheckedSpan[];
   readonly bytes: Buffer;
   readonly buffer: ChunkBuffer;

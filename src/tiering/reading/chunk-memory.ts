@@ -1,22 +1,25 @@
 import type { Clock, Timer } from "../../platform/clock.ts";
 
-/** A small chunk counts as this part of the memory, which bounds the number of chunks. */
+/** Maximum number of chunks. Each chunk is charged at least `maxBytes / CHUNKS_MAX`. */
 const CHUNKS_MAX = 2048;
 /** Reading ahead stops while unread chunks take this share of the memory. */
 const READ_AHEAD_SHARE = 0.5;
-/** Chunks that were read to their end keep this share, for readers close behind. So one replay does not fill the memory. */
+/**
+ * Fully read chunks may keep this share, for readers that follow closely. The limit stops one replay from
+ * filling the cache.
+ */
 const FINISHED_SHARE = 0.125;
 /** A chunk that was not read for this long no longer counts as unread. */
 const ABANDONED_MS = 30_000;
-/** A chunk is dropped after this time without a read, so that an idle broker gives the memory back. */
+/** A chunk is evicted after this time without a read, so that an idle broker frees the memory. */
 const IDLE_MS = 120_000;
-/** While downloads wait for memory, it is looked for this often. */
+/** How often to check for evictable chunks while downloads wait for memory. */
 const SHORT_CHECK_MS = 100;
 
 /** The memory of one chunk, from before its download until its eviction. */
 export interface Reservation {
   readonly bytes: number;
-  /** Both are infinite during the download. */
+  /** `heldUntilMs` and `usedAtMs` are infinite during the download. */
   heldUntilMs: number;
   usedAtMs: number;
   isFinished: boolean;
@@ -36,7 +39,7 @@ interface Request {
 export class ChunkMemory {
   readonly #clock: Clock;
   readonly #maxBytes: number;
-  /** The least recently used comes first. */
+  /** The reservations, least recently used first. */
   readonly #reservations = new Set<Reservation>();
   readonly #queue = new Set<Request>();
   #usedBytes = 0;
@@ -52,7 +55,10 @@ export class ChunkMemory {
     return this.#usedBytes;
   }
 
-  /** Resolves with `undefined` if the download is not wanted when its turn comes. A chunk above the limit gets the memory alone. */
+  /**
+   * Resolves with `undefined` if the download is no longer wanted at its turn. A chunk above the limit gets
+   * the cache to itself.
+   */
   reserve(bytes: number, isWanted: () => boolean): Promise<Reservation | undefined> {
     return new Promise((resolve) => {
       this.#queue.add({ bytes: this.#charged(bytes), isWanted, resolve });
@@ -64,12 +70,13 @@ export class ChunkMemory {
   canSpare(bytes: number): boolean {
     const sinceMs = this.#clock.monotonicMs() - ABANDONED_MS;
     let unreadBytes = this.#charged(bytes);
-    for (const one of this.#reservations)
-      if (!one.isFinished && one.usedAtMs > sinceMs) unreadBytes += one.bytes;
+    for (const reservation of this.#reservations)
+      if (!reservation.isFinished && reservation.usedAtMs > sinceMs)
+        unreadBytes += reservation.bytes;
     return this.#queue.size === 0 && unreadBytes <= this.#maxBytes * READ_AHEAD_SHARE;
   }
 
-  /** The chunk has arrived. It stays for `holdMs` at least, unless it is read to its end. */
+  /** Keeps a downloaded chunk for at least `holdMs`, unless it is read to its end. */
   hold(reservation: Reservation, holdMs: number, onEvicted: () => void): void {
     reservation.heldUntilMs = this.#clock.monotonicMs() + holdMs;
     reservation.onEvicted = onEvicted;
@@ -80,11 +87,11 @@ export class ChunkMemory {
     reservation.usedAtMs = this.#clock.monotonicMs();
     reservation.isFinished = isFinished;
     if (this.#reservations.delete(reservation)) this.#reservations.add(reservation);
-    // Not in this turn, in which other readers of the chunk may follow.
+    // Evict in a later turn, because other readers of the chunk may follow in this one.
     if (isFinished && this.#queue.size > 0) this.#checkWithin(0);
   }
 
-  /** The download has brought no chunk. */
+  /** Frees the reservation of a download that produced no chunk. */
   release(reservation: Reservation): void {
     this.#evict(reservation);
     this.#admit();
@@ -122,16 +129,17 @@ export class ChunkMemory {
     const nowMs = this.#clock.monotonicMs();
     const downToBytes = Math.max(0, this.#maxBytes - bytes);
     let usefulBytes = this.#maxBytes * FINISHED_SHARE;
-    for (const one of this.#reservations) if (!one.isFinished) usefulBytes += one.bytes;
+    for (const reservation of this.#reservations)
+      if (!reservation.isFinished) usefulBytes += reservation.bytes;
     this.#evictDownTo(Math.min(downToBytes, usefulBytes), ({ isFinished }) => isFinished);
     this.#evictDownTo(downToBytes, ({ heldUntilMs }) => heldUntilMs <= nowMs);
     return this.#usedBytes <= downToBytes;
   }
 
-  #evictDownTo(bytes: number, mayGo: (reservation: Reservation) => boolean): void {
+  #evictDownTo(bytes: number, canEvict: (reservation: Reservation) => boolean): void {
     for (const reservation of this.#reservations) {
       if (this.#usedBytes <= bytes) return;
-      if (mayGo(reservation)) this.#evict(reservation);
+      if (canEvict(reservation)) this.#evict(reservation);
     }
   }
 

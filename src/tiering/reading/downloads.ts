@@ -11,21 +11,26 @@ import { objectKey, type ObjectKind } from "../objects/object-keys.ts";
 import { TaskPool } from "../tasks/task-pool.ts";
 import { LruCache } from "./lru-cache.ts";
 
-/** Manifests and pages of indexes. */
+/** Size of the cache for manifests and index pages. */
 const INDEX_CACHE_BYTES = 16 * 1024 * 1024;
 /** An index is downloaded and searched in pages of at most this size. */
 const INDEX_PAGE_BYTES = 512 * 1024;
-/** What a manifest or a small page is taken to cost. */
+/** Minimum size that is charged for a manifest or a small page. */
 const ENTRY_BYTES_MIN = 2048;
 
-/** The requests of readers to the bucket, `remote.log.reader.threads` at a time. All methods reject with a `MoldauError`. */
+/**
+ * Sends the readers' requests to the bucket, `remote.log.reader.threads` at a time. All methods reject with a
+ * `MoldauError`.
+ */
 export class Downloads {
   readonly counts = { downloads: 0, downloadedBytes: 0 };
   readonly #store: ObjectStore;
   readonly #signal: AbortSignal;
   readonly #pool: TaskPool;
   readonly #indexes = new LruCache<Promise<Buffer>>(INDEX_CACHE_BYTES);
-  /** Part of the keys in the cache. */
+  /**
+   * A counter per segment that is part of its cache keys. Incrementing it invalidates the segment's entries.
+   */
   readonly #generations = new WeakMap<RemoteSegment, number>();
 
   constructor(store: ObjectStore, config: BrokerConfig, signal: AbortSignal) {
@@ -75,8 +80,8 @@ export class Downloads {
     kind: IndexKind,
     entryBytes: number,
   ): AsyncGenerator<Buffer> {
-    // A repair moves the indexes within their object, so an index and the manifest that locates it
-    // are downloaded together. The offset index is the first, and its entries are checked.
+    // A repair moves the indexes within their object, so an index and the manifest that locates it are
+    // downloaded together. The offset index always comes first in the object, and its entries are checked.
     const owner = kind === "offset" ? undefined : kind;
     const { position, size } = (await this.manifest(segment, owner)).indexes[kind];
     if (size % entryBytes !== 0) throw this.damagedIndex(segment, kind);
@@ -89,13 +94,16 @@ export class Downloads {
     }
   }
 
-  /** Forgets the index, and returns the error to throw. */
+  /** Invalidates the cached index, and returns the error to throw. */
   damagedIndex(segment: RemoteSegment, kind: IndexKind): Error {
     this.forget(segment);
     return damagedObject(objectKey(segment, "indexes"), `its ${kind} index is not valid`);
   }
 
-  /** The manifest and the indexes are downloaded again, because damage may come from the transfer or get repaired. */
+  /**
+   * Invalidates the cached manifest and indexes, because the corruption may come from the transfer or be
+   * repaired.
+   */
   forget(segment: RemoteSegment): void {
     this.#generations.set(segment, (this.#generations.get(segment) ?? 0) + 1);
   }

@@ -1,4 +1,7 @@
-/** Keeps the values that were used last, up to a sum of their weights. The newest value stays, whatever it weighs. */
+/**
+ * A least-recently-used cache with a limit on the total weight. The newest value is kept even if it exceeds
+ * the limit.
+ */
 export class LruCache<Value> {
   readonly #weightMax: number;
   readonly #entries = new Map<string, { readonly value: Value; readonly weight: number }>();

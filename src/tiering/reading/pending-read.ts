@@ -30,12 +30,12 @@ export class Wakeup {
   }
 }
 
-/** The answer to a read whose records are not in memory. The reader asks again after `wakeup`. */
+/** The result of a read whose records are not in memory. The reader retries after `wakeup`. */
 export class PendingRead {
   readonly wakeup: Wakeup;
   /** False while the read pauses after a failure, or because of a limit. */
   readonly isRunning: boolean;
-  /** Set if the read has failed repeatedly. It is tried again all the same. */
+  /** The error code if the read has failed repeatedly. The read is still retried. */
   readonly errorCode: ReadResult["errorCode"];
 
   constructor(

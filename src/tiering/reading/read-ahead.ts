@@ -5,13 +5,15 @@ import { LruCache } from "./lru-cache.ts";
 import { PendingRead } from "./pending-read.ts";
 import type { RangeFinder, TieredPartition } from "./tiered-partition.ts";
 
-/** How far the downloads are ahead of one reader at most. */
+/** Maximum read-ahead for one reader. */
 const AHEAD_CHUNKS_MAX = 8;
 const AHEAD_SEGMENTS_MAX = 8;
-/** Readers whose progress is remembered. */
+/** Maximum number of readers whose progress is tracked. */
 const READERS_MAX = 10_000;
 
-/** Downloads as much ahead of a reader as it has read in sequence before. So a single fetch costs no further download. */
+/**
+ * Reads ahead by as many bytes as a reader has read sequentially, so a single fetch causes no extra download.
+ */
 export class ReadAhead {
   readonly #chunks: ChunkCache;
   readonly #findRange: RangeFinder;
@@ -56,7 +58,8 @@ export class ReadAhead {
         leftBytes -= span.endPosition - span.position;
       }
     }
-    // A layout takes two requests in a row. If they began at the end of the window, all downloads would pause at each segment.
+    // Loading a layout takes two sequential requests. Start early, or all downloads would stall at each new
+    // segment.
     const next =
       windowBytes === this.#windowBytesMax ? this.#rangeAt(partition, offset) : undefined;
     if (next !== undefined) this.#chunks.layoutOf(next.segment, true);

@@ -5,16 +5,16 @@ import { ErrorCode } from "../../protocol/error-code.ts";
 import { PendingRead, Wakeup } from "./pending-read.ts";
 import { SEGMENT_UNKNOWN } from "./tiered-partition.ts";
 
-/** Jobs that run or wait for their turn, and failed jobs that are remembered. */
+/** Maximum number of running or queued jobs, and also of remembered failures. */
 const JOBS_MAX = 10_000;
-/** Readers that pause ask again after this time. It is also the pause after a first failure, which doubles. */
+/** Paused readers retry after this time. It is also the initial backoff after a failure, which then doubles. */
 const PAUSE_MS = 100;
 const BACKOFF_MS_MAX = 2000;
-/** One failure may be an accident of the transfer, or a segment that has just expired. */
+/** The first failure is not reported: it may be transient, or the segment may have just expired. */
 const FAILURES_UNREPORTED = 1;
-/** The catalogue is often a moment behind the log. These attempts take about ten seconds. */
+/** The catalogue often lags briefly behind the log. This many retries take about ten seconds. */
 const MISSES_UNREPORTED = 8;
-/** A failure counts for this long, and the log gets one warning in this time. */
+/** How long a failure is remembered, and the minimum time between two warnings. */
 const FAILURE_MS = 60_000;
 
 interface Failure {
@@ -23,12 +23,12 @@ interface Failure {
   readonly atMs: number;
 }
 
-/** Runs the work that readers wait for, once for all of them. A job goes on when its readers have left. */
+/** Runs the work that readers wait for, once for all of them. A job continues after its readers have left. */
 export class ReadJobs {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #running = new Map<string, PendingRead>();
-  /** The oldest comes first. */
+  /** The failures by job key, oldest first. */
   readonly #failures = new Map<string, Failure>();
   #pause: { readonly wakeup: Wakeup; readonly timer: Timer } | undefined;
   #errors = 0;
@@ -49,19 +49,19 @@ export class ReadJobs {
     return this.#errors;
   }
 
-  /** The errors of the jobs that have failed repeatedly and lately. */
+  /** The errors of the jobs that have recently failed several times. */
   failures(): MoldauError[] {
     this.#forgetFailures();
     return [...this.#failures.values()].filter(isReported).map(({ error }) => error);
   }
 
-  /** Begins the work in this turn, unless it is running already or has to pause. */
+  /** Starts the work synchronously, unless it is already running or has to back off. */
   start(key: string, work: (pending: PendingRead) => Promise<void>): PendingRead {
     const running = this.#running.get(key);
     if (running !== undefined) return running;
     this.#forgetFailures();
     const failure = this.#failures.get(key);
-    const errorCode = errorCodeOf(failure);
+    const errorCode = failureErrorCode(failure);
     const isDue = failure === undefined || this.#clock.monotonicMs() >= retryAtMs(failure);
     if (!isDue || this.#isClosed || this.#running.size >= JOBS_MAX) return this.pause(errorCode);
     const pending = new PendingRead(new Wakeup(), true, errorCode);
@@ -78,7 +78,7 @@ export class ReadJobs {
     return pending;
   }
 
-  /** Lets a reader ask again soon. */
+  /** Returns a pending read that makes the reader retry soon. */
   pause(errorCode?: PendingRead["errorCode"]): PendingRead {
     if (this.#isClosed) return new PendingRead(new Wakeup(), false, ErrorCode.KAFKA_STORAGE_ERROR);
     this.#pause ??= {
@@ -118,7 +118,7 @@ export class ReadJobs {
     if (!isReported(failure) || failure.atMs - this.#warnedAtMs < FAILURE_MS) return;
     this.#warnedAtMs = failure.atMs;
     this.#warnedKey = key;
-    this.#logger.warn(`reading from the bucket fails, and is tried again: ${message}`, {
+    this.#logger.warn(`reading from the bucket fails, and will be retried: ${message}`, {
       code,
       remedy,
     });
@@ -140,8 +140,10 @@ function isReported({ error, count }: Failure): boolean {
   return count > (error.code === SEGMENT_UNKNOWN ? MISSES_UNREPORTED : FAILURES_UNREPORTED);
 }
 
-/** Never OFFSET_OUT_OF_RANGE, after which a consumer would skip records that may come back. */
-function errorCodeOf(failure: Failure | undefined): PendingRead["errorCode"] {
+/**
+ * Never returns OFFSET_OUT_OF_RANGE, which would make a consumer skip records that may become readable again.
+ */
+function failureErrorCode(failure: Failure | undefined): PendingRead["errorCode"] {
   if (failure === undefined || !isReported(failure)) return ErrorCode.NONE;
   return failure.error.code === "REMOTE_SEGMENT_DAMAGED"
     ? ErrorCode.CORRUPT_MESSAGE

@@ -4,7 +4,7 @@ import type { PendingRead } from "./pending-read.ts";
 
 export interface WaitOptions {
   readonly timeoutMs: number;
-  /** Waits on while the bucket fails. Damage ends every wait. */
+  /** Whether to keep waiting while the bucket is unavailable. Corruption always ends the wait. */
   readonly outlastsFailures?: boolean;
 }
 
@@ -26,7 +26,7 @@ export class ReadWait {
     this.#outlastsFailures = outlastsFailures;
   }
 
-  /** Resolves with NONE when it is time to ask again, or with the reason to give up. */
+  /** Resolves with NONE when it is time to retry, or with the reason to give up. */
   async for({ wakeup, errorCode, isRunning }: PendingRead): Promise<ErrorCode> {
     if (this.#closing.aborted) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const endsWait = this.#outlastsFailures

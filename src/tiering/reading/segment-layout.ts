@@ -20,21 +20,30 @@ import type { PendingRead } from "./pending-read.ts";
 export const OFFSET_ENTRY_BYTES = 8;
 const ENTRY_POSITION = 4;
 
-/** Whole batches of a segment, and the least that is downloaded. So a reader never needs two downloads in memory at once. */
+/**
+ * A run of whole batches, and the smallest unit of a download. So a reader never needs two downloads in
+ * memory at once.
+ */
 export interface Span {
   readonly position: number;
   endPosition: number;
   /** Earlier spans have no record from this offset on. */
   offset: number;
-  /** `offset` follows the last batch of the span before. Otherwise it comes from the index, and lies within this span. */
+  /**
+   * Whether `offset` directly follows the last batch of the previous span. If not, it comes from the index
+   * and lies within this span.
+   */
   isExact: boolean;
-  /** Its last entry in the index. The next batch shows a wrong offset of any other batch, but not of the last one. */
+  /**
+   * The span's last index entry. It checks the offset of the last batch, for which no following batch can
+   * reveal an error.
+   */
   lastEntry?: OffsetPosition | undefined;
-  /** Set once a download was too short for the first batch. */
+  /** The size of the first batch, set once a download was too short for it. */
   firstBatchBytes?: number;
-  /** How often in a row its download was given up or evicted before a reader came back for it. */
+  /** How often in a row the span's download was dropped or evicted before a reader came back for it. */
   misses: number;
-  /** When a reader last asked for it, and the lowest offset that the readers of its download want. */
+  /** When a reader last asked for the span, and the lowest offset that the readers of its download want. */
   askedAtMs: number;
   askedOffset: number;
   content: Chunk | PendingRead | undefined;
@@ -47,7 +56,7 @@ export interface Chunk {
   readonly firstOffset: number;
   readonly nextOffset: number;
   readonly hasTransactions: boolean;
-  /** Its aborted transactions, and the state of the log for which they hold. */
+  /** The chunk's aborted transactions, and the version of the log for which they are valid. */
   aborted?: { readonly version: string; readonly transactions: readonly AbortedTransaction[] };
   /** Keeps `bytes` valid beyond an eviction, until the returned function is called. */
   readonly retain: () => () => void;
@@ -78,7 +87,10 @@ export class SegmentLayout {
       this.spans.push(newSpan({ ...this.#lastEntry, endPosition: sizeBytes, isExact: true }));
   }
 
-  /** Takes the next part of the offset index. Entries that cannot be right are left out, because no entry is needed. */
+  /**
+   * Adds the next page of the offset index. Invalid entries are skipped, because reading works without any
+   * entry.
+   */
   addEntries(entries: Buffer): void {
     const { startOffset, endOffset, sizeBytes } = this.segment;
     for (let at = 0; at < entries.length; at += OFFSET_ENTRY_BYTES) {
@@ -113,7 +125,8 @@ export class SegmentLayout {
   }
 
   /**
-   * Checks the downloaded start of a span. If only its first batches are there and sound, the rest becomes a span of its own.
+   * Checks the downloaded start of a span. If only its first batches are complete and intact, the rest
+   * becomes a span of its own.
    * @returns `undefined` if the first batch needs a longer download
    * @throws MoldauError REMOTE_SEGMENT_DAMAGED
    */
@@ -132,7 +145,7 @@ export class SegmentLayout {
         baseOffset < nextOffset || (at === 0 && !span.isExact && baseOffset > span.offset);
       nextOffset = nextOffsetAt(bytes, at);
       const { lastEntry } = span;
-      // Old versions of Kafka have indexed the first offset of a batch instead of its last.
+      // Old versions of Kafka indexed the first offset of a batch instead of its last.
       const isIndexed =
         span.position + at === lastEntry?.position && baseOffset !== lastEntry.offset;
       if (isMisplaced || nextOffset > Math.min(limit, isIndexed ? lastEntry.offset + 1 : limit)) {
@@ -144,12 +157,12 @@ export class SegmentLayout {
       at += size;
     }
     if (at === 0) {
-      span.firstBatchBytes = this.#sizeOfCutBatch(span, bytes);
+      span.firstBatchBytes = this.#sizeOfPartialBatch(span, bytes);
       return undefined;
     }
     const position = span.position + at;
     if (position < span.endPosition) this.#split(index, { offset: nextOffset, position });
-    // One entry of the index may stand for several batches, and so name an offset behind the split.
+    // One index entry may cover several batches, so its offset may lie after the split.
     span.offset = Math.min(span.offset, baseOffsetAt(bytes, 0));
     const next = this.spans[index + 1];
     if (next === undefined) this.nextOffset = nextOffset;
@@ -161,10 +174,10 @@ export class SegmentLayout {
     return damagedObject(objectKey(this.segment, "log"), reason);
   }
 
-  #sizeOfCutBatch({ position, endPosition }: Span, bytes: Buffer): number {
-    const isCut =
+  #sizeOfPartialBatch({ position, endPosition }: Span, bytes: Buffer): number {
+    const isPartial =
       bytes.length >= BATCH_PEEK_BYTES && completeBatchSizeAt(bytes, 0, bytes.length) === BATCH_CUT;
-    if (isCut && position + batchSizeAt(bytes, 0) <= endPosition) return batchSizeAt(bytes, 0);
+    if (isPartial && position + batchSizeAt(bytes, 0) <= endPosition) return batchSizeAt(bytes, 0);
     throw this.damaged(`the batch at position ${position} has a wrong size or checksum`);
   }
 

@@ -6,7 +6,7 @@ import type { TopicIdPartition } from "../catalogue/remote-segment.ts";
 import type { TieredRange } from "../catalogue/segment-catalogue.ts";
 
 export const SEGMENT_UNKNOWN = "REMOTE_SEGMENT_UNKNOWN";
-/** A walk through the catalogue lets other events be handled after so many segments. */
+/** A scan of the catalogue yields to the event loop after this many segments. */
 export const SEGMENTS_PER_TURN = 1000;
 
 /** A replica that is read. A move between directories replaces its log. */
@@ -37,7 +37,10 @@ export function unknownSegment({ log }: TieredPartition, offset: number): Moldau
   );
 }
 
-/** Whether a read of the disk has failed only because local retention came first. The read has to be repeated. */
+/**
+ * Whether a local read failed only because local retention deleted the segment first. The caller must retry
+ * the read.
+ */
 export function hasMovedToBucket(log: Log, offset: number, { errorCode }: ReadResult): boolean {
   return errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && isOnlyInBucket(log, offset);
 }

@@ -38,24 +38,24 @@ export interface TieredReaderOptions {
 }
 
 export interface TieredReadOptions extends ReadOptions {
-  /** False takes only what is in memory or on its way. */
+  /** If false, the read uses only chunks that are cached or already being downloaded. */
   readonly mayDownload?: boolean;
 }
 
-/** A promise waits only for the disk. */
+/** The result of a read. It is a promise only if the read waits for the local disk. */
 export type TieredRead = ReadResult | Promise<ReadResult> | PendingRead;
 
-/** Counts are since the start of the broker. */
+/** Metrics of tiered reads. Counters are totals since the broker started. */
 export interface ReadFigures {
-  /** Reads of a partition that gave a consumer tiered records, and their bytes. */
+  /** Partition reads that returned tiered records to a consumer, and their bytes. */
   readonly fetches: number;
   readonly fetchedBytes: number;
-  /** Answered requests to the bucket, also for manifests and indexes, and their bytes. */
+  /** Completed requests to the bucket, including manifests and indexes, and their bytes. */
   readonly downloads: number;
   readonly downloadedBytes: number;
-  /** Downloads and searches that run or wait for their turn. */
+  /** Downloads and searches that are running or queued. */
   readonly pending: number;
-  /** Records in memory or on their way, and their limit. */
+  /** Bytes of records that are cached or being downloaded, and their limit. */
   readonly cacheBytes: number;
   readonly cacheBytesMax: number;
   readonly indexCacheBytes: number;
@@ -99,8 +99,8 @@ export class TieredReader {
   }
 
   /**
-   * Reads for a consumer, like `Log.fetch`, and never waits for the bucket. If a promise gives OFFSET_OUT_OF_RANGE, local
-   * retention may have passed the offset meanwhile, so the caller has to look again.
+   * Reads for a consumer, like `Log.fetch`, and never waits for the bucket. If a promise resolves with
+   * OFFSET_OUT_OF_RANGE, local retention may have passed the offset meanwhile, so the caller must retry.
    */
   fetch(partition: TieredPartition, fromOffset: number, options: TieredReadOptions): TieredRead {
     if (!isOnlyInBucket(partition.log, fromOffset)) return partition.log.fetch(fromOffset, options);
@@ -113,13 +113,16 @@ export class TieredReader {
     return read;
   }
 
-  /** Reads for the broker itself, and waits for the bucket. `undefined` if the time is over, or the reader is closed. */
+  /**
+   * Reads for the broker itself, and waits for the bucket. Returns `undefined` after a timeout, or if the
+   * reader is closed.
+   */
   async readWaiting(
     partition: TieredPartition,
     fromOffset: number,
     options: ReadOptions & WaitOptions,
   ): Promise<ReadResult | undefined> {
-    const wait = this.#waitOf(options);
+    const wait = this.#createWait(options);
     for (;;) {
       const read = await this.#read(partition, fromOffset, options);
       if (read instanceof PendingRead) {
@@ -130,11 +133,11 @@ export class TieredReader {
     }
   }
 
-  /** Begins one search by time. */
+  /** Starts a search by timestamp. */
   search(partition: TieredPartition, options: WaitOptions): TimeSearch {
     return new TimeSearch(partition, {
       clock: this.#options.clock,
-      wait: this.#waitOf(options),
+      wait: this.#createWait(options),
       timeIndexes: this.#timeIndexes,
       rangeAt: (offset) => this.#rangeAt(partition, offset),
       read: (range, limits) => this.#readRange(partition, range, limits),
@@ -160,14 +163,14 @@ export class TieredReader {
     };
   }
 
-  /** The downloads under way end when the store is closed. */
+  /** Running downloads continue until the store is closed. */
   close(): void {
     this.#closing.abort();
     this.#jobs.close();
     this.#chunks.memory.close();
   }
 
-  #waitOf(options: WaitOptions): ReadWait {
+  #createWait(options: WaitOptions): ReadWait {
     return new ReadWait(this.#options.clock, this.#closing.signal, options);
   }
 
@@ -204,7 +207,7 @@ export class TieredReader {
     );
   }
 
-  /** `undefined` if the range has no batches, because the topic was once compacted. */
+  /** Returns `undefined` if the range has no batches, which happens if the topic was once compacted. */
   #readRange(
     partition: TieredPartition,
     range: TieredRange,
@@ -226,7 +229,8 @@ export class TieredReader {
     const read = takeBatches(chunk, start, startOffset, { ...options, upToOffset });
     if (read.sizeBytes > 0) this.#readAhead.noteRead(partition, startOffset, read);
     const aborted = known?.filter(
-      (one) => one.lastOffset >= startOffset && one.firstOffset < read.nextOffset,
+      (transaction) =>
+        transaction.lastOffset >= startOffset && transaction.firstOffset < read.nextOffset,
     );
     return aborted === undefined ? read : { ...read, aborted };
   }

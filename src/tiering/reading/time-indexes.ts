@@ -7,10 +7,10 @@ import type { ReadJobs } from "./read-jobs.ts";
 
 const ENTRY_BYTES = 12;
 const ENTRY_OFFSET = 8;
-/** Results that are kept for the searches that wait for them, or are repeated after a timeout. */
+/** Maximum number of cached results, for searches that wait for them or are retried after a timeout. */
 const RESULTS_MAX = 10_000;
 
-/** Looks up times in the indexes of tiered segments. */
+/** Looks up timestamps in the time indexes of tiered segments. */
 export class TimeIndexes {
   readonly #downloads: Downloads;
   readonly #jobs: ReadJobs;
@@ -38,7 +38,7 @@ export class TimeIndexes {
       for (let at = 0; at < page.length; at += ENTRY_BYTES) {
         if (bigInt64At(page, at) >= timestamp) return offset;
         const next = segment.startOffset + int32At(page, at + ENTRY_OFFSET);
-        // The search needs no index, so it does without one that is not valid.
+        // The search also works without an index, so an invalid index is ignored.
         if (next < offset || next > segment.endOffset) return segment.startOffset;
         offset = next;
       }

@@ -11,7 +11,7 @@ import type { ReadWait } from "./read-wait.ts";
 import { SEGMENTS_PER_TURN, type TieredPartition } from "./tiered-partition.ts";
 import type { TimeIndexes } from "./time-indexes.ts";
 
-/** What a search reads in one turn. */
+/** How much a search reads per turn of the event loop. */
 const STEP: ReadOptions = { maxBytes: 1024 * 1024, upToOffset: Infinity, minOneBatch: true };
 
 type Found = TimestampAndOffset | undefined;
@@ -37,7 +37,7 @@ interface Parts {
 export class TimeSearch {
   readonly #partition: TieredPartition;
   readonly #parts: Parts;
-  /** Once it is set, all steps find nothing. */
+  /** The error of the search. Once it is set, all further steps find nothing. */
   #errorCode: ErrorCode = ErrorCode.NONE;
 
   constructor(partition: TieredPartition, parts: Parts) {
@@ -66,7 +66,7 @@ export class TimeSearch {
     for (const range of ranges) {
       const timestamp = range.segment.maxTimestampMs;
       if (!isBetter({ timestamp, offset: range.startOffset }, best)) break;
-      // The record with the segment's largest timestamp may be deleted, or of another history.
+      // The record with the segment's largest timestamp may be deleted, or belong to a divergent history.
       const found = (await this.#firstIn(range, timestamp)) ?? (await this.#largestIn(range));
       if (found !== undefined && isBetter(found, best)) best = found;
     }
@@ -156,7 +156,10 @@ export class TimeSearch {
     }
   }
 
-  /** Asks with the first of the offsets that the log still has, until there is an answer. `undefined` if none is left, or the search has failed. */
+  /**
+   * Calls `ask` with the first offset of the range that the log still has, and retries while the read is
+   * pending. Returns `undefined` if no offset is left, or the search has failed.
+   */
   async #ask<T>(
     { startOffset, endOffset }: Omit<TieredRange, "segment">,
     ask: (offset: number) => T | PendingRead,

@@ -14,7 +14,10 @@ const SETTINGS = {
   },
 } as const;
 
-/** One of a broker's two quotas for the bucket (KIP-956). Kafka forgets bytes after the quota's windows; here they count until they are paid off. */
+/**
+ * One of a broker's two quotas for the bucket (KIP-956). Kafka forgets bytes after the quota's windows; here
+ * they count until the allowed rate has covered them.
+ */
 export class ByteQuota {
   readonly #clock: Clock;
   readonly #config: BrokerConfig;
@@ -31,7 +34,7 @@ export class ByteQuota {
     this.#kind = kind;
   }
 
-  /** Call it after {@link waitMs} has returned 0. */
+  /** Charges bytes to the quota. Call it after {@link waitMs} has returned 0. */
   record(sizeBytes: number): void {
     this.#owedBytes += sizeBytes;
   }

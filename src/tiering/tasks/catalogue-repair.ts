@@ -15,15 +15,19 @@ import { sleep } from "./sleep.ts";
 import { SEGMENTS_PER_TURN, SurveySchedule } from "./survey-schedule.ts";
 import { writeState, type Replica, type TaskContext } from "./task-context.ts";
 
-/** The task intervals in which a gap closes by itself, if the catalogue or the log start is only behind. */
+/**
+ * Number of task intervals to wait for a gap to close by itself, in case the catalogue or the log start only
+ * lags.
+ */
 const GRACE_INTERVALS = 2;
 /** The pause between two searches for offsets that the bucket lacks. */
 const SEARCH_AGAIN_MS = 300_000;
 
 /**
- * Lists segments again whose events `__remote_log_metadata` has lost, for as long as this broker leads their partition. A
- * manifest is uploaded last and deleted first, so its segment is complete. It counts only for offsets that have left the disk,
- * and only if it has the leader epochs of the log. So a repair deletes no local records, and brings back no deleted ones.
+ * Adds segments back to the catalogue if `__remote_log_metadata` has lost their events. It runs while this
+ * broker leads the partition. A manifest is uploaded last and deleted first, so its segment is complete. A
+ * manifest is used only for offsets that are no longer on disk, and only if its leader epochs match the
+ * log's. So a repair neither deletes local records nor brings back deleted ones.
  */
 export class CatalogueRepair {
   readonly #context: TaskContext;
@@ -64,9 +68,11 @@ export class CatalogueRepair {
     const context = this.#context;
     await context.confirmMetadata(signal);
     await context.policy.checkWritable();
-    const found = await context.deletionPool.run(signal, () => this.#unlisted(catalogue, signal));
+    const found = await context.deletionPool.run(signal, () =>
+      this.#findUnlistedSegments(catalogue, signal),
+    );
     let segments = 0;
-    // Nodes that were restored from copies of their disks use leader epochs a second time. Their uploads are the newer ones.
+    // Nodes that were restored from disk copies reuse leader epochs, so prefer the newest upload.
     for (const segment of found.sort((a, b) => b.eventTimestampMs - a.eventTimestampMs)) {
       const endOffset = sharedEndOffset(segment, this.#replica.log);
       if ((await this.#firstGap(catalogue, { ...segment, endOffset })) === undefined) continue;
@@ -83,7 +89,10 @@ export class CatalogueRepair {
     );
   }
 
-  async #unlisted(catalogue: SegmentCatalogue, signal: AbortSignal): Promise<RemoteSegment[]> {
+  async #findUnlistedSegments(
+    catalogue: SegmentCatalogue,
+    signal: AbortSignal,
+  ): Promise<RemoteSegment[]> {
     const { store } = this.#context;
     const found: RemoteSegment[] = [];
     for await (const key of listKeys(store, partitionPrefix(catalogue), { signal })) {
@@ -97,7 +106,7 @@ export class CatalogueRepair {
     return found;
   }
 
-  /** One damaged manifest must not keep the other segments unreadable. */
+  /** Skips a corrupt manifest with a warning, so that the other segments are still repaired. */
   async #read(name: SegmentName, signal: AbortSignal): Promise<RemoteSegment | undefined> {
     const { store, logger } = this.#context;
     const bytes = await store.get(objectKey(name, "rsm-manifest"), { signal });
@@ -110,7 +119,10 @@ export class CatalogueRepair {
     }
   }
 
-  /** The first offsets that have left the disk and are in no finished segment. A catalogue that was replaced has none. */
+  /**
+   * The first offsets that are neither on disk nor in a finished segment. Returns `undefined` if the
+   * catalogue was replaced.
+   */
   async #firstGap(
     catalogue: SegmentCatalogue,
     within: OffsetRange = { startOffset: 0, endOffset: Infinity },

@@ -7,15 +7,16 @@ type LagConfig = Pick<
 >;
 
 export interface ClosedSegment {
-  /** Of its newest record. */
+  /** The age of the segment's newest record. */
   readonly ageMs: () => number;
-  /** Of the segments after it. */
+  /** The total size of all later segments. */
   readonly laterBytes: number;
 }
 
 /**
- * Whether a closed segment has waited for `remote.copy.lag.ms` or `remote.copy.lag.bytes`. No segment waits beyond the local
- * retention, which could not delete it. Nor does one with timestamps in the future, which could hold up all others for years.
+ * Whether a closed segment has waited for `remote.copy.lag.ms` or `remote.copy.lag.bytes`. A segment never
+ * waits beyond the local retention, because it cannot be deleted before its copy. A segment with timestamps
+ * in the future does not wait at all, because it could block all later segments for years.
  */
 export function isCopyDue(config: LagConfig, segment: ClosedSegment): boolean {
   const lagMs = leastLimit(config.remoteCopyLagMs, config.localRetentionMs);

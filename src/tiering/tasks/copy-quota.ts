@@ -20,12 +20,12 @@ export class CopyQuota {
     this.#quota = new ByteQuota({ clock, config }, "copy");
   }
 
-  /** The time that uploads have waited, added up. */
+  /** The total time that uploads have waited for the quota. */
   get throttledMs(): number {
     return this.#throttledMs;
   }
 
-  /** Resolves when so many bytes may be uploaded. */
+  /** Resolves when `sizeBytes` may be uploaded. */
   async take(sizeBytes: number, signal: AbortSignal): Promise<void> {
     for (let waitMs = this.#waitMs(); waitMs > 0; waitMs = this.#waitMs()) {
       await sleep(this.#clock, waitMs, signal);

@@ -1,4 +1,6 @@
-/** The decisions to delete from the bucket. They change nothing. `total-retention.ts` decides where a log starts. */
+/**
+ * Pure functions that decide what to delete from the bucket. `total-retention.ts` decides where a log starts.
+ */
 import { isFromLaterLeader, sharedEndOffset } from "../catalogue/log-history.ts";
 import { SegmentState, type RemoteSegment } from "../catalogue/remote-segment.ts";
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
@@ -10,26 +12,27 @@ export interface ExpiryFacts {
   readonly log: RetainedLog;
   readonly catalogue: SegmentCatalogue;
   readonly nowMs: number;
-  /** This leader has itself seen why the records below this offset are deleted. */
+  /** This leader has itself seen the deletion of the records below this offset. */
   readonly confirmedOffset: number;
   /** The segment that this leader is copying. */
   readonly ownCopyId: string | undefined;
 }
 
 export interface Expiry {
-  /** At most one batch. */
+  /** The segments to delete, at most `DELETION_BATCH_MAX`. */
   readonly unused: readonly RemoteSegment[];
-  /** These segments stay, because nothing but the log start says that they were deleted. */
+  /** Segments that are kept, because the log start is the only evidence that they were deleted. */
   readonly unconfirmed: readonly RemoteSegment[];
 }
 
 /**
- * A log start that comes from a disk or from a former leader needs a second witness: retention, or
- * a deletion in the catalogue. A version without tiered storage starts at the first local segment.
+ * Chooses the segments to delete. A log start that was read from disk or inherited from a former leader is
+ * not trusted alone, because a version without tiered storage raises it to the first local segment. Retention
+ * or a deletion in the catalogue must confirm it.
  *
- * Kafka deletes the segments of another history as soon as their epochs precede those of the log.
- * Here they stay until the log start or `retention.ms` passes them, so that the unclean election
- * of an empty replica does not empty the bucket.
+ * Kafka deletes the segments of a divergent history as soon as their epochs precede the log's. Here they stay
+ * until the log start or `retention.ms` passes them, so that the unclean election of an empty replica does
+ * not empty the bucket.
  */
 export function decideExpiry(facts: ExpiryFacts): Expiry {
   const { log, catalogue, nowMs, confirmedOffset } = facts;
@@ -61,7 +64,7 @@ export function decideExpiry(facts: ExpiryFacts): Expiry {
  */
 function isSuperseded(segment: RemoteSegment, { log, catalogue, ownCopyId }: ExpiryFacts): boolean {
   if (segment.id === ownCopyId) return false;
-  // The copy of a later leader looks like another history to a broker that does not know of that leader yet.
+  // A copy by a later leader looks divergent to a broker that does not know of that leader yet.
   if (isFromLaterLeader(segment, log)) return false;
   const endOffset = sharedEndOffset(segment, log);
   for (let next = Math.max(segment.startOffset, log.logStartOffset); next <= endOffset;) {
@@ -73,8 +76,8 @@ function isSuperseded(segment: RemoteSegment, { log, catalogue, ownCopyId }: Exp
 }
 
 /**
- * Whether a listed object may be deleted. That the catalogue does not know it is no reason: the
- * catalogue may be behind or lost, or the object may be another cluster's.
+ * Whether a listed object may be deleted. Being absent from the catalogue is not enough: the catalogue may
+ * lag or be lost, or the object may belong to another cluster.
  */
 export function isOrphan(state: SegmentState | undefined, topic: "exists" | "deleted"): boolean {
   return state === SegmentState.DELETE_FINISHED || (state === undefined && topic === "deleted");
@@ -83,12 +86,15 @@ export function isOrphan(state: SegmentState | undefined, topic: "exists" | "del
 export interface MissingTopic {
   readonly wasDeletionSeen: boolean;
   readonly hasRecords: boolean;
-  /** Recovery points keep the segments for their retention. */
+  /** Whether backups are on. Recovery points then keep the segments for their retention. */
   readonly hasBackup: boolean;
   readonly hasGracePassed: boolean;
 }
 
-/** A topic is also missing if the quorum was recovered from older metadata, so no timer alone deletes its last copy. */
+/**
+ * A topic is also missing if the quorum was recovered from older metadata, so a timeout alone never deletes
+ * its last copy.
+ */
 export function mayDeleteMissingTopic(topic: MissingTopic): boolean {
   return topic.wasDeletionSeen || !topic.hasRecords || (topic.hasBackup && topic.hasGracePassed);
 }

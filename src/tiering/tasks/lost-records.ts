@@ -14,13 +14,14 @@ const CODE = "TIERED_RECORDS_LOST";
 /** Committed records that are in the bucket, but no longer in the log. */
 export interface Loss extends OffsetRange {
   readonly segments: number;
-  /** Since this leader found them. */
+  /** The time since this leader found the loss. */
   readonly ageMs: number;
 }
 
 /**
- * Finds the segments with records that the leader's log lacks, as after an unclean election or the loss of all its disks. The
- * bucket has the last copy of them, so the operator must hear of them before retention deletes them.
+ * Finds the segments with records that the leader's log lacks, as after an unclean election or the loss of
+ * all its disks. The bucket has the last copy of them, so the operator must be warned before retention
+ * deletes them.
  */
 export class LostRecords {
   readonly #context: TaskContext;
@@ -38,7 +39,7 @@ export class LostRecords {
   get loss(): Loss | undefined {
     if (this.#lost.size === 0) return undefined;
     const ageMs = this.#context.clock.monotonicMs() - this.#foundAtMs;
-    return { ...spanOf(this.#lost.values()), segments: this.#lost.size, ageMs };
+    return { ...enclosingRange(this.#lost.values()), segments: this.#lost.size, ageMs };
   }
 
   async findIfDue(catalogue: SegmentCatalogue, signal: AbortSignal): Promise<void> {
@@ -58,7 +59,7 @@ export class LostRecords {
     this.#schedule.done(catalogue);
     if (firstNew === undefined) return;
     this.#foundAtMs = clock.monotonicMs();
-    const { startOffset, endOffset } = spanOf(lost.values());
+    const { startOffset, endOffset } = enclosingRange(lost.values());
     logger.warn(
       `${this.#replica.log.name}: the bucket has records at offsets ${startOffset} to ${endOffset} that the replicas have lost`,
       {
@@ -71,12 +72,12 @@ export class LostRecords {
     );
   }
 
-  /** The deletion of these segments is about to begin. */
+  /** Warns if any of these segments, which are about to be deleted, has lost records. */
   warnOfDeletion(segments: readonly RemoteSegment[]): void {
     const ranges = segments.flatMap(({ id }) => this.#lost.get(id) ?? []);
     if (ranges.length === 0) return;
     for (const { id } of segments) this.#lost.delete(id);
-    const { startOffset, endOffset } = spanOf(ranges);
+    const { startOffset, endOffset } = enclosingRange(ranges);
     this.#context.logger.warn(
       `${this.#replica.log.name}: the lost records at offsets ${startOffset} to ${endOffset} have expired, and leave the bucket`,
       { code: CODE, segments: ranges.length },
@@ -93,7 +94,7 @@ function lostRange(segment: RemoteSegment, log: Log): OffsetRange | undefined {
   return startOffset <= endOffset ? { startOffset, endOffset } : undefined;
 }
 
-function spanOf(ranges: Iterable<OffsetRange>): OffsetRange {
+function enclosingRange(ranges: Iterable<OffsetRange>): OffsetRange {
   const span = { startOffset: Infinity, endOffset: -1 };
   for (const { startOffset, endOffset } of ranges) {
     span.startOffset = Math.min(span.startOffset, startOffset);

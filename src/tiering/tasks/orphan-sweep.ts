@@ -7,16 +7,16 @@ import type { TaskContext } from "./task-context.ts";
 
 /** Task intervals between two sweeps, for each page of the listing. So a large partition costs no more requests than a small one. */
 const INTERVALS_PER_PAGE = 4;
-/** No upload lands later than this after the deletion of its segment. */
+/** Maximum time between the deletion of a segment and the completion of a late upload. */
 const LATE_UPLOAD_MS_MAX = 24 * 60 * 60 * 1000;
 
 /**
- * Finds the objects of one partition that have landed after their segment was deleted. It lists the partition after a
- * deletion, and again at doubling intervals.
+ * Deletes the objects of one partition whose upload completed after their segment was deleted. It lists the
+ * partition after a deletion, and again at doubling intervals.
  */
 export class OrphanSweep {
   readonly #context: TaskContext;
-  /** The last deletion before the last sweep. */
+  /** The catalogue's `lastDeletionMs` at the last sweep. */
   #sweptDeletionMs: number | undefined;
   #earliestAtMs: number;
   #repeatAtMs = 0;

@@ -5,18 +5,21 @@ export interface RepeatedTaskOptions {
   readonly clock: Clock;
   /** Resolves with the milliseconds until the next run. */
   readonly run: (signal: AbortSignal) => Promise<number>;
-  /** The pause after so many failures in a row. */
+  /** The backoff after this many consecutive failures. */
   readonly backoffMs: (failures: number) => number;
   readonly onFailure: (error: MoldauError) => void;
-  /** The task had failed, and has now succeeded or was stopped. */
+  /** Called when a failing task succeeds or is stopped. */
   readonly onFailuresEnded: (how: "succeeded" | "stopped") => void;
 }
 
-/** Runs at once and then again and again, one run at a time. Only a defect, which is any other error than a `MoldauError`, ends it. */
+/**
+ * Runs a task at once and then repeatedly, one run at a time. A `MoldauError` is retried. Any other error is
+ * a bug and ends the task.
+ */
 export class RepeatedTask {
   readonly #options: RepeatedTaskOptions;
   readonly #abort = new AbortController();
-  /** `undefined` during a run. */
+  /** The timer of the next run, or `undefined` during a run. */
   #timer: Timer | undefined;
   #isWoken = true;
   #failures = 0;
@@ -32,14 +35,14 @@ export class RepeatedTask {
     return this.#failure;
   }
 
-  /** Asks for a run that begins after this call. It does not shorten the pause after a failure. */
+  /** Requests a run that starts after this call. It does not shorten the backoff after a failure. */
   wake(): void {
     if (this.#isWoken) return;
     this.#isWoken = true;
     if (this.#timer !== undefined && this.#failures === 0) this.#schedule(0);
   }
 
-  /** Aborts the run that is under way, and does not wait for it. */
+  /** Aborts the current run without waiting for it. */
   stop(): void {
     this.#timer?.cancel();
     this.#abort.abort();

@@ -17,7 +17,7 @@ import { checkRunning } from "./sleep.ts";
 import { writeState, type Replica, type TaskContext } from "./task-context.ts";
 import { firstUntieredOffset, totalBytes, untieredSegments } from "./untiered-segments.ts";
 
-/** Damage rarely passes, and each attempt uploads the segment up to it. */
+/** Corruption is usually permanent, and each retry uploads all bytes before it. */
 const DAMAGE_PAUSE_MS = 300_000;
 
 interface Damage {
@@ -29,7 +29,10 @@ interface Damage {
 interface Attempt {
   readonly source: LogSegment;
   readonly segment: RemoteSegment;
-  /** These change with the log start and with time. An earlier upload may land late, so each must have the same bytes. */
+  /**
+   * These indexes change with the log start and over time. They are saved because an earlier upload may
+   * complete late, so every attempt must upload the same bytes.
+   */
   readonly state: Pick<SegmentContent["indexes"], "leaderEpoch" | "producerSnapshot">;
   isUploaded: boolean;
 }
@@ -38,7 +41,10 @@ interface Attempt {
 export class SegmentCopier {
   readonly #context: TaskContext;
   readonly #replica: Replica;
-  /** A failed copy is repeated with the same id, so an outage of the bucket adds no events and leaves no objects behind. */
+  /**
+   * A failed copy is retried with the same id, so an outage of the bucket adds no events and leaves no
+   * objects behind.
+   */
   #attempt: Attempt | undefined;
   #damage: Damage | undefined;
   #awaitedOffset = Infinity;
@@ -53,7 +59,7 @@ export class SegmentCopier {
     return this.#attempt?.segment.id;
   }
 
-  /** The next segment waits until the last stable offset reaches this one. */
+  /** The offset that the last stable offset must reach before the next segment can be copied. */
   get awaitedOffset(): number {
     return this.#awaitedOffset;
   }
@@ -113,7 +119,7 @@ export class SegmentCopier {
     this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? clock.monotonicMs()) : undefined;
     this.#awaitedOffset = Infinity;
     if (!isDue) return undefined;
-    // Records above the last stable offset may still be truncated, or belong to a transaction that is not decided.
+    // Records above the last stable offset may still be truncated, or belong to an open transaction.
     if (nextOffset <= log.lastStableOffset) return segment;
     this.#awaitedOffset = nextOffset;
     return undefined;
@@ -123,7 +129,7 @@ export class SegmentCopier {
     const context = this.#context;
     const { journal, store, chunkBytes, counts, logger } = context;
     const content = await pin.load();
-    const attempt = (this.#attempt ??= this.#begin(pin, content));
+    const attempt = (this.#attempt ??= this.#createAttempt(pin, content));
     const { segment } = attempt;
     const { id, sizeBytes, startOffset, endOffset } = segment;
     const isStarted = (): boolean => catalogue.copying.has(id);
@@ -171,7 +177,7 @@ export class SegmentCopier {
     const details = {
       code: "LOCAL_SEGMENT_DAMAGED",
       remedy:
-        "If another replica is in sync, make it the leader, and check this broker's disk. Otherwise uploads go on after " +
+        "If another replica is in sync, make it the leader, and check this broker's disk. Otherwise uploads continue after " +
         `\`moldau record delete ${topic}:${partition} --before ${nextOffset}\`, which also deletes all earlier records, in the bucket too.`,
     };
     if (this.#damage === undefined) {
@@ -183,10 +189,11 @@ export class SegmentCopier {
     return error;
   }
 
-  #begin(pin: PinnedSegment, content: SegmentContent): Attempt {
+  #createAttempt(pin: PinnedSegment, content: SegmentContent): Attempt {
     const { random, clock, brokerId } = this.#context;
     const { topic, topicId, partition, log } = this.#replica;
-    // The catalogue could not find such a segment, so it would be copied again and again.
+    // The catalogue finds segments by leader epoch, so it would never find this one, and the copy would
+    // repeat forever.
     if (content.leaderEpochs.length === 0 || log.epochOf(firstUntieredOffset(log)) === undefined) {
       throw new MoldauError(`segment ${pin.baseOffset} has records without a leader epoch`, {
         code: "LEADER_EPOCHS_LOST",

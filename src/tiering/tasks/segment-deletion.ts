@@ -4,10 +4,12 @@ import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import { deleteSegment } from "../objects/segment-objects.ts";
 import { writeState, type TaskContext } from "./task-context.ts";
 
-/** Segments whose events are written together. */
+/** Maximum number of segments whose events are written in one batch. */
 export const DELETION_BATCH_MAX = 100;
 
-/** Takes segments out of use. From then on any leader finishes their deletion. */
+/**
+ * Marks segments as `DELETE_STARTED`. From then on they are not read, and any leader finishes their deletion.
+ */
 export async function startDeletions(
   context: TaskContext,
   segments: readonly RemoteSegment[],
@@ -44,12 +46,13 @@ export async function finishDeletions(
       await nextTurn(context.clock);
     }
   } finally {
-    // Otherwise a bucket that fails now and then would never let a long deletion end.
+    // Record the progress even after a failure, or a long deletion from an unreliable bucket would never
+    // finish.
     await record();
   }
 }
 
-/** Segments of any history whose deletion has not begun, as many as one batch takes. */
+/** Up to one batch of the segments whose deletion has not started, including divergent ones. */
 export function remainingSegments({ finished, copying }: SegmentCatalogue): RemoteSegment[] {
   return [...copying.values(), ...finished.slice(0, DELETION_BATCH_MAX)].slice(
     0,

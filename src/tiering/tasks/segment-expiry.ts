@@ -31,7 +31,7 @@ export class SegmentExpiry {
     this.#inheritedStart = replica.log.logStartOffset;
   }
 
-  /** The records below this offset were deleted on purpose. */
+  /** Notes that the records below this offset were deleted on purpose. */
   confirm(offset: number): void {
     this.#confirmedOffset = Math.max(this.#confirmedOffset, offset);
   }
@@ -55,7 +55,8 @@ export class SegmentExpiry {
 
   async #expire(catalogue: SegmentCatalogue, signal: AbortSignal): Promise<boolean> {
     const context = this.#context;
-    // A broker that is cut off may not know of a new leader or of a longer retention, and the bucket has the only copy.
+    // An isolated broker may not know of a new leader or a longer retention, and the bucket has the only
+    // copy.
     await context.confirmMetadata(signal);
     const { log } = this.#replica;
     const start = await this.#nextStart(catalogue);
@@ -100,13 +101,16 @@ export class SegmentExpiry {
     });
   }
 
-  /** The only replica takes the segments back. Followers never lower their log start, so otherwise an operator decides. */
+  /**
+   * Handles segments below an unconfirmed log start. A sole replica lowers its log start to include them
+   * again. With more replicas the operator must decide, because followers never lower their log start.
+   */
   #settleUnconfirmed(catalogue: SegmentCatalogue): void {
     const { clock, logger, intervalMs } = this.#context;
     const { log, state } = this.#replica;
     const { unconfirmed } = this.#decide(catalogue);
     if (unconfirmed.length === 0 || log.isOffline) return;
-    // The events of the former leader may still be on their way.
+    // The events of the former leader may not have arrived yet.
     this.#unconfirmedSinceMs ??= clock.monotonicMs();
     if (clock.monotonicMs() - this.#unconfirmedSinceMs < intervalMs) return;
     const { logStartOffset } = log;

@@ -4,7 +4,10 @@ import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 export const SEGMENTS_PER_TURN = 1000;
 const SURVEY_INTERVAL_MS = 3_600_000;
 
-/** When a leader goes through all segments of a partition: at first, when the catalogue was read again, and once an hour. */
+/**
+ * Decides when a leader scans all segments of a partition: at the start, after the catalogue was reloaded,
+ * and once an hour.
+ */
 export class SurveySchedule {
   readonly #clock: Clock;
   #surveyed: SegmentCatalogue | undefined;

@@ -10,24 +10,29 @@ import type { BucketPolicy } from "./bucket-policy.ts";
 import type { CopyQuota } from "./copy-quota.ts";
 import type { TaskPool } from "./task-pool.ts";
 
-/** An event is not sent again after this time. */
+/** Maximum time for which the write of an event is retried. */
 export const EVENT_WRITE_MS_MAX = 30_000;
 
 /** A replica on this broker. */
 export interface Replica extends TopicIdPartition {
-  /** It is replaced when the replica moves to another directory. */
+  /** The log is replaced when the replica moves to another directory. */
   readonly log: Log;
 }
 
 /** The topic `__remote_log_metadata`. */
 export interface SegmentJournal {
-  /** `undefined` until the events of the partition have been read. The first call begins to read them. */
+  /**
+   * Returns `undefined` until the events of the partition have been read. The first call starts reading them.
+   */
   catalogueOf(partition: TopicIdPartition): SegmentCatalogue | undefined;
-  /** Writes events of one partition, and resolves when its catalogue has them. After a rejection they may still arrive. */
+  /**
+   * Writes events of one partition, and resolves when its catalogue has them. The events may be written even
+   * if it rejects.
+   */
   write(events: readonly SegmentEvent[], signal: AbortSignal): Promise<void>;
 }
 
-/** Since the start of the broker. */
+/** Counters since the broker started. */
 export interface TieringCounts {
   /** Attempts to upload a segment, and to delete one. */
   copyRequests: number;
@@ -41,7 +46,7 @@ export interface TieringCounts {
   sweptObjects: number;
 }
 
-/** What the tasks of one broker share. */
+/** The dependencies that the tasks of one broker share. */
 export interface TaskContext {
   readonly brokerId: number;
   readonly clock: Clock;
@@ -58,8 +63,8 @@ export interface TaskContext {
   readonly intervalMs: number;
   readonly chunkBytes: number;
   /**
-   * Resolves when this broker has applied all changes of the cluster's metadata that were made before the call. The task of
-   * a leader is stopped by then if another broker leads, and the call rejects.
+   * Resolves when this broker has applied all changes of the cluster's metadata that were made before the
+   * call. If another broker has become the leader, the task is stopped by then, and the call rejects.
    */
   confirmMetadata(signal: AbortSignal): Promise<void>;
 }

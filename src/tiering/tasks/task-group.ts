@@ -5,7 +5,7 @@ import type { Clock } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
 import { RepeatedTask, type RepeatedTaskOptions } from "./repeated-task.ts";
 
-/** A bucket that is down fails the tasks of all partitions. The log gets one line for them in this time. */
+/** Minimum time between two warnings, because an unavailable bucket fails the tasks of all partitions. */
 const WARNING_INTERVAL_MS = 60_000;
 const JITTER_STEPS = 1000;
 
@@ -71,7 +71,7 @@ export class TaskGroup {
   #warn(name: string, { message, code, remedy }: MoldauError): void {
     const { clock, logger } = this.#options;
     const others = this.#failing.size > 1 ? ` and ${this.#failing.size - 1} more` : "";
-    const line = `${this.#activity} fails for ${name}${others}, and is tried again: ${message}`;
+    const line = `${this.#activity} fails for ${name}${others}, and will be retried: ${message}`;
     if (clock.monotonicMs() - this.#warnedAtMs < WARNING_INTERVAL_MS) return logger.debug(line);
     this.#warnedAtMs = clock.monotonicMs();
     this.#isWarningOpen = true;

@@ -1,6 +1,6 @@
 import { checkRunning } from "./sleep.ts";
 
-/** Bounds the work that is under way by a setting that may change, as Kafka's thread pools do. Work begins in the order of arrival. */
+/** Limits concurrency to a dynamic setting, as Kafka's thread pools do. Work starts in the order of arrival. */
 export class TaskPool {
   readonly #size: () => number;
   readonly #waiting: (() => void)[] = [];

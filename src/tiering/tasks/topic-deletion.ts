@@ -13,17 +13,20 @@ export const UNSEEN_DELETION_INTERVALS = 120;
 const SEEN_DELETIONS_MAX = 10_000;
 
 export interface TopicDeletionOptions {
-  /** The catalogues that this broker looks after if their topic is deleted. */
+  /** The catalogues whose segments this broker deletes if their topic is deleted. */
   readonly catalogues: () => Iterable<SegmentCatalogue>;
   readonly hasTopic: (topicId: Uuid) => boolean;
   readonly hasBackup: boolean;
 }
 
-/** Deletes the segments of deleted topics. It goes by the catalogues, so it continues after an outage or a restart. */
+/**
+ * Deletes the segments of deleted topics. It works from the catalogues, so it resumes after an outage or a
+ * restart.
+ */
 export class TopicDeletion {
   readonly #context: TaskContext;
   readonly #options: TopicDeletionOptions;
-  /** For the partitions of topics that are known to be deleted. */
+  /** The sweeps of the partitions whose topics are known to be deleted. */
   readonly #sweeps = new WeakMap<SegmentCatalogue, OrphanSweep>();
   readonly #seenDeletions = new Set<Uuid>();
   readonly #graceEndsMs = new Map<Uuid, number>();
@@ -42,13 +45,14 @@ export class TopicDeletion {
     const { catalogues, hasTopic } = this.#options;
     const missing = [...catalogues()].filter(({ topicId }) => !hasTopic(topicId));
     // A topic is also missing if it is newer than the metadata of this broker.
-    if (missing.some((one) => !this.#sweeps.has(one))) await this.#context.confirmMetadata(signal);
+    if (missing.some((catalogue) => !this.#sweeps.has(catalogue)))
+      await this.#context.confirmMetadata(signal);
     let failure: MoldauError | undefined;
     for (const catalogue of missing) {
       try {
         if (!hasTopic(catalogue.topicId)) await this.#delete(catalogue, signal);
       } catch (error) {
-        // Objects that can never be deleted must not hold up other topics.
+        // Objects that can never be deleted must not block other topics.
         if (!(error instanceof MoldauError) || error.retriable || signal.aborted) throw error;
         failure ??= error;
       }
@@ -57,7 +61,10 @@ export class TopicDeletion {
     return this.#context.intervalMs;
   }
 
-  /** Warns at the start of the grace period, and without backups after each further one. */
+  /**
+   * Whether the segments of a missing topic must stay. Warns at the start of the grace period, and without
+   * backups after each further period.
+   */
   async #isHeldBack(catalogue: SegmentCatalogue, signal: AbortSignal): Promise<boolean> {
     const { topic, topicId, finished } = catalogue;
     const { clock, logger, store, intervalMs } = this.#context;

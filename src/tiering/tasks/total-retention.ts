@@ -18,7 +18,7 @@ export interface LogStart {
   readonly reason: string;
 }
 
-/** `undefined` if the log start stays. */
+/** The new log start, or `undefined` if it does not move. */
 export async function retainedStart(
   log: RetainedLog,
   catalogue: SegmentCatalogue,
@@ -30,10 +30,10 @@ export async function retainedStart(
   let start = startAfterDeleted(log, catalogue);
   let count = 0;
   for (const range of catalogue.ranges(log, logStartOffset)) {
-    // Records before this range that are only on the disk have not been looked at.
+    // Stop at earlier records that are only on disk, because their retention has not been checked.
     const skipsLocal = range.startOffset > Math.max(start?.offset ?? 0, log.localStartOffset);
     if (skipsLocal || range.endOffset >= log.highWatermark || ++count > RANGES_PER_TURN) break;
-    excess -= bytesOf(range);
+    excess -= estimateBytes(range);
     if (excess < 0 && !isTooOld(range.segment, log, clock.nowMs())) break;
     const setting =
       excess >= 0
@@ -64,7 +64,10 @@ function startAfterDeleted(log: RetainedLog, catalogue: SegmentCatalogue): LogSt
   return { offset, reason: "a former leader has deleted the earlier records" };
 }
 
-/** Records count once, even if they are on the disk and in several segments. All ranges are added up only if one may expire. */
+/**
+ * The bytes above `retention.bytes`. Records count once, even if they are on disk and in several segments.
+ * The ranges are summed only if the first one might expire.
+ */
 async function excessBytes(
   log: RetainedLog,
   catalogue: SegmentCatalogue,
@@ -74,17 +77,24 @@ async function excessBytes(
   const [first] = catalogue.ranges(log, logStartOffset);
   if (!config.delete || config.retentionBytes < 0 || first === undefined) return -Infinity;
   const bytesMax = catalogue.sizeBytes + totalBytes(untieredSegments(log));
-  if (bytesMax - config.retentionBytes < bytesOf(first)) return -Infinity;
+  if (bytesMax - config.retentionBytes < estimateBytes(first)) return -Infinity;
   let bytes = 0;
   for (const [index, { baseOffset, sizeBytes }] of segments.entries()) {
     const endOffset = (segments[index + 1]?.baseOffset ?? log.logEndOffset) - 1;
     const segment = { startOffset: baseOffset, endOffset, sizeBytes };
-    bytes += bytesOf({ segment, startOffset: Math.max(baseOffset, localStartOffset), endOffset });
+    bytes += estimateBytes({
+      segment,
+      startOffset: Math.max(baseOffset, localStartOffset),
+      endOffset,
+    });
   }
   let count = 0;
   for (const range of catalogue.ranges(log, logStartOffset)) {
     if (range.startOffset >= localStartOffset) break;
-    bytes += bytesOf({ ...range, endOffset: Math.min(range.endOffset, localStartOffset - 1) });
+    bytes += estimateBytes({
+      ...range,
+      endOffset: Math.min(range.endOffset, localStartOffset - 1),
+    });
     if (++count % RANGES_PER_TURN === 0) await nextTurn(clock);
   }
   return bytes - config.retentionBytes;
@@ -95,7 +105,7 @@ interface SegmentPart extends Omit<TieredRange, "segment"> {
 }
 
 /** The size of a part of a segment is estimated by its share of the offsets. */
-function bytesOf({ segment, startOffset, endOffset }: SegmentPart): number {
+function estimateBytes({ segment, startOffset, endOffset }: SegmentPart): number {
   if (endOffset < startOffset) return 0;
   const share = (endOffset - startOffset + 1) / (segment.endOffset - segment.startOffset + 1);
   return Math.round(segment.sizeBytes * share);

@@ -1,4 +1,4 @@
-/** A log starts above tiered segments for whose deletion no reason is known. */
+/** Handles a log that starts above tiered segments although no deletion explains it. */
 import { MoldauError } from "../../core/errors.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { LeaderEpochEntry } from "../../storage/leader-epoch-cache.ts";
@@ -6,8 +6,9 @@ import type { RemoteSegment } from "../catalogue/remote-segment.ts";
 import type { RetainedLog } from "./total-retention.ts";
 
 /**
- * The leader epochs with which the log has these segments again. `undefined` unless it looks as a
- * version without tiered storage leaves it, and the segments are a single history that leads up to it.
+ * The leader epochs that the log needs to include the `earlier` segments again. Returns `undefined` unless
+ * the log starts at its first local segment, as a version without tiered storage leaves it, and the segments
+ * lead up to it without a gap or divergence.
  */
 export function epochsWithSegments(
   { logStartOffset, segments, leaderEpochs }: RetainedLog,

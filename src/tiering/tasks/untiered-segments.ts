@@ -14,7 +14,7 @@ export function firstUntieredOffset(log: LocalSegments): number {
   return Math.max(log.tiering.highestOffset + 1, log.localStartOffset);
 }
 
-/** The local segments from the one with that offset on. The last of them is the active one. */
+/** The local segments from the one that contains {@link firstUntieredOffset} up to the active segment. */
 export function untieredSegments<Segment extends SizedSegment>(
   log: LocalSegments<Segment>,
 ): readonly Segment[] {

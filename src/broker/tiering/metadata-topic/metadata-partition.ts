@@ -15,11 +15,11 @@ const READ_BACK_MS_MAX = 30_000;
 export interface MetadataPartitionOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** A catalogue was loaded, or has changed since. */
+  /** Called when a catalogue has loaded, and whenever it changes. */
   readonly onChange: (catalogue: SegmentCatalogue) => void;
 }
 
-/** What this broker has read of one partition of `__remote_log_metadata`. */
+/** This broker's view of one partition of `__remote_log_metadata`. */
 export class MetadataPartition {
   readonly topicId: Uuid;
   readonly index: number;
@@ -55,7 +55,7 @@ export class MetadataPartition {
     return this.#loadOffset !== undefined;
   }
 
-  /** Whether it has all events from before this broker began to read. */
+  /** Whether all events that existed when this broker started reading have been applied. */
   get isLoaded(): boolean {
     return this.#isLoaded;
   }
@@ -71,7 +71,10 @@ export class MetadataPartition {
     return catalogue;
   }
 
-  /** Takes a high watermark that does not lag behind that of a former leader. */
+  /**
+   * Sets the offset at which loading is complete. Pass a high watermark that does not lag behind a former
+   * leader's.
+   */
   loadUpTo(offset: number): void {
     this.#loadOffset ??= offset;
     this.#announce([]);
@@ -127,7 +130,7 @@ export class MetadataPartition {
     });
   }
 
-  /** The error for an answer of its leader. */
+  /** Converts an error code from the partition's leader into an error. */
   error(errorCode: number): MoldauError {
     const isDenied = errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     return new MoldauError(`${this.name} is not available: ${errorName(errorCode)}`, {
@@ -144,7 +147,10 @@ export class MetadataPartition {
     this.#announce([]);
   }
 
-  /** Any client with the right can write to the topic, and a stray record must not end tiering. */
+  /**
+   * Skips invalid records. Any client with the permission can write to the topic, and a stray record must not
+   * stop tiering.
+   */
   #decode(offset: number, value: Buffer | null): SegmentEvent | undefined {
     try {
       return decodeSegmentEvent(value ?? Buffer.alloc(0));

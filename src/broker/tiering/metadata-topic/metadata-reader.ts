@@ -25,15 +25,15 @@ const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOff
 const CONSUMER_REPLICA_ID = -1;
 const LATEST_TIMESTAMP = -1;
 const EARLIEST_TIMESTAMP = -2;
-/** Some hundred events, which are applied in one turn. */
+/** Enough for a few hundred events, which are applied in one turn of the event loop. */
 const READ_BYTES = 64 * 1024;
-/** A partition that is newly followed waits for the fetch that is under way. */
+/** The wait is short, because a newly followed partition must wait until the current fetch returns. */
 const FETCH_WAIT_MS = 500;
 const RETRY_MS = 100;
 const BACKOFF_MS_MAX = 1000;
 /** The reader of local replicas is woken, so this is only a safety net. */
 const IDLE_MS = 30_000;
-/** Every change of leaders fails a few reads. Only more of them in a row are reported. */
+/** Every leader change fails a few reads, so only a longer run of failures is reported. */
 const QUIET_FAILURES_MAX = 50;
 
 type FetchedPartition = FetchResponse["responses"][number]["partitions"][number];
@@ -47,7 +47,7 @@ export interface MetadataReaderOptions {
   /** The broker to read from, or −1 for the partitions without a leader. */
   readonly leader: number;
   readonly partitions: () => readonly MetadataPartition[];
-  /** The leader lacks events that this broker has read, as after an unclean election. */
+  /** Called if the leader lacks events that this broker has read, as after an unclean election. */
   readonly onTruncated: (partition: MetadataPartition) => void;
 }
 
@@ -80,7 +80,7 @@ export class MetadataReader {
     if (first === undefined) return IDLE_MS;
     try {
       if (leader < 0) throw first.error(ErrorCode.LEADER_NOT_AVAILABLE);
-      if (leader === nodeId) await tryEach(partitions, (one) => this.#readLog(one));
+      if (leader === nodeId) await tryEach(partitions, (partition) => this.#readLog(partition));
       else await this.#fetch(first.topicId, partitions);
       this.#failures = 0;
       return leader === nodeId ? IDLE_MS : 0;
@@ -107,7 +107,7 @@ export class MetadataReader {
     if (partition.position > endOffset) return this.#options.onTruncated(partition);
     if (!replica.isWatermarkLagging) partition.loadUpTo(highWatermark);
     if (partition.position >= highWatermark) return;
-    // An event lets this broker delete local segments, so a power loss must not take it back.
+    // An event lets this broker delete local segments, so it must survive a power loss.
     if (log.recoveryPoint < highWatermark) await log.flush();
     const read = await log.fetch(partition.position, {
       maxBytes: READ_BYTES,
@@ -140,7 +140,9 @@ export class MetadataReader {
       topics: [{ topic: TOPIC, topicId, partitions: wanted }],
     });
     await tryEach(partitions, async (partition) => {
-      const answer = responses[0]?.partitions.find((one) => one.partitionIndex === partition.index);
+      const answer = responses[0]?.partitions.find(
+        (entry) => entry.partitionIndex === partition.index,
+      );
       if (errorCode !== ErrorCode.NONE) throw partition.error(errorCode);
       // A leader leaves the partitions out while a quota throttles the fetch.
       if (answer !== undefined) await this.#take(partition, answer);
@@ -159,7 +161,7 @@ export class MetadataReader {
     else if (records !== null) partition.apply(records);
   }
 
-  /** Leaves out the partitions with an error. A new leader gives one while its high watermark lags (KIP-207). */
+  /** Omits partitions with an error. A new leader returns one while its high watermark lags (KIP-207). */
   async #listOffsets(
     partitions: readonly MetadataPartition[],
     timestamp: number,
@@ -176,7 +178,9 @@ export class MetadataReader {
       topics: [{ name: TOPIC, partitions: wanted }],
     });
     for (const partition of partitions) {
-      const answer = topics[0]?.partitions.find((one) => one.partitionIndex === partition.index);
+      const answer = topics[0]?.partitions.find(
+        (entry) => entry.partitionIndex === partition.index,
+      );
       if (answer?.errorCode === ErrorCode.NONE) offsets.set(partition, answer.offset);
     }
     return offsets;
@@ -187,7 +191,7 @@ export class MetadataReader {
   }
 }
 
-/** One partition that fails does not hold up the others. */
+/** Reads all partitions even if one fails, and then throws the first error. */
 async function tryEach(
   partitions: readonly MetadataPartition[],
   read: (partition: MetadataPartition) => Promise<void>,

@@ -26,7 +26,7 @@ export interface MetadataTopicOptions
     Omit<BrokerPeersOptions, "purpose" | "requestTimeoutMs"> {
   readonly topicCreator: TopicCreator;
   readonly tasks: TaskGroup;
-  /** Catalogues must be asked for again, because the topic was created or has lost events. */
+  /** Called when all catalogues must be looked up again, because the topic was created or has lost events. */
   readonly onReset: () => void;
 }
 
@@ -36,8 +36,8 @@ interface Followed {
 }
 
 /**
- * This broker's use of `__remote_log_metadata`. It creates the topic when a catalogue is first needed. It follows the
- * partitions that it leads, and those with the catalogues that it was asked for.
+ * This broker's client of `__remote_log_metadata`. It creates the topic when a catalogue is first needed. It
+ * follows the partitions that this broker leads, and the partitions that hold a requested catalogue.
  */
 export class MetadataTopic implements SegmentJournal {
   readonly #options: MetadataTopicOptions;
@@ -59,7 +59,7 @@ export class MetadataTopic implements SegmentJournal {
 
   catalogueOf(partition: TopicIdPartition): SegmentCatalogue | undefined {
     const source = this.#followedFor(partition)?.partition;
-    // It is made before it is loaded, so that `onChange` announces it even if it has no events.
+    // Create the catalogue before loading ends, so that `onChange` announces it even if it has no events.
     const catalogue = source?.catalogueOf(partition);
     return source?.isLoaded === true ? catalogue : undefined;
   }
@@ -79,7 +79,10 @@ export class MetadataTopic implements SegmentJournal {
     }
   }
 
-  /** A cluster that has grown from one broker still has one copy of its catalogues. */
+  /**
+   * Warns if the topic has one replica while a tiered topic has more, as in a cluster that has grown from one
+   * broker.
+   */
   checkReplicas(tieredTopic: string, replicaCount: number): void {
     if (replicaCount < 2 || this.#hasWarnedOfReplicas) return;
     if (this.#topic?.partitions.some(({ replicas }) => replicas.length === 1) !== true) return;
@@ -96,9 +99,9 @@ export class MetadataTopic implements SegmentJournal {
     const topic = metadata.image.topic(TOPIC);
     if (topic === before || this.#isClosed) return;
     this.#topic = topic;
-    const isOther =
+    const isReplaced =
       topic?.id !== before?.id || topic?.partitions.length !== before?.partitions.length;
-    if (isOther) {
+    if (isReplaced) {
       if (before !== undefined) {
         logger.warn(
           `${TOPIC} was deleted or got more partitions; segments that were tiered before cannot be read until their leaders have listed them again`,
@@ -110,7 +113,7 @@ export class MetadataTopic implements SegmentJournal {
       if (leader === nodeId && !this.#followed.has(index)) this.#follow(topic.id, index);
     });
     this.#assignReaders();
-    if (isOther) onReset();
+    if (isReplaced) onReset();
   }
 
   close(): void {
@@ -157,7 +160,7 @@ export class MetadataTopic implements SegmentJournal {
     this.#followed.set(index, { partition, writer });
   }
 
-  #readAgain(partition: MetadataPartition): void {
+  #reload(partition: MetadataPartition): void {
     if (this.#followed.get(partition.index)?.partition !== partition) return;
     this.#options.logger.warn(
       `${partition.name} has lost events below offset ${partition.position}, and is read again`,
@@ -192,7 +195,7 @@ export class MetadataTopic implements SegmentJournal {
         peers: this.#readPeers,
         leader,
         partitions: () => this.#ledBy(leader),
-        onTruncated: (partition) => this.#readAgain(partition),
+        onTruncated: (partition) => this.#reload(partition),
       });
       this.#readers.set(leader, reader);
     }

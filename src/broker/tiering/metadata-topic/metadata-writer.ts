@@ -21,7 +21,7 @@ import type { MetadataPartition } from "./metadata-partition.ts";
 const produceCall = apiCall(ApiKey.PRODUCE, produceRequest, produceResponse);
 const PRODUCE_MS_MAX = 5000;
 const RETRY_MS = 200;
-/** The same batch would get these answers again. */
+/** Errors for which retrying the same batch cannot help. */
 const FINAL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -71,7 +71,8 @@ export class MetadataWriter {
     checkRunning(signal);
     if (producerId === undefined) throw this.#partition.error(ErrorCode.NOT_CONTROLLER);
     const baseSequence = this.#producer?.baseSequence ?? 0;
-    // If this batch is given up, it may still be in the log, and the leader would take the next one for its repeat.
+    // An abandoned batch may still be in the log, and the leader would drop the next batch as its duplicate.
+    // So the producer id is kept only after a success.
     this.#producer = undefined;
     const timestamp = clock.nowMs();
     const records = events.map((event) => ({
