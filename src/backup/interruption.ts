@@ -1,6 +1,6 @@
 import { MoldauError } from "../core/errors.ts";
 
-/** A change in the cluster has spoiled an attempt to make a recovery point. */
+/** A change in the cluster has invalidated an attempt to make a recovery point. */
 export class BackupInterruptedError extends MoldauError {
   override readonly name = "BackupInterruptedError";
 

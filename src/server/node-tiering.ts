@@ -1,6 +1,6 @@
 import { exists } from "../backup/restore/directory-marks.ts";
 import { currentClusterId } from "../backup/restore/successor.ts";
-import { briefly } from "../broker/backup/briefly.ts";
+import { runBestEffort } from "../broker/backup/best-effort.ts";
 import { BrokerBackup } from "../broker/backup/broker-backup.ts";
 import type { BrokerOptions } from "../broker/broker.ts";
 import { BrokerTiering } from "../broker/tiering/broker-tiering.ts";
@@ -108,7 +108,7 @@ export async function clusterIdToFormat(
     return configuredId;
   const store = objectStores.open(settings.location);
   let clusterId = configuredId;
-  await briefly(
+  await runBestEffort(
     { clock, logger },
     "checking whether a restore has changed CLUSTER_ID",
     CLUSTER_ID_MS_MAX,

@@ -110,6 +110,6 @@ test("brokers without backups are skipped, and named if they prevent a complete 
     machines,
     "now",
     1,
-    /no complete recovery point can be made: broker 1 takes no part/,
+    /no complete recovery point can be made: broker 1 does not take part/,
   );
 });

@@ -1,15 +1,18 @@
 /**
- * Decides whether a broker process may begin to change a bucket that has the claim of its cluster.
- * The claim alone is not enough, because a copy of the disks or of the bucket has it too.
+ * Decides whether a broker process may start changing a bucket that its cluster has claimed. The claim alone
+ * is not enough, because a copy of the disks or of the bucket has the same claim.
  */
 import type { Uuid } from "../../core/uuid.ts";
 import { formatBinding, parseBinding, type Binding } from "./binding.ts";
 import type { ClaimNote } from "./claim-file.ts";
 import type { WatchedHeartbeat } from "./heartbeat-watch.ts";
 
-/** A process whose heartbeat has not changed for so many of its intervals has stopped. */
+/** A process counts as stopped if its heartbeat has not changed for this many of its intervals. */
 export const QUIET_INTERVALS = 2;
-/** One change may be the late write of a process that has crashed. */
+/**
+ * Heartbeat changes that prove that a process is alive. A single change may be a late write of a crashed
+ * process.
+ */
 const CHANGES_OF_LIVE_PROCESS = 2;
 
 export interface AdmissionFacts {
@@ -31,15 +34,15 @@ export function decideAdmission(facts: AdmissionFacts): Admission {
   const { brokerId, incarnationId, startedAtMs, binding, heartbeats } = facts;
   const knowsThisProcess = ({ members }: WatchedHeartbeat): boolean =>
     members.includes(incarnationId);
-  // The incarnation id is new, so only a running broker of this very cluster can have written it.
+  // The incarnation id is new, so only a running broker of this same cluster can have written it.
   if (heartbeats.some((beat) => knowsThisProcess(beat) && beat.binding === formatBinding(binding)))
     return { kind: "admit" };
-  // Earlier versions name no members, so their heartbeats count only for the own broker id.
+  // Earlier versions list no members, so their heartbeats count only if they have this broker's id.
   const unknownProcesses = heartbeats.filter(
     (beat) =>
       !knowsThisProcess(beat) &&
       (beat.binding !== "" || beat.brokerId === brokerId) &&
-      // The command that wrote a newer claim has already watched these.
+      // The command that wrote a newer claim has already watched the heartbeats of older generations.
       (parseBinding(beat.binding) ?? binding).generation >= binding.generation &&
       !beat.isStopped &&
       beat.quietMs <= QUIET_INTERVALS * beat.intervalMs,
@@ -47,7 +50,7 @@ export function decideAdmission(facts: AdmissionFacts): Admission {
   const isAlive = ({ changes, timeMs }: WatchedHeartbeat): boolean =>
     changes >= CHANGES_OF_LIVE_PROCESS && timeMs > startedAtMs;
   if (unknownProcesses.some(isAlive)) return { kind: "copied-disk" };
-  // One of them may be a broker of this cluster that is about to name this process.
+  // Such a process may be a broker of this cluster that is about to list this process as a member.
   if (unknownProcesses.some((beat) => beat.brokerId !== brokerId)) return { kind: "wait" };
   if (isCopiedDisk(facts)) return { kind: "copied-disk" };
   const expectedUrl = findOtherBucket(facts);
@@ -55,7 +58,10 @@ export function decideAdmission(facts: AdmissionFacts): Admission {
   return { kind: unknownProcesses.length > 0 ? "wait" : "admit" };
 }
 
-/** The original has gone on since the copy was made. That shows even while the original is stopped. */
+/**
+ * Whether this disk is a copy whose original has written later heartbeats. This works even while the original
+ * is stopped.
+ */
 function isCopiedDisk({ brokerId, binding, note, heartbeats }: AdmissionFacts): boolean {
   if (note === undefined) return false;
   if (note.state === "copy" && note.binding.generation === binding.generation) return true;
@@ -67,7 +73,10 @@ function isCopiedDisk({ brokerId, binding, note, heartbeats }: AdmissionFacts): 
   );
 }
 
-/** Uploads to a copy of the bucket would be out of reach for the other brokers. */
+/**
+ * The expected URL if this broker seems to use a copy of the bucket, where other brokers would not see its
+ * uploads.
+ */
 function findOtherBucket(facts: AdmissionFacts): string | undefined {
   const { brokerId, isOnlyBroker, url, binding, note, heartbeats } = facts;
   const { firstUse, generation } = binding;

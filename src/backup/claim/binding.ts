@@ -1,10 +1,10 @@
-/** A cluster records in its metadata which bucket it has claimed, so that no broker claims a second one. */
+/** The claim that a cluster has recorded in its metadata, so that no broker claims a second bucket. */
 import { BINDING_SETTING } from "../../config/tiering/plugin-settings.ts";
 import { ConfigResourceType, type MetadataImage } from "../../metadata/image.ts";
 import type { ClaimName } from "../format/keys.ts";
 
 export interface Binding extends ClaimName {
-  /** The broker that first used the claim, and its address of the bucket. */
+  /** The broker that first used the claim, and its URL of the bucket. */
   readonly firstUse?: { readonly brokerId: number; readonly url: string };
 }
 

@@ -13,22 +13,22 @@ import type { ClaimFile, ClaimNote } from "./claim-file.ts";
 import { HeartbeatWatch } from "./heartbeat-watch.ts";
 import { findOwnClaim } from "./own-claim.ts";
 
-/** The pauses between two reads of the heartbeats, before a process is admitted. They double. */
+/** The initial backoff between reads of the heartbeats while a process waits for admission. It doubles. */
 const WATCH_MS_MIN = 20;
 const WATCH_READS_PER_INTERVAL = 4;
-/** A broker reads its own heartbeat back after so many of them, and after each gap. */
+/** A broker reads its own heartbeat back after this many heartbeats, and after each gap. */
 const HEARTBEATS_PER_READ = 8;
 
-/** What a claim needs to know of the cluster. */
+/** The view of the cluster that a claim needs. */
 export interface ClaimingCluster {
-  /** `undefined` until the cluster has the topic `__remote_log_metadata`. */
+  /** The topic id of `__remote_log_metadata`, or `undefined` until that topic exists. */
   ownerId(): Uuid | undefined;
   /** The incarnation ids of the registered brokers. */
   members(): Uuid[];
   binding(): Binding | undefined;
-  /** Stores a binding, unless another broker was first. False if the controller refuses it. */
+  /** Stores a binding, unless another broker was first. Resolves with false if the controller refuses it. */
   bind(binding: Binding, signal: AbortSignal): Promise<boolean>;
-  /** Whether records have left this broker's disks, and the bucket has none of them. */
+  /** Whether this broker has deleted tiered records from its disks, but the bucket has none of them. */
   lacksTieredRecords(): Promise<boolean>;
 }
 
@@ -43,15 +43,15 @@ export interface BucketClaimOptions extends Pick<
   readonly heartbeatMs: number;
 }
 
-/** The time in which this process is admitted under one binding. */
+/** The period during which this process is admitted under one binding. */
 interface Tenure {
   readonly binding: Binding;
-  /** The heartbeats of this broker's earlier processes have at most this sequence. */
+  /** The highest heartbeat sequence of this broker's earlier processes. */
   readonly baseSequence: number;
   heartbeats: number;
-  /** Until then a change needs no further check. */
+  /** Until this time the bucket may be changed without another check of the claim. */
   validUntilMs: number;
-  /** A clone has written this broker's heartbeat. */
+  /** Whether a clone has overwritten this broker's heartbeat. */
   isLost: boolean;
 }
 
@@ -75,16 +75,16 @@ export class BucketClaim {
 
   /** The generation of the last claim that the cluster is known to have had. */
   get generation(): number | undefined {
-    return this.#known?.generation;
+    return this.#knownBinding?.generation;
   }
 
-  /** Defined while another cluster has taken the place of this one. */
+  /** The error to report while another cluster has replaced this one. */
   get replacement(): MoldauError | undefined {
     return this.#replacement;
   }
 
   /**
-   * Resolves with the claim of this cluster. After a crash the first call may take two heartbeats.
+   * Resolves with the claim of this cluster. After a crash the first call may take two heartbeat intervals.
    * @throws ObjectStoreError, or an error of `claim-errors.ts`
    */
   async check(): Promise<ClaimName> {
@@ -104,12 +104,12 @@ export class BucketClaim {
     return this.#renewal;
   }
 
-  /** Looks up the claim, and updates {@link replacement}. It does not wait for the admission. */
+  /** Looks up the claim, and updates {@link replacement}. Does not wait for admission. */
   async find(): Promise<ClaimName> {
     const { cluster } = this.#options;
     const ownerId = cluster.ownerId();
     if (ownerId === undefined) throw notReady("the topic __remote_log_metadata does not exist yet");
-    const known = this.#known;
+    const known = this.#knownBinding;
     const knownUrl = this.#note?.url ?? known?.firstUse?.url;
     const mayClaim = async (): Promise<boolean> =>
       known === undefined
@@ -128,7 +128,7 @@ export class BucketClaim {
     }
   }
 
-  /** Offers the binding again if a controller has refused it, as one of an earlier version does. */
+  /** Retries storing the binding if a controller has refused it, as controllers of earlier versions do. */
   async retryBinding(): Promise<void> {
     const { cluster, store, brokerId } = this.#options;
     const tenure = this.#tenure;
@@ -139,7 +139,7 @@ export class BucketClaim {
     );
   }
 
-  /** Tells a restore and the next process that they need not wait for this one. */
+  /** Writes a final heartbeat, so that a restore or the next process need not wait for this process. */
   async stop(): Promise<void> {
     this.close();
     if (this.#tenure !== undefined) await Promise.allSettled([this.#renewal]);
@@ -155,8 +155,8 @@ export class BucketClaim {
     return file.note?.binding.ownerId === cluster.ownerId() ? file.note : undefined;
   }
 
-  /** The binding in the metadata. If that was deleted or is outdated, the disk knows the claim. */
-  get #known(): Binding | undefined {
+  /** The binding from the metadata, or from the claim file if the metadata's was deleted or is outdated. */
+  get #knownBinding(): Binding | undefined {
     const stored = this.#options.cluster.binding();
     const noted = this.#note?.binding;
     if (noted === undefined || noted.generation <= (stored?.generation ?? 0)) return stored;
@@ -166,7 +166,7 @@ export class BucketClaim {
   #isCurrent({ binding }: Tenure): boolean {
     return (
       binding.ownerId === this.#options.cluster.ownerId() &&
-      formatBinding(binding) === formatBinding(this.#known ?? binding)
+      formatBinding(binding) === formatBinding(this.#knownBinding ?? binding)
     );
   }
 
@@ -192,34 +192,40 @@ export class BucketClaim {
     }
   }
 
-  /** A replaced cluster must also refuse records after a restart during an outage of the bucket. */
+  /**
+   * Saves a replacement to disk, so that the cluster still refuses records if it restarts while the bucket is
+   * unavailable.
+   */
   async #findAndRemember(): Promise<ClaimName> {
     try {
       return await this.find();
     } catch (error) {
       const ownerId = this.#options.cluster.ownerId();
       if (error instanceof ClusterReplacedError && ownerId !== undefined)
-        await this.#remember("replaced", this.#known ?? { generation: FIRST_GENERATION, ownerId });
+        await this.#saveState(
+          "replaced",
+          this.#knownBinding ?? { generation: FIRST_GENERATION, ownerId },
+        );
       throw error;
     }
   }
 
-  /** `undefined` if the decision needs another look at the bucket. */
+  /** Returns `undefined` if the bucket must be read again before a decision. */
   async #admit(claim: ClaimName): Promise<Tenure | undefined> {
     const { store, cluster, logger, brokerId, heartbeatMs } = this.#options;
     const { url } = store;
     const heartbeats = this.#watch.update(await readHeartbeats(store, claim.ownerId));
-    const binding: Binding = this.#known ?? claim;
+    const binding: Binding = this.#knownBinding ?? claim;
     if (binding.generation !== claim.generation) return undefined;
     const note = this.#note;
     const isOnlyBroker = cluster.members().length === 1;
     const facts = { url, binding, note, heartbeats, isOnlyBroker, startedAtMs: this.#startedAtMs };
     const admission = decideAdmission({ ...this.#options, ...facts });
     if (admission.kind === "copied-disk") {
-      await this.#remember("copy", binding);
+      await this.#saveState("copy", binding);
       throw copiedDisk(url);
     }
-    // Until then the first heartbeat of another broker may be on its way.
+    // Wait one interval before failing, because another broker's first heartbeat may not have arrived yet.
     if (admission.kind === "other-bucket" && this.#watch.watchedMs > heartbeatMs)
       throw otherBucket(url, admission.expectedUrl);
     if (admission.kind === "wait" && this.#watch.watchedMs === 0)
@@ -240,10 +246,10 @@ export class BucketClaim {
     tenure.isLost ||= await this.#isOverwritten(tenure);
     if (tenure.isLost) {
       tenure.validUntilMs = -Infinity;
-      await this.#remember("copy", binding);
+      await this.#saveState("copy", binding);
       throw copiedDisk(store.url);
     }
-    // The disk comes first, so that a crash never leaves it behind the bucket.
+    // Write the disk first, so that a crash never leaves its sequence behind the bucket's.
     const sequence = baseSequence + tenure.heartbeats + 1;
     await file.save({ state: "owner", sequence, binding, url: store.url });
     const heartbeat = {
@@ -263,7 +269,10 @@ export class BucketClaim {
     tenure.heartbeats++;
   }
 
-  /** A clone is admitted if it starts at the same moment, or while this broker cannot reach the bucket. */
+  /**
+   * Detects a clone, which can be admitted if it starts at the same moment or while this broker cannot reach
+   * the bucket.
+   */
   async #isOverwritten({
     binding,
     baseSequence,
@@ -283,7 +292,7 @@ export class BucketClaim {
     );
   }
 
-  #remember(state: ClaimNote["state"], binding: Binding): Promise<void> {
+  #saveState(state: ClaimNote["state"], binding: Binding): Promise<void> {
     const { file, store } = this.#options;
     return file.save({ sequence: 0, url: store.url, ...this.#note, binding, state });
   }

@@ -9,7 +9,7 @@ export function bucketClaimed(url: string, state: string): MoldauError {
 
 export class ClusterReplacedError extends MoldauError {
   constructor(url: string, state = "belongs to another cluster") {
-    super(`this cluster was replaced, and takes no records: ${url} ${state}`, {
+    super(`this cluster was replaced, and accepts no records: ${url} ${state}`, {
       code: "BUCKET_CLAIMED",
       remedy: `Send the clients to the other cluster. To go back to this one, stop the other and run "moldau backup claim ${url}". To use both, restart this one with rsm.config.read.only=true.`,
     });

@@ -3,17 +3,17 @@ import { formatBinding, parseBinding, type Binding } from "./binding.ts";
 
 const STATES = ["owner", "copy", "replaced"] as const;
 
-/** What a broker remembers about its bucket between two starts. */
+/** The state of the claim that a broker keeps on disk across restarts. */
 export interface ClaimNote {
   readonly state: (typeof STATES)[number];
   /** No heartbeat that was written from this disk has a higher sequence. */
   readonly sequence: number;
   readonly binding: Binding;
-  /** This broker's address of the bucket. A folder may have another path on each machine. */
+  /** This broker's URL of the bucket. A folder may have another path on each machine. */
   readonly url: string;
 }
 
-/** The file `bucket-claim` beside the metadata log. A damaged file counts as that of a new disk. */
+/** The file `bucket-claim` beside the metadata log. A damaged file is treated as missing. */
 export class ClaimFile {
   readonly #disk: Disk;
   readonly #path: string;
@@ -31,7 +31,7 @@ export class ClaimFile {
     return this.#note;
   }
 
-  /** Ignores errors of the disk, because a full disk must not stop the uploads that would free it. */
+  /** Ignores disk errors, because a full disk must not stop the uploads that would free it. */
   async save(note: ClaimNote): Promise<void> {
     const text = formatNote(note);
     if (this.#note !== undefined && text === formatNote(this.#note)) return;

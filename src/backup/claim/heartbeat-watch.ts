@@ -2,13 +2,16 @@ import { isDeepStrictEqual } from "node:util";
 import type { Heartbeat } from "../format/schemas.ts";
 
 export interface WatchedHeartbeat extends Heartbeat {
-  /** How often it has changed during the watch. */
+  /** How often the heartbeat has changed while it was watched. */
   readonly changes: number;
-  /** How long it has been watched since its last change. */
+  /** How long the heartbeat has been watched since its last change. */
   readonly quietMs: number;
 }
 
-/** Follows heartbeats over time. It counts only the pauses between reads, and so no outage of the bucket. */
+/**
+ * Tracks heartbeats over time. Only the pauses between reads count as watched time, so an outage of the
+ * bucket does not.
+ */
 export class HeartbeatWatch {
   #last = new Map<number, { heartbeat: Heartbeat; changes: number; sinceMs: number }>();
   #watchedMs = 0;

@@ -1,4 +1,4 @@
-/** Finds the claim of a cluster in a bucket, and writes it if the cluster may. */
+/** Finds a cluster's claim in a bucket, and writes the claim if that is allowed. */
 import type { MoldauError } from "../../core/errors.ts";
 import { largest } from "../../core/lists.ts";
 import type { Uuid } from "../../core/uuid.ts";
@@ -28,9 +28,9 @@ export interface Claimant extends Pick<TaskContext, "store" | "clock" | "logger"
   readonly ownerId: Uuid;
   /** The newest claim that the cluster is known to have had. */
   readonly known: Binding | undefined;
-  /** The address at which the broker or its cluster has used that claim. */
+  /** The URL at which the broker or its cluster has used that claim. */
   readonly knownUrl: string | undefined;
-  /** Whether a bucket without any trace of a claim is this cluster's all the same. */
+  /** Whether this cluster may claim a bucket that has no trace of any claim. */
   readonly mayClaim: () => Promise<boolean>;
 }
 
@@ -51,7 +51,7 @@ export async function findOwnClaim(claimant: Claimant): Promise<ClaimName> {
     : otherBucket(store.url, known.firstUse?.url);
 }
 
-/** The error for a cluster that has no claim; `undefined` if the bucket is free. */
+/** The error for a cluster that has no claim, or `undefined` if the bucket is free. */
 export async function refusalOfNewCluster(
   store: ObjectStore,
   call: CallOptions = {},
@@ -90,8 +90,8 @@ async function writeMissingClaim(claimant: Claimant): Promise<ClaimName[]> {
 }
 
 /**
- * The claim is the oldest object, so a lifecycle rule deletes it first. The newest point then shows
- * whose it was. Without backups the heartbeats do.
+ * The generation of this cluster's deleted claim. The claim is the oldest object, so a lifecycle rule deletes
+ * it first. The newest point then shows who owned the bucket. Without backups the heartbeats show it.
  */
 async function lostGeneration(store: ObjectStore, ownerId: Uuid): Promise<number | undefined> {
   const generations = (await readHeartbeats(store, ownerId)).flatMap(
@@ -108,16 +108,22 @@ async function lostGeneration(store: ObjectStore, ownerId: Uuid): Promise<number
   return generations.length === 0 ? undefined : largest(generations);
 }
 
-/** A cluster uses its claim only after it has seen the claim alone, which at most one cluster does. */
+/**
+ * Resolves a tie between claims. A cluster uses its claim only after seeing it as the only one, which at most
+ * one cluster can do.
+ */
 async function winsRace({ store, known }: Claimant, claim: ClaimName): Promise<boolean> {
-  // That also holds for a restore, so the other claim is the late write of a restore that failed.
+  // A restore follows the same rule, so the other claim is a late write of a failed restore.
   if (known !== undefined || claim.generation > FIRST_GENERATION) return true;
   if ((await readHeartbeats(store, claim.ownerId)).length > 0) return true;
   await store.delete(claimKey(claim));
   return false;
 }
 
-/** A wrong address, even that of a restored copy of the bucket, must not stop the producers. */
+/**
+ * Reports a replacement only for the known URL. A wrong URL, even of a restored copy of the bucket, must not
+ * stop producers.
+ */
 async function refusalOfOtherOwner(
   { store, ownerId, known, knownUrl = store.url }: Claimant,
   other: ClaimName,

@@ -16,14 +16,17 @@ import { LogCopies, type CopyTarget } from "./log-copies.ts";
 import { savedLogOf, type SavedLog } from "./log-cut.ts";
 import { PackWriter } from "./pack-writer.ts";
 
-/** A part ends with the partition that brings its partitions, segments and copies to this number. */
+/** A part is closed once it has this many partitions, segments and copies in total. */
 const PART_ITEMS = 4096;
-/** After so many points, a day by default, deleted records leave a pack even if most of it is in use. */
+/**
+ * After this many points, a day by default, a pack with deleted records is dropped even if most of it is in
+ * use.
+ */
 const PARTLY_USED_POINTS_MAX = 576;
 
 /** The point that is being made. */
 export interface NextPoint extends PointNumber {
-  /** Of the previous point of this generation. */
+  /** The contents key of the previous point of this generation. */
   readonly contentsKey: string | null;
   /** Objects of the previous point that are no longer in the bucket. */
   readonly missingKeys: readonly string[];
@@ -32,14 +35,14 @@ export interface NextPoint extends PointNumber {
 interface PartitionCopies {
   copies: LogCopies;
   saved?: SavedLog;
-  /** The parts from which `saved` was read, and to which `copies` was last written. */
+  /** The keys of the part from which `saved` was read, and of the part to which `copies` was last written. */
   readKey?: string;
   writtenKey?: string;
 }
 
 /**
- * What the bucket has of the partitions that this broker leads. A point uses only objects of the previous point and objects
- * with its own number, because all others may be deleted at any time.
+ * Tracks the backed-up state of the partitions that this broker leads. A point uses only objects of the
+ * previous point and objects with its own number, because all others may be deleted at any time.
  */
 export class LeaderCopies {
   readonly #context: TaskContext;
@@ -81,7 +84,7 @@ export class LeaderCopies {
     const partKeys: string[] = [];
     for await (const { key, partitions } of inSlices(clock, parts)) {
       const unread = partitions.filter(
-        (one) => ledKeys.has(partitionKey(one)) && this.of(one).readKey !== key,
+        (partition) => ledKeys.has(partitionKey(partition)) && this.of(partition).readKey !== key,
       );
       if (unread.length === 0 || (await this.#readPart(key, unread, signal))) partKeys.push(key);
     }
@@ -103,7 +106,7 @@ export class LeaderCopies {
     return { packs, signal, isUsable: (pack) => this.#packs.has(pack) };
   }
 
-  /** The packs of the partitions must be stored. */
+  /** Writes the parts that describe the partitions. Their packs must already be stored. */
   async writeParts(
     number: PointNumber,
     backups: readonly PartitionBackup[],
@@ -111,7 +114,7 @@ export class LeaderCopies {
   ): Promise<PartEntry[]> {
     const writer = new DataWriter(this.#context, number, [...this.#partKeys]);
     const entries: PartEntry[] = [];
-    for (const partitions of inParts(backups)) {
+    for (const partitions of splitIntoParts(backups)) {
       const used = [...new Set(partitions.flatMap(({ copies }) => copies.map(({ pack }) => pack)))];
       const packs = used.map((key) => ({ key, sizeBytes: this.#packs.get(key) }));
       const key = await writer.write("part", partSchema, { partitions, packs }, signal);
@@ -125,7 +128,7 @@ export class LeaderCopies {
     return entries;
   }
 
-  /** False if the part is lost. Its partitions are then copied again. */
+  /** Returns false if the part is lost. Its partitions are then copied again. */
   async #readPart(
     key: string,
     partitions: readonly PartitionId[],
@@ -137,7 +140,9 @@ export class LeaderCopies {
     if (part === undefined) return false;
     const wanted = new Set(partitions.map(partitionKey));
     for (const pack of part.packs) this.#packs.set(pack.key, pack.sizeBytes);
-    for (const backup of part.partitions.filter((one) => wanted.has(partitionKey(one)))) {
+    for (const backup of part.partitions.filter((partition) =>
+      wanted.has(partitionKey(partition)),
+    )) {
       const known = this.of(backup);
       if (known.writtenKey !== key) known.copies = new LogCopies(backup.copies);
       known.copies.isCompacted = false;
@@ -147,8 +152,11 @@ export class LeaderCopies {
     return true;
   }
 
-  /** Also gives up packs that are less than half in use, so that a point takes at most about twice the size of its records. */
-  #dropPacks(next: PointNumber, ofPrevious: ReadonlySet<string>): void {
+  /**
+   * Drops the packs that the next point may not use. That includes packs that are less than half in use, so
+   * that a point takes at most about twice the size of its records.
+   */
+  #dropPacks(next: PointNumber, previousPacks: ReadonlySet<string>): void {
     const usedBytes = new Map<string, number>();
     for (const { copies } of this.#partitions.values()) {
       for (const { pack, sizeBytes } of copies.all)
@@ -157,13 +165,14 @@ export class LeaderCopies {
     for (const [key, sizeBytes] of this.#packs) {
       const age = next.sequence - (parseNumberedKey(key)?.sequence ?? 0);
       const neededBytes = age > PARTLY_USED_POINTS_MAX ? sizeBytes : sizeBytes / 2;
-      const isKept = age === 0 || (ofPrevious.has(key) && (usedBytes.get(key) ?? 0) >= neededBytes);
+      const isKept =
+        age === 0 || (previousPacks.has(key) && (usedBytes.get(key) ?? 0) >= neededBytes);
       if (!isKept) this.#packs.delete(key);
     }
   }
 }
 
-function* inParts(backups: readonly PartitionBackup[]): Generator<PartitionBackup[]> {
+function* splitIntoParts(backups: readonly PartitionBackup[]): Generator<PartitionBackup[]> {
   const part: PartitionBackup[] = [];
   let items = 0;
   for (const backup of backups) {

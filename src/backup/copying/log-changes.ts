@@ -1,6 +1,6 @@
 /**
- * Finds out why a log lacks records that the previous point has. It goes by the log itself, so it
- * also notices a setting or a clock that was wrong only for a moment between two points.
+ * Finds out why a log lacks records that the previous point has. It inspects the log itself, so it also
+ * notices a setting or a clock that was wrong only for a moment between two points.
  */
 import type { Log } from "../../storage/log.ts";
 import { totalBytes } from "../../tiering/tasks/untiered-segments.ts";
@@ -32,8 +32,8 @@ export function describeCleanup(cut: Segments, untilMs: number): Cleanup {
 }
 
 /**
- * Expects no further expiry if a segment is long overdue, although the previous point did not see
- * that coming. Then a clock or a setting is wrong, and the last point with the segment must stay.
+ * Resets the expected expiry if a segment is long overdue although the previous point did not predict that. A
+ * clock or a setting is then wrong, and the last point with the segment must be kept.
  */
 export function withoutSuddenExpiry(
   cut: Segments,
@@ -45,7 +45,10 @@ export function withoutSuddenExpiry(
   return overdueOffset > expectedOffset ? { ...cleanup, expiryOffset: expectedOffset } : cleanup;
 }
 
-/** The reasons of the events between two states of a log. `isCompacted` means that it has shrunk. */
+/**
+ * The event reasons that explain the change between two states of a log. `isCompacted` means that compaction
+ * has removed records.
+ */
 export function changesBetween(
   saved: Pick<SavedLog, "logStartOffset" | "endOffset" | "cleanup">,
   next: Pick<PartitionBackup, "logStartOffset" | "cleanup"> &
@@ -72,7 +75,7 @@ export function changesBetween(
   return reasons;
 }
 
-/** The base offset of the first segment with a record of this time or later. */
+/** The base offset of the first segment with a timestamp of `sinceMs` or later. */
 function firstSegmentSince({ tiered, log }: Segments, sinceMs: number): number {
   const first = tiered.find(
     ({ maxTimestampMs }) => maxTimestampMs < 0 || maxTimestampMs >= sinceMs,

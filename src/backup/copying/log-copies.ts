@@ -6,7 +6,7 @@ import type { LogCut } from "./log-cut.ts";
 import type { PackWriter } from "./pack-writer.ts";
 import { PinnedRecords } from "./pinned-records.ts";
 
-/** Copies are joined up to this size. */
+/** Adjacent copies are merged up to this size. */
 const JOINED_BYTES_MAX = 1024 * 1024;
 
 export interface CopyTarget {
@@ -16,12 +16,18 @@ export interface CopyTarget {
   readonly signal: AbortSignal;
 }
 
-/** The copies of one partition. They go by offsets and not by segments, so a new leader uses those of the former one. */
+/**
+ * The record copies of one partition. They are identified by offsets, not segments, so a new leader can reuse
+ * the former leader's.
+ */
 export class LogCopies {
   /** Whether compaction has removed copied records since the previous point. */
   isCompacted = false;
   #copies: readonly RecordCopy[];
-  /** The segments that the copies were compared with or read from. Compaction replaces a segment by another object. */
+  /**
+   * The segments that the copies were compared with or read from. Compaction replaces a segment with a new
+   * `LogSegment`.
+   */
   #compared = new WeakSet<LogSegment>();
 
   constructor(copies: readonly RecordCopy[] = []) {
@@ -32,15 +38,18 @@ export class LogCopies {
     return this.#copies;
   }
 
-  /** Makes the copies equal to the log up to `endOffset`. After a failure the next call keeps what was stored. */
+  /**
+   * Makes the copies equal to the log up to `endOffset`. After a failure the next call reuses the copies that
+   * were stored.
+   */
   async update(cut: LogCut, endOffset: number, target: CopyTarget): Promise<readonly RecordCopy[]> {
     const records = new PinnedRecords(cut.log, {
       startOffset: cut.copyStartOffset,
       nextOffset: endOffset,
     });
     try {
-      const kept = await this.#unchanged(cut, records, target);
-      await dropSmallLast(kept, records, endOffset);
+      const kept = await this.#findUnchanged(cut, records, target);
+      await dropSmallTrailingCopies(kept, records, endOffset);
       const copies = [...kept];
       try {
         let startOffset = cut.copyStartOffset;
@@ -68,8 +77,11 @@ export class LogCopies {
     }
   }
 
-  /** A copy from before a compaction is replaced, because it may have a value whose tombstone the log has dropped since. */
-  async #unchanged(
+  /**
+   * The copies that still match the log. A copy from before a compaction is replaced, because it may have a
+   * value whose tombstone the log has dropped since.
+   */
+  async #findUnchanged(
     cut: LogCut,
     records: PinnedRecords,
     { isUsable, signal }: CopyTarget,
@@ -101,8 +113,11 @@ export class LogCopies {
   }
 }
 
-/** The last copies are made again with the new records unless they are twice as large. So n small appends leave log n copies. */
-async function dropSmallLast(
+/**
+ * Drops the last copies so that they are merged with the new records, unless they are at least twice as
+ * large. So n small appends leave log n copies.
+ */
+async function dropSmallTrailingCopies(
   copies: RecordCopy[],
   records: PinnedRecords,
   endOffset: number,

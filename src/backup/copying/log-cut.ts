@@ -14,13 +14,14 @@ export interface LogCutOptions {
   readonly catalogue: SegmentCatalogue | undefined;
   /** Tiered segments that reach this offset or the high watermark are not used. */
   readonly endOffset: number;
-  /** The partition in the previous point. */
+  /** The state of the partition in the previous point. */
   readonly saved: SavedLog | undefined;
 }
 
 /**
- * The beginning of a log as it was before the offsets of groups were sampled. Until its release neither retention,
- * DeleteRecords nor compaction removes a local record, so a restored group finds every record that it has not read.
+ * A snapshot of the start of a log, taken before group offsets are sampled. Until it is released, neither
+ * retention, DeleteRecords nor compaction removes a local record, so a restored group finds every record that
+ * it has not read.
  */
 export class LogCut {
   readonly log: Log;
@@ -87,7 +88,10 @@ export class LogCut {
     for (const hold of this.#holds) hold?.release();
   }
 
-  /** Without them a restore could not tell that an abort marker in the copies also covers tiered records. */
+  /**
+   * Finds the transactions that are open at `copyStartOffset`. Without them a restore could not tell that an
+   * abort marker in the copies also covers tiered records.
+   */
   async #findOpenTransactions(saved: SavedLog | undefined): Promise<void> {
     const last = this.tiered.at(-1);
     if (last === undefined) return;
@@ -120,7 +124,7 @@ export function savedLogOf(backup: PartitionBackup): SavedLog {
     cleanup,
     copyStartOffset,
     endOffset,
-    // A view would keep the whole part in memory.
+    // Copy the bytes, because a view would keep the whole part in memory.
     openTransactions: Buffer.from(backup.openTransactions),
     isEmpty: endOffset === backup.logStartOffset,
     lastEpoch: epochAt(backup.leaderEpochs, endOffset - 1),
@@ -132,7 +136,10 @@ export function epochAt(entries: readonly LeaderEpochEntry[], offset: number): n
   return entries.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
 }
 
-/** They end at a gap, or at a segment that ends in another history, if the disk has the records from there on. */
+/**
+ * The tiered ranges that a point uses. They stop at a gap or a divergent segment, if the disk has the records
+ * from there on.
+ */
 async function tieredRanges(
   clock: Clock,
   log: Log,

@@ -24,12 +24,12 @@ export class PackWriter {
     this.#options = options;
   }
 
-  /** A pack was not stored, so the places that `add` has returned must not be used. */
+  /** Whether an upload has failed. The locations that `add` has returned must then not be used. */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
 
-  /** Resolves with the place that the bytes have after {@link finish}. One call at a time. */
+  /** Resolves with the location that the bytes will have after {@link finish}. Calls must not overlap. */
   async add(bytes: Buffer): Promise<Pick<RecordCopy, "pack" | "position">> {
     const { context, number } = this.#options;
     if ((this.#open?.sizeBytes ?? 0) + bytes.length > PACK_BYTES) await this.#send(UPLOADS_MAX - 1);

@@ -28,7 +28,10 @@ interface FileRange {
   readonly end: number;
 }
 
-/** The local segments with a range of offsets. They do not change until the release. */
+/**
+ * Pins the local segments that contain a range of offsets, so that they do not change until they are
+ * released.
+ */
 export class PinnedRecords {
   readonly pins: PinnedSegment[] = [];
 
@@ -67,7 +70,10 @@ export class PinnedRecords {
     return checksum;
   }
 
-  /** Pieces of whole batches from one segment each. Only a single batch is larger than a pack. */
+  /**
+   * Yields runs of whole batches, each from one segment. A run is larger than a pack only if it is a single
+   * batch.
+   */
   async *read(range: OffsetRange): AsyncGenerator<Batches> {
     for await (const { pin, start, end } of this.#fileRanges(range)) {
       let startOffset = Math.max(range.startOffset, pin.baseOffset);
@@ -108,7 +114,7 @@ async function readBatches(
   let at = 0;
   let size = completeBatchSizeAt(bytes, at, bytes.length);
   while (size > 0) {
-    // Records are copied again at times, and damage on the disk must not replace their good copy.
+    // Records are sometimes copied again, and corruption on disk must not replace their intact copy.
     if (!verifyChecksumAt(bytes, at))
       throw new DamagedFileError(
         pin.segment.file.path,

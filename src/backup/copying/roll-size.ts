@@ -1,6 +1,6 @@
 import { PACK_BYTES } from "./pack-writer.ts";
 
-/** A restore downloads the active segments, so they stay a small share of their partitions. */
+/** A restore downloads the active segments, so they are kept to this share of their partitions. */
 const TIERED_SHARE = 0.02;
 
 /**

@@ -7,10 +7,10 @@ import type { ListedPoint } from "../history/described-points.ts";
 import type { ReadContext } from "../points/kept-points.ts";
 import { refuseHeld } from "./erasure-rules.ts";
 
-/** A point that an erasure drops, or from which it takes topics. */
+/** A point that an erasure drops, or from which it removes topics. */
 export interface AffectedPoint {
   readonly listed: ListedPoint;
-  /** `undefined` if the object of a dropped point is lost. */
+  /** The point itself, or `undefined` if the object of a dropped point is lost. */
   readonly point: RecoveryPoint | undefined;
   readonly isDropped: boolean;
   /** The names of the topics that the point loses, by their ids. */
@@ -24,8 +24,8 @@ interface Selection {
 }
 
 /**
- * Only reads. It also finds topics that are already marked as forgotten, so that an erasure that
- * was interrupted can be repeated.
+ * Finds the points that an erasure changes, without writing anything. It includes topics that are already
+ * marked as forgotten, so that an interrupted erasure can be repeated.
  * @throws MoldauError BACKUP_REFUSED if one of the points is held, or BACKUP_DAMAGED
  */
 export async function findAffected(

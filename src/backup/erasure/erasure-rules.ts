@@ -7,8 +7,8 @@ import { findPoints, type ListedPoint } from "../history/described-points.ts";
 export type PackRange = Pick<RecordCopy, "position" | "sizeBytes">;
 
 /**
- * Chooses the points to drop, by their names or their times. If the newest point is dropped, so are
- * those that are made until the erasure has replaced it.
+ * Chooses the points to drop, by their names or their times. If the newest point is dropped, so are the
+ * points made before the erasure has replaced it.
  */
 export function selectPoints(
   points: readonly ListedPoint[],
@@ -21,7 +21,8 @@ export function selectPoints(
   const chosen = new Set(findPoints(points, request.points).map(({ key }) => key));
   let timeMs = request.nowMs;
   for (const point of points) {
-    // The point of a clock that was ahead takes the time of the next point.
+    // A point with a time in the future came from a clock that was ahead. It takes the time of the next
+    // point.
     if (point.timeMs <= request.nowMs) timeMs = point.timeMs;
     if (timeMs < request.beforeMs) chosen.add(point.key);
   }
@@ -29,7 +30,10 @@ export function selectPoints(
   return ({ key }) => chosen.has(key > newestKey ? newestKey : key);
 }
 
-/** A hold may stand for a legal duty to keep records, or for a restore that is reading them. */
+/**
+ * Refuses to erase a held point. A hold may stand for a legal duty to keep records, or for a restore that is
+ * reading them.
+ */
 export function refuseHeld(points: readonly Pick<ListedPoint, "name" | "holds">[]): void {
   const held = points.find(({ holds }) => holds.length > 0);
   if (held === undefined) return;
@@ -54,7 +58,7 @@ export function mayOverwrite(
     : number.generation < clean.generation;
 }
 
-/** The ranges of a pack outside all of `used`. */
+/** The ranges of a pack that no range in `used` covers. */
 export function unusedRanges(packBytes: number, used: readonly PackRange[]): PackRange[] {
   const unused: PackRange[] = [];
   let position = 0;
@@ -69,10 +73,10 @@ export function unusedRanges(packBytes: number, used: readonly PackRange[]): Pac
 
 export interface SegmentFacts {
   readonly endOffset: number;
-  /** Whether a point that stays has the segment. */
+  /** Whether a kept point refers to the segment. */
   readonly isNamed: boolean;
   readonly hasTopic: boolean;
-  /** In the newest complete point; `undefined` if that point lacks the partition. */
+  /** The log start in the newest complete point, or `undefined` if that point lacks the partition. */
   readonly logStartOffset: number | undefined;
 }
 

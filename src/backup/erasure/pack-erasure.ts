@@ -1,4 +1,4 @@
-/** Erases records from packs, which they share with the records of other topics. */
+/** Erases records from packs, which also hold the records of other topics. */
 import { crc32c } from "../../core/crc32c.ts";
 import { listObjects } from "../../platform/object-store.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
@@ -21,7 +21,7 @@ interface ErasureScope {
   readonly only?: ReadonlySet<string>;
 }
 
-/** The packs of a point that also have records which the cluster has deleted. */
+/** The packs of a point that also contain records that the cluster has deleted. */
 export async function packsWithDeleted(
   { store, clock }: ErasureContext,
   stored: StoredPoint,
@@ -31,22 +31,22 @@ export async function packsWithDeleted(
   const live = new PointUsage();
   for await (const { copies, logStartOffset } of readPartitions(store, stored.point, call))
     for (const copy of copies) if (copy.startOffset >= logStartOffset) live.add(copy);
-  const packs = packsOf(stored);
+  const packs = packKeys(stored);
   for await (const { key, sizeBytes } of listObjects(store, DATA_PREFIX, { signal }))
     if (unusedRanges(sizeBytes, live.copiesIn(key)).length === 0) packs.delete(key);
   return [...packs];
 }
 
 /**
- * Overwrites the bytes that no point uses with zeros, in the packs from before `clean`. The other
- * bytes keep their places, so each point can be read at any moment, and also after a crash.
+ * Zeroes the bytes that no point uses, in the packs from before `clean`. The other bytes keep their
+ * positions, so every point stays readable at any moment, even after a crash.
  */
 export async function eraseUnusedBytes(
   context: ErasureContext,
   { clean, usage, only }: ErasureScope,
   signal: AbortSignal,
 ): Promise<void> {
-  const since = { ...clean.point, packs: packsOf(clean) };
+  const since = { ...clean.point, packs: packKeys(clean) };
   for await (const { key, sizeBytes } of listObjects(context.store, DATA_PREFIX, { signal })) {
     if (only?.has(key) === false) continue;
     const used = usage.copiesIn(key);
@@ -70,7 +70,8 @@ async function overwritePack(
     isIntact &&= crc32c(range) === checksum;
     range.copy(erased, position);
   }
-  // A download that went wrong must not replace a good pack. Damage in the store stays as it is.
+  // A corrupt download must not replace an intact pack. If a second download is equal, the corruption is in
+  // the store and stays.
   if (!isIntact && !bytes.equals(await store.get(key, { signal })))
     throw damagedBackup(store, key, "two downloads of it differ");
   if (erased.equals(bytes)) return;
@@ -78,6 +79,6 @@ async function overwritePack(
   await store.put(key, erased, { signal });
 }
 
-function packsOf({ parts }: StoredPoint): Set<string> {
+function packKeys({ parts }: StoredPoint): Set<string> {
   return new Set(parts.flatMap(({ packs }) => packs));
 }

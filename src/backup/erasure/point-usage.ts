@@ -15,12 +15,12 @@ import {
 export class PointUsage {
   readonly topicIds = new Set<Uuid>();
   readonly segmentIds = new Set<Uuid>();
-  /** By pack and position. Points share a copy as a whole. */
+  /** The copies in use, by pack and position. Points always share whole copies. */
   readonly #copies = new Map<string, Map<number, RecordCopy>>();
 
   /**
-   * Reads a point and all that it keeps.
-   * @throws MoldauError BACKUP_DAMAGED, because what a damaged point uses is unknown and not nothing
+   * Reads a point and all points that it keeps.
+   * @throws MoldauError BACKUP_DAMAGED, because a damaged point might use any object
    */
   static async read(
     context: ReadContext,
@@ -31,7 +31,7 @@ export class PointUsage {
     for (const key of keptKeys(newest)) {
       const reading = usage.#addPoint(context, key, signal);
       if ((await unlessLost(reading.then(() => true))) === true) continue;
-      // Retention continues meanwhile.
+      // Retention may have dropped the point meanwhile.
       const now = (await findNewestPoint(context, undefined, signal)).newest ?? newest;
       if (!keptKeys(now).includes(key)) continue;
       const name = pointName(parseNumberedKey(key)!);

@@ -1,4 +1,4 @@
-/** Applies `backup forget` to the objects that it could not reach: copied and repaired ones. */
+/** Applies `backup forget` to objects that it could not reach, because a copy or a repair wrote them. */
 import { damagedBackup } from "../format/framing.ts";
 import { POINTS_PREFIX } from "../format/keys.ts";
 import { findNewestPoint } from "../points/kept-points.ts";
@@ -8,8 +8,9 @@ import { eraseUnusedBytes, type ErasureContext } from "./pack-erasure.ts";
 import { PointUsage } from "./point-usage.ts";
 
 /**
- * A check before an upload is not enough, because a whole erasure may pass during the upload.
- * @param written has for each item the number of erasures when a point was known to need it
+ * Erases again from objects that were just written. A check before the upload is not enough, because a whole
+ * erasure may run during the upload.
+ * @param written maps each item to the erasure count at which a point was known to need it
  * @throws MoldauError BACKUP_DAMAGED if a kept point cannot be read
  */
 export async function repeatErasure(
@@ -19,7 +20,7 @@ export async function repeatErasure(
 ): Promise<void> {
   const { store, clock, policy } = context;
   const only = new Set(Array.from(written.keys(), ({ id }) => id));
-  // These uploads may overlap a further erasure too.
+  // Loop, because yet another erasure may run during these uploads.
   for (let applied = 0; written.size > 0;) {
     const erasures = await countErasures({ store, clock, signal });
     if (erasures === applied) return;

@@ -36,7 +36,7 @@ export class SegmentErasure {
     this.#signal = signal;
   }
 
-  /** Notes the folders of these topics, which no point may know. Returns the names that it found. */
+  /** Notes the folders of these topics, which may be in no point. Returns the names that it found. */
   async noteFolders(names: readonly string[]): Promise<string[]> {
     for (const name of names)
       for (const [id, topic] of await this.#listTopics(`${name}-`))
@@ -44,7 +44,10 @@ export class SegmentErasure {
     return [...this.#topics.values()];
   }
 
-  /** A topic that neither the cluster nor a point has may be missing by accident, so it stays. */
+  /**
+   * Warns of topics that neither the cluster nor a point has. They may be missing by accident, so they are
+   * not erased.
+   */
   async warnOfUnknown({ usage, hasTopic }: Remaining): Promise<string[]> {
     return [...(await this.#listTopics(""))]
       .filter(([id]) => !hasTopic(id) && !usage.topicIds.has(id))
@@ -62,7 +65,7 @@ export class SegmentErasure {
     }
   }
 
-  /** Notes the segments of a point before it is forgotten. It may be damaged. */
+  /** Notes the segments of a point before it is forgotten. The point may be damaged. */
   async note({ point, topics }: AffectedPoint): Promise<void> {
     if (point === undefined) return;
     for (const [id, name] of topics) this.#topics.set(id, name);

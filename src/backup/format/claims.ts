@@ -12,7 +12,7 @@ import {
 import { claimSchema, heartbeatSchema, type Claim, type Heartbeat } from "./schemas.ts";
 
 export const HEARTBEAT_MS_MAX = 15_000;
-/** Stands for a damaged heartbeat, which must not prevent a restore. Its broker may be running. */
+/** Replaces a damaged heartbeat, which must not prevent a restore. Its broker may still be running. */
 const UNKNOWN_HEARTBEAT: Heartbeat = {
   brokerId: -1,
   timeMs: -1,
@@ -51,7 +51,10 @@ export function readClaim(
   return readObject(store, claimSchema, claimKey(name), call);
 }
 
-/** Not all stores have conditional writes, so the claim holds only if {@link newestClaims} afterwards returns no other. */
+/**
+ * Not all stores have conditional writes, so the claim is valid only if {@link newestClaims} afterwards
+ * returns no other.
+ */
 export function writeClaim(
   store: ObjectStore,
   claim: Omit<Claim, "configuredClusterId">,

@@ -12,7 +12,7 @@ test("an object that is changed, cut or of another type is lost", () =>
     for (const [bytes, message] of [
       [Buffer.alloc(4), /its checksum is wrong/],
       [HOLD.subarray(0, -1), /its checksum is wrong/],
-      [encodeObject(claimSchema, {}), /it is no BackupHold/],
+      [encodeObject(claimSchema, {}), /it is not a BackupHold/],
       [frameObject(holdSchema, []), /^key in \S+ is damaged: (?!its checksum)/],
     ] as const) {
       scene.set("key", bytes);

@@ -1,4 +1,7 @@
-/** Each object but a pack is a CRC-32C of the rest, its type and its version as int16, and then its message. */
+/**
+ * Every object except a pack consists of a CRC-32C of the remaining bytes, its type and version as int16, and
+ * its message.
+ */
 import { crc32c } from "../../core/crc32c.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
@@ -45,7 +48,7 @@ export async function readObject<M extends AnyMessage>(
   const bytes = await store.get(key, call);
   checkFrame(store, key, bytes);
   if (bytes.readInt16BE(TYPE_AT) !== schema.traits.apiKey)
-    throw damagedBackup(store, key, `it is no ${schema.name}`);
+    throw damagedBackup(store, key, `it is not a ${schema.name}`);
   const version = bytes.readInt16BE(VERSION_AT);
   if (version !== FORMAT_VERSION) {
     throw new MoldauError(`${key} in ${store.url} has the unknown format version ${version}`, {
@@ -76,11 +79,11 @@ export function damagedBackup(store: ObjectStore, key: string, reason: string): 
   return new MoldauError(`${key} in ${store.url} is damaged: ${reason}`, {
     code: "BACKUP_DAMAGED",
     remedy:
-      "Check that no other program changes objects there. An earlier recovery point may still be whole.",
+      "Check that no other program changes objects there. An earlier recovery point may still be intact.",
   });
 }
 
-/** `undefined` if the object is missing or damaged, which no retry changes. */
+/** Resolves with `undefined` if the object is missing or damaged, which a retry would not change. */
 export async function unlessLost<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;

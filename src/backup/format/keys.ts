@@ -1,4 +1,7 @@
-/** The names of Moldau's own objects. No tiered topic has this folder, because the folders of topics end in their ids. */
+/**
+ * The keys of Moldau's own objects. They cannot clash with a tiered topic, because the folder of a topic ends
+ * in its id.
+ */
 import type { Uuid } from "../../core/uuid.ts";
 
 export const CLAIMS_PREFIX = "moldau/claims/";
@@ -8,10 +11,10 @@ export const DRAFTS_PREFIX = "moldau/drafts/";
 export const HOLDS_PREFIX = "moldau/holds/";
 export const DATA_PREFIX = "moldau/data/";
 export const DAMAGED_PREFIX = "moldau/damaged/";
-/** Shows that `backup copy` has filled this place. */
+/** Marks a location that `backup copy` has written. */
 export const COPY_KEY = "moldau/copy";
 
-/** That of a cluster that was not restored. */
+/** The generation of a cluster that was never restored. */
 export const FIRST_GENERATION = 1;
 
 const CLAIM_KEY = /^moldau\/claims\/(\d{6})-([\w-]{22})$/;
@@ -20,9 +23,9 @@ const NUMBERED_KEY =
 
 /** Orders recovery points without a clock. */
 export interface PointNumber {
-  /** That of the claim. */
+  /** The generation of the claim. */
   readonly generation: number;
-  /** From 1 in each generation. */
+  /** The number of the point within its generation, starting at 1. */
   readonly sequence: number;
 }
 
@@ -47,16 +50,16 @@ export function heartbeatKey(ownerId: Uuid, brokerId: number): string {
 }
 
 export function pointKey(number: PointNumber, id: string): string {
-  return `${POINTS_PREFIX}${numberText(number)}-${id}.point`;
+  return `${POINTS_PREFIX}${formatPointNumber(number)}-${id}.point`;
 }
 
 export function draftKey(number: PointNumber, id: string, kind: "ballot" | "draft"): string {
-  return `${DRAFTS_PREFIX}${numberText(number)}-${id}.${kind}`;
+  return `${DRAFTS_PREFIX}${formatPointNumber(number)}-${id}.${kind}`;
 }
 
-/** `number` is that of the point for which the object is written. Later points may use it too. */
+/** `number` is the number of the point for which the object is written. Later points may use the object too. */
 export function dataKey(number: PointNumber, id: string, kind: DataKind): string {
-  return `${DATA_PREFIX}${numberText(number)}-${id}.${kind}`;
+  return `${DATA_PREFIX}${formatPointNumber(number)}-${id}.${kind}`;
 }
 
 /** Parses the key of a point, a draft or a data object. Returns `undefined` for any other key. */
@@ -71,12 +74,12 @@ export function pointName({ generation, sequence }: PointNumber): string {
   return `${generation}.${sequence}`;
 }
 
-/** Takes the key of a pack, or the id of a tiered segment. */
+/** `itemId` is the key of a pack, or the id of a tiered segment. */
 export function damageMarkKey(itemId: string): string {
   return DAMAGED_PREFIX + (parseNumberedKey(itemId)?.id ?? itemId);
 }
 
-function numberText({ generation, sequence }: PointNumber): string {
+function formatPointNumber({ generation, sequence }: PointNumber): string {
   return `${padded(generation, 6)}-${padded(sequence, 12)}`;
 }
 

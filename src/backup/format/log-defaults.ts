@@ -5,7 +5,7 @@ import type { RecoveryPoint } from "./schemas.ts";
 
 export type LogDefaults = RecoveryPoint["logDefaults"];
 
-/** With the names of dynamic broker settings. */
+/** The node's log defaults, under the names of dynamic broker settings. */
 export function logDefaultsOf(node: BrokerConfig): LogDefaults {
   const log = logConfigOf(node, new Map());
   const policies = (["compact", "delete"] as const).filter((policy) => log[policy]);

@@ -19,7 +19,10 @@ import {
   type RecoveryPoint,
 } from "./schemas.ts";
 
-/** Newest first. Only the first and those in its `earlier` are sure to be whole; others are being deleted. */
+/**
+ * Lists the keys of points, newest first. Only the first point and those in its `earlier` are sure to be
+ * intact. The others are being deleted.
+ */
 export async function listPointKeys(store: ObjectStore, call: CallOptions = {}): Promise<string[]> {
   const keys: string[] = [];
   for await (const { key } of listObjects(store, POINTS_PREFIX, call)) {
@@ -89,12 +92,12 @@ export async function* readPartitions(
   for (const entry of await readParts(store, point, call)) {
     const wanted = new Set(entry.partitions.map(partitionKey));
     const { partitions } = await readObject(store, partSchema, entry.key, call);
-    yield* partitions.filter((one) => wanted.delete(partitionKey(one)));
+    yield* partitions.filter((partition) => wanted.delete(partitionKey(partition)));
     if (wanted.size > 0) throw damagedBackup(store, entry.key, "it lacks a partition");
   }
 }
 
-/** Whole record batches. */
+/** Downloads and verifies a copy, which consists of whole record batches. */
 export async function readCopy(
   store: ObjectStore,
   copy: RecordCopy,

@@ -22,7 +22,10 @@ function traits(type: number): MessageTraits {
 
 /** Says which cluster may change the bucket. */
 export const claimSchema = message("BucketClaim", traits(0), {
-  /** 1 for the first cluster, and one more for each restore. The highest counts. */
+  /**
+   * The generation is 1 for the first cluster, and grows by one with each restore. The highest generation
+   * wins.
+   */
   generation: int32("0+"),
   /** The topic id of `__remote_log_metadata`. Unlike the cluster id, an empty cluster cannot get it from its settings. */
   ownerId: uuid("0+"),
@@ -30,19 +33,22 @@ export const claimSchema = message("BucketClaim", traits(0), {
   timeMs: int64("0+"),
   /** The key of the point from which the cluster was restored. */
   restoredFrom: string("0+", { nullableVersions: "0+", default: null }),
-  /** The `CLUSTER_ID` during the restore. A node with an empty disk takes it for `clusterId`. */
+  /** The `CLUSTER_ID` during the restore. A node with an empty disk treats it as an alias of `clusterId`. */
   configuredClusterId: string("0+", { tag: 8, taggedVersions: "0+" }),
 });
 export type Claim = ValueOf<typeof claimSchema>;
 
-/** A broker's sign of life. */
+/** Shows that a broker is running. */
 export const heartbeatSchema = message("BucketHeartbeat", traits(1), {
   brokerId: int32("0+"),
   timeMs: int64("0+"),
   /** The pause between two heartbeats. Before a change the broker checks its claim again, if the last check is older than this. */
   intervalMs: int32("0+"),
   isStopped: bool("0+"),
-  /** Counts the heartbeats of a broker. Its disk has the number first, so a lower one there shows a copied disk. */
+  /**
+   * Counts the heartbeats of a broker. The broker saves the number to disk first, so a lower number on disk
+   * reveals a copied disk.
+   */
   sequence: int64("0+", { tag: 8, taggedVersions: "0+" }),
   /** The value of `moldau.bucket.claim` under which the broker writes. */
   binding: string("0+", { tag: 9, taggedVersions: "0+" }),
@@ -61,9 +67,9 @@ const earlierPoint = struct("EarlierPoint", {
   replacedAtMs: int64("0+", { tag: 1, taggedVersions: "0+" }),
   /** The retention that was in force when the point was made. */
   retentionMs: int64("0+", { tag: 2, taggedVersions: "0+" }),
-  /** What happened between this point and the next. A point with events is not thinned out. */
+  /** The events between this point and the next. A point with events is not thinned out. */
   events: array("0+", historyEvent, { tag: 3, taggedVersions: "0+" }),
-  /** The next point drops it, so it is too late for a new hold. */
+  /** Whether the next point drops this one, so that it is too late for a new hold. */
   isExpiring: bool("0+", { tag: 4, taggedVersions: "0+" }),
 });
 export type EarlierPoint = ValueOf<typeof earlierPoint>;
@@ -77,30 +83,30 @@ const stalePartition = struct("StalePartition", {
 });
 export type StalePartition = ValueOf<typeof stalePartition>;
 
-/** It is written after all objects that it needs. */
+/** A recovery point. It is written after all objects that it needs. */
 export const pointSchema = message("RecoveryPoint", traits(2), {
   generation: int32("0+"),
   sequence: int64("0+"),
   clusterId: string("0+"),
-  /** The point has all that was committed before this time, except in its stale partitions. */
+  /** The point has all records that were committed before this time, except in its stale partitions. */
   timeMs: int64("0+"),
   metadataKey: string("0+"),
   contentsKey: string("0+"),
   /** Whether each transaction is committed in all its partitions or in none. */
   areTransactionsWhole: bool("0+"),
-  /** Partitions that could not be copied. Groups may stand beyond their ends. */
+  /** Partitions that could not be copied. The offsets of groups may be beyond their ends. */
   stale: array("0+", stalePartition),
   /** The other points that stay in the bucket, newest first. */
   earlier: array("0+", earlierPoint),
   /** The last offset of the metadata log that the point has; 0 if it is unknown. */
   metadataOffset: int64("0+", { tag: 0, taggedVersions: "0+" }),
-  /** The time for which points have been made. Pauses and jumps of the clock do not count. */
+  /** The total time during which points have been made. Outages and clock jumps do not count. */
   historyMs: int64("0+", { tag: 1, taggedVersions: "0+" }),
   /** `rsm.config.backup.retention.ms`; −1 if the writer was a version without a history. */
   retentionMs: int64("0+", { tag: 2, taggedVersions: "0+", default: -1 }),
   /** Topics that were erased from this point afterwards. Readers leave them out. */
   forgottenTopicIds: array("0+", "uuid", { tag: 3, taggedVersions: "0+" }),
-  /** Rises after topics were erased from earlier points, so that brokers read those again. */
+  /** A counter that grows with each erasure, so that brokers read the earlier points again. */
   erasures: int32("0+", { tag: 4, taggedVersions: "0+" }),
   /** The retention and cleanup policy of topics without their own, on the broker that wrote the point. */
   logDefaults: array("0+", struct("LogDefault", { name: string("0+"), value: string("0+") }), {
@@ -133,7 +139,7 @@ export const partEntry = struct("PartEntry", {
 });
 export type PartEntry = ValueOf<typeof partEntry>;
 
-/** A partition that is in the metadata and in no part is empty. */
+/** The list of a point's parts. A partition that is in the metadata but in no part is empty. */
 export const contentsSchema = message("BackupContents", traits(4), {
   parts: array("0+", partEntry),
 });
@@ -180,17 +186,23 @@ const partitionBackup = struct("PartitionBackup", {
   topicId: uuid("0+"),
   partition: int32("0+"),
   logStartOffset: int64("0+"),
-  /** Records below it are in `tiered`, and the others in `copies`. Without tiered segments it is the log start. */
+  /**
+   * Records below this offset are in `tiered`, and the others in `copies`. Without tiered segments it is the
+   * log start.
+   */
   copyStartOffset: int64("0+"),
   /** The high watermark. */
   endOffset: int64("0+"),
-  /** From the log start to the end. */
+  /** The leader epochs from the log start to the end. */
   leaderEpochs: array("0+", leaderEpoch),
-  /** Rising; they may overlap. */
+  /** The tiered segments in ascending order. They may overlap. */
   tiered: array("0+", tieredSegment),
   /** A producer snapshot at `copyStartOffset` with only the open transactions; no bytes if there are none. */
   openTransactions: bytes("0+"),
-  /** Rising, without overlap. Without tiered segments the first may begin below the log start. */
+  /**
+   * The copies in ascending order, without overlap. Without tiered segments the first may begin below the log
+   * start.
+   */
   copies: array("0+", recordCopy),
   cleanup: nested("0+", logCleanup, { tag: 1, taggedVersions: "0+" }),
 });

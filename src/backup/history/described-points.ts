@@ -7,7 +7,7 @@ import { isInForce, listHolds } from "./holds.ts";
 
 export interface ListedPoint extends DescribedPoint {
   readonly key: string;
-  /** The point is kept, but its own object is missing or damaged. */
+  /** Whether the point is kept, but its own object is missing or damaged. */
   readonly isLost?: boolean;
 }
 
@@ -35,7 +35,10 @@ export async function describePoints(
   return points;
 }
 
-/** Also has the lost points, so that they can be forgotten. Each takes the time of the next point. */
+/**
+ * Like {@link describePoints}, but includes lost points so that they can be forgotten. Each takes the time of
+ * the next point.
+ */
 export async function describeKeptPoints(
   store: ObjectStore,
   call: CallOptions = {},

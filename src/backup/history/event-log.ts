@@ -4,7 +4,7 @@ import type { RecoveryPoint } from "../format/schemas.ts";
 import { formatEvent, Reason } from "./events.ts";
 import { remainingMs } from "./retention.ts";
 
-/** These may be mistakes that nobody has noticed. A loss has a warning of its own. */
+/** Events that may be unnoticed mistakes. A loss of records has its own warning. */
 const SUSPICIOUS: ReadonlySet<string> = new Set([
   Reason.RECORDS_DELETED,
   Reason.RETENTION_LOWERED,
@@ -12,7 +12,7 @@ const SUSPICIOUS: ReadonlySet<string> = new Set([
   Reason.TIME_GAP,
 ]);
 
-/** Says why the point before a new one is kept. An event that recurs gets only one warning. */
+/** Logs why the point before a new one is kept. A recurring event gets only one warning. */
 export function logEvents(logger: Pick<Logger, "info" | "warn">, point: RecoveryPoint): void {
   const [entry] = point.earlier;
   if (

@@ -4,7 +4,7 @@ import type { RecoveryPoint } from "../format/schemas.ts";
 
 export const Reason = {
   TOPIC_DELETED: "topic-deleted",
-  /** Records went earlier than the retention of their topic explains. */
+  /** Records were deleted earlier than the retention of their topic explains. */
   RECORDS_DELETED: "records-deleted",
   RECORDS_LOST: "records-lost",
   RETENTION_LOWERED: "retention-lowered",
@@ -17,7 +17,7 @@ export const Reason = {
 } as const;
 
 const NAMED_TOPICS_MAX = 10;
-/** A point that comes so much later than it was due, or before the previous one, shows a gap. */
+/** A point that is this much overdue, or this much earlier than the previous one, counts as a time gap. */
 const TIME_GAP_MS = 3_600_000;
 
 export interface TopicChange {
@@ -69,7 +69,7 @@ export function mergeEvents(events: readonly HistoryEvent[]): HistoryEvent[] {
   });
 }
 
-/** An event names only its first few topics. */
+/** Whether an event may concern a topic. An event lists only its first few topics. */
 export function mayConcern({ topics, topicCount }: HistoryEvent, topic: string): boolean {
   return topicCount > topics.length || topics.includes(topic);
 }

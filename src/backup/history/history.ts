@@ -12,13 +12,13 @@ export interface HistoryPoint extends RecoveryPoint {
   readonly key: string;
   /** `GENERATION.SEQUENCE` */
   readonly name: string;
-  /** What happened between this point and the next. */
+  /** The events between this point and the next. */
   readonly events: readonly HistoryEvent[];
   /** Whether the point has records that the cluster has lost since. */
   readonly hasLostRecords: boolean;
-  /** Whether this point leaves the bucket with the next one, and can no longer be held. */
+  /** Whether the next point drops this one, which can then no longer be held. */
   readonly isExpiring: boolean;
-  /** What is left of its retention. A point without events or holds may be thinned out earlier. */
+  /** The remaining retention time. A point without events or holds may be thinned out earlier. */
   readonly remainingMs: number;
 }
 
@@ -60,8 +60,8 @@ export async function listHistory(
 }
 
 /**
- * The last complete point at or before a time. It goes by the times and not by the order of the
- * points, so that a point of a clock that was far behind does not hide all earlier ones.
+ * The last complete point at or before a time. It compares times instead of using the order of the points, so
+ * that a point from a clock that was far behind does not hide all earlier ones.
  */
 export function pointAt<
   Point extends Pick<HistoryPoint, "timeMs" | "areTransactionsWhole" | "stale" | "isExpiring">,

@@ -12,7 +12,7 @@ const UNTIL_RELEASED = -1;
 
 export interface HoldName {
   readonly pointKey: string;
-  /** Tells the holds of one point apart. */
+  /** The name that distinguishes the holds of one point. */
   readonly name: string;
 }
 
@@ -22,9 +22,9 @@ export interface Hold extends HoldName {
 }
 
 export interface HoldOptions extends CallOptions {
-  /** Up to 100 letters, digits, dots, hyphens and underscores. */
+  /** The name of the hold: up to 100 letters, digits, dots, hyphens and underscores. */
   readonly name: string;
-  /** Without it the hold lasts until its release. Only time in which points are made counts. */
+  /** How long the hold lasts. Default: until it is released. Only time in which points are made counts. */
   readonly durationMs?: number | undefined;
 }
 
@@ -61,7 +61,7 @@ export function releaseHold(
   return store.delete(holdKey(hold), call);
 }
 
-/** The list includes holds that have ended. A damaged hold lasts until its release. */
+/** Lists all holds, including those that have ended. A damaged hold lasts until it is released. */
 export async function listHolds(store: ObjectStore, call: CallOptions = {}): Promise<Hold[]> {
   const holds: Hold[] = [];
   for await (const { key } of listObjects(store, HOLDS_PREFIX, call)) {

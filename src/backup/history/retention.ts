@@ -5,7 +5,7 @@ import { isComplete, type EarlierPoint, type RecoveryPoint } from "../format/sch
 import { mergeEvents, newEvent, Reason } from "./events.ts";
 import { DAY_MS, thinOut } from "./thinning.ts";
 
-/** A point with lost records stays at least so long, even if the history is switched off. */
+/** A point with lost records is kept at least this long, even if the history is switched off. */
 export const LOSS_KEPT_DAYS = 7;
 
 export type PreviousPoint = Pick<
@@ -18,7 +18,7 @@ export interface NextPointFacts extends Pick<
   "timeMs" | "historyMs" | "retentionMs"
 > {
   readonly isComplete: boolean;
-  /** What has happened since the previous point. */
+  /** The events since the previous point. */
   readonly events: readonly HistoryEvent[];
   /** For the first point of a restored cluster: the point from which it was restored. */
   readonly origin: PreviousPoint | undefined;
@@ -28,8 +28,8 @@ export interface NextPointFacts extends Pick<
 }
 
 /**
- * The `historyMs` of a new point. Both the clock and the number of points must say that time has
- * passed, so that neither a jump of the clock, nor an outage, nor a burst of points expires any.
+ * The `historyMs` of a new point. Both the clock and the number of points must show that time has passed, so
+ * that neither a jump of the clock, nor an outage, nor a burst of points makes points expire.
  */
 export function nextHistoryMs(
   previous: Pick<RecoveryPoint, "timeMs" | "historyMs">,
@@ -49,8 +49,8 @@ export function remainingMs(
 }
 
 /**
- * The points that stay beside a new one, newest first. A point that is no longer wanted stays once
- * more and is marked as expiring, so that a hold which is being written is not missed.
+ * The points that are kept beside a new one, newest first. A point that is no longer wanted is kept for one
+ * more point and marked as expiring, so that a hold that is being written is not missed.
  */
 export function earlierPoints(previous: PreviousPoint, next: NextPointFacts): EarlierPoint[] {
   const entries = withHeldDuplicates(withEvents(previous, next), next.heldKeys).filter(
@@ -86,7 +86,10 @@ function withHeldDuplicates(
   });
 }
 
-/** Events also go to the last complete point, because an incomplete one may not be enough. */
+/**
+ * Attaches the events to the previous point, and also to the last complete one, because an incomplete point
+ * may not be enough to undo them.
+ */
 function withEvents(previous: PreviousPoint, next: NextPointFacts): EarlierPoint[] {
   const { origin } = next;
   const entries = [newEntry(previous, next), ...previous.earlier];
@@ -105,7 +108,7 @@ function withEvents(previous: PreviousPoint, next: NextPointFacts): EarlierPoint
       ...entry,
       events: mergeEvents([...entry.events, ...events]),
       lossFoundMs: hasLoss ? next.timeMs : entry.lossFoundMs,
-      // Users get the whole retention to undo an event.
+      // Restart the retention, so that users have all of it to undo an event.
       replacedAtMs: next.historyMs,
     };
   });

@@ -5,28 +5,31 @@ import { Reason } from "./events.ts";
 
 const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;
-/** So many of the newest points stay, however short the interval is. */
+/** This many of the newest points are kept, however short the interval is. */
 const RECENT_POINTS = 24;
-/** Up to each age, the first point of each slot of time stays. */
+/** Up to each age, the first point in each time slot is kept. */
 const STAGES = [
   { ageMsMax: HOUR_MS, slotMs: 120_000 },
   { ageMsMax: DAY_MS, slotMs: HOUR_MS },
   { ageMsMax: Infinity, slotMs: DAY_MS },
 ];
-/** An event that recurs in a topic is routine. It keeps only its first and its latest points. */
+/** An event that recurs in a topic is routine, so only its first and its latest points are kept. */
 const FIRST_REPEATS = 48;
 const LATEST_REPEATS = 24;
 const NEVER_ROUTINE: ReadonlySet<string> = new Set([Reason.TOPIC_DELETED, Reason.RESTORE]);
-/** Records go some time after these events, so the next point may still have further ones. */
+/**
+ * Records are deleted some time after these events, so the next point may have further records that are about
+ * to go.
+ */
 const DELAYED: ReadonlySet<string> = new Set([Reason.RETENTION_LOWERED, Reason.TIME_GAP]);
 
-/** Returns the entries that stay. They are given newest first. */
+/** Returns the entries to keep. `entries` must be sorted newest first. */
 export function thinOut(entries: readonly EarlierPoint[], historyMs: number): Set<EarlierPoint> {
   const beforeEvents = lastBeforeEvents(entries);
   const followsDelayedEvent = (index: number): boolean =>
     entries[index + 1]?.events.some(({ reason }) => DELAYED.has(reason)) === true &&
     beforeEvents.has(entries[index + 1]!);
-  // The age of a point with events may count from a later time, so it stands for no slot.
+  // The age of a point with events may count from a later time, so it does not represent a slot.
   const regular = entries.filter((entry) => !beforeEvents.has(entry) && !entry.isExpiring);
   return new Set([
     ...beforeEvents,
@@ -49,7 +52,10 @@ function firstOfSlots(entries: readonly EarlierPoint[], historyMs: number): Earl
   });
 }
 
-/** Each topic has its own series, so that routine in one does not push out a mistake in another. */
+/**
+ * The points kept for their events. Each topic has its own series, so that routine events in one topic do not
+ * displace a mistake in another.
+ */
 function lastBeforeEvents(entries: readonly EarlierPoint[]): Set<EarlierPoint> {
   const series = new Map<string, EarlierPoint[]>();
   for (const entry of entries) {

@@ -1,4 +1,4 @@
-/** Copies the kept recovery points to a second place. It only reads the source. */
+/** Copies the kept recovery points to a second location. It only reads the source. */
 import { listObjects, type ObjectStore } from "../../platform/object-store.ts";
 import { objectKey, parseObjectKey } from "../../tiering/objects/object-keys.ts";
 import { encodeObject, unlessLost } from "../format/framing.ts";
@@ -35,7 +35,7 @@ export interface CopyOptions extends Pick<VerifyOptions, "onProgress"> {
   readonly prunes?: boolean;
 }
 
-/** In a dry run these count what would be done. They leave out points, claims and holds. */
+/** Counts of copied objects, without points, claims and holds. A dry run counts what would be copied. */
 interface CopyCounts {
   copiedObjects: number;
   copiedBytes: number;
@@ -45,11 +45,11 @@ export interface CopyOutcome extends Pass, Readonly<CopyCounts> {
   /** The objects of the target that no copied point needs. */
   readonly unusedKeys: readonly string[];
   readonly isPruned: boolean;
-  /** The packs of the target may have records that were erased from the source. */
+  /** Whether the packs of the target may still have records that were erased from the source. */
   readonly isErasurePending?: boolean;
 }
 
-/** The points are written last, so the target can be restored whenever the copy is interrupted. */
+/** Writes the points last, so that the target can be restored even if the copy is interrupted. */
 export async function copyBackup(options: CopyOptions): Promise<CopyOutcome> {
   const { isDryRun = false, skipsDamaged = false, prunes = false } = options;
   const stores = { from: options.from.store, to: options.to.store };
@@ -61,11 +61,11 @@ export async function copyBackup(options: CopyOptions): Promise<CopyOutcome> {
   const pass = await repeatIfOvertaken(options.from, () => copyData(options, counts));
   const { erasures } = pass.inventory;
   const isErasurePending = erasures > 0 && mark?.equals(copyMark(erasures)) !== true;
-  const isWhole = pass.damaged.length === 0;
-  if (!isWhole && !skipsDamaged)
+  const isIntact = pass.damaged.length === 0;
+  if (!isIntact && !skipsDamaged)
     return { ...pass, ...counts, pointKeys: [], unusedKeys: [], isPruned: false, isErasurePending };
-  // A lost part hides which objects are needed.
-  const outcome = { ...pass, ...counts, isPruned: prunes && isWhole };
+  // Do not prune after damage, because a lost part hides which objects are needed.
+  const outcome = { ...pass, ...counts, isPruned: prunes && isIntact };
   if (isDryRun) return outcome;
   // A restore may have taken over the target during the uploads.
   await checkCopyTarget(stores);
@@ -77,7 +77,7 @@ export async function copyBackup(options: CopyOptions): Promise<CopyOutcome> {
   };
 }
 
-/** Checks an item while it is copied, so that damage never replaces a sound object. */
+/** Checks an item while it is copied, so that damage never replaces an intact object. */
 export async function copyItem(
   { from, to }: CopyOptions,
   item: Item,
@@ -120,7 +120,10 @@ async function copyData(
 }
 
 /** The points that only the target still has. After an erasure they may have forgotten topics. */
-async function findSpared(to: BucketAccess, { inventory, pointKeys }: Pass): Promise<string[]> {
+async function findTargetOnlyPoints(
+  to: BucketAccess,
+  { inventory, pointKeys }: Pass,
+): Promise<string[]> {
   const lost = pointKeys.filter((key) => !inventory.points.has(key));
   const history = lost.length === 0 ? [] : await listHistory(to.store);
   if (history[0]?.erasures !== inventory.erasures) return [];
@@ -129,7 +132,7 @@ async function findSpared(to: BucketAccess, { inventory, pointKeys }: Pass): Pro
 
 async function writePoints({ from, to }: CopyOptions, pass: Pass): Promise<void> {
   const { inventory, pointKeys } = pass;
-  const copied = new Set(await findSpared(to, pass));
+  const copied = new Set(await findTargetOnlyPoints(to, pass));
   for (const prefix of [CLAIMS_PREFIX, HOLDS_PREFIX]) {
     for await (const { key } of listObjects(from.store, prefix)) {
       const content = await unlessLost(from.store.get(key));
@@ -157,7 +160,7 @@ async function prune(
       `another copy has written to ${store.url}, so nothing was pruned`,
       "Run one copy at a time.",
     );
-  // Points come first, so that no point outlives its objects.
+  // Delete points first, so that no point outlives its objects.
   const isPoint = (key: string): number => Number(key.startsWith(POINTS_PREFIX));
   for (const key of unusedKeys.toSorted((a, b) => isPoint(b) - isPoint(a))) await store.delete(key);
 }

@@ -14,7 +14,7 @@ export function copyMark(erasures: number): Buffer {
 }
 
 /**
- * The copy must already have the points of the inventory.
+ * Erases unused bytes from the packs of a copy. The copy must already have the points of the inventory.
  * @returns false, and erases nothing, if an unreadable point hides which bytes are in use
  */
 export async function applyErasures(copy: BucketAccess, inventory: Inventory): Promise<boolean> {

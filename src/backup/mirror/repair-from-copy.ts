@@ -9,7 +9,10 @@ import { requirePoints, verifyBackup } from "../verification/verify.ts";
 import { copyItem, type CopyOptions, type CopyOutcome } from "./backup-copy.ts";
 import { copyRefused } from "./copy-target.ts";
 
-/** Puts back what the points of `to` have lost, as far as `from` has it. A cluster may be using `to`. */
+/**
+ * Restores the objects that the points of `to` have lost, if `from` has them. A cluster may be using `to`
+ * meanwhile.
+ */
 export async function repairFromCopy(options: CopyOptions): Promise<CopyOutcome> {
   const { from, to } = options;
   for (const { store } of [from, to]) await requirePoints(store);
@@ -40,7 +43,7 @@ async function putBack(options: CopyOptions, written: Map<Item, number>): Promis
   const isOffered = ({ id }: Item): boolean => !id.startsWith(POINTS_PREFIX) || offered.has(id);
   const counts = { copiedObjects: 0, copiedBytes: 0, unusedKeys: [], isPruned: false };
   const tried = new Set<string>();
-  // A point or a part that has returned may name further lost objects.
+  // Loop, because a restored point or part may refer to further lost objects.
   for (;;) {
     const pass = await verifyBackup(to);
     const source = await ItemListing.read(from, pass.inventory.items);

@@ -9,10 +9,16 @@ import { dataKey, parseNumberedKey, type DataKind, type PointNumber } from "../f
 
 const HASHED_BYTES_PER_TURN = 1024 * 1024;
 const ID_BYTES = 16;
-/** After so many points, an hour by default, an unchanged object is written again, so that damage to it does not last. */
+/**
+ * After this many points, an hour by default, an unchanged object is rewritten, so that damage to it does not
+ * last.
+ */
 export const REUSED_POINTS_MAX = 24;
 
-/** Writes the objects that describe a point. Their ids are hashes, so one that the previous point has is not written again. */
+/**
+ * Writes the objects that describe a point. Their ids are hashes, so an object that the previous point has is
+ * not written again.
+ */
 export class DataWriter {
   readonly #context: TaskContext;
   readonly #number: PointNumber;
@@ -28,7 +34,7 @@ export class DataWriter {
     }
   }
 
-  /** Resolves with the key. */
+  /** Resolves with the key of the object. */
   async write<M extends AnyMessage>(
     kind: DataKind,
     schema: M,

@@ -15,11 +15,11 @@ export interface StoredPoint {
 export interface PointListing {
   /** The highest key, even if its point cannot be read. */
   readonly lastKey: string | undefined;
-  /** The newest point that can be read. It lists the others that are kept. */
+  /** The newest point that can be read. It lists the other points that are kept. */
   readonly newest: StoredPoint | undefined;
 }
 
-/** The point that is `known` is not read again, and neither are its contents. */
+/** Finds the newest readable point. The `known` point and its contents are not read again. */
 export async function findNewestPoint(
   context: ReadContext,
   known: StoredPoint | undefined,
@@ -34,7 +34,7 @@ export async function findNewestPoint(
   return { lastKey: keys[0], newest: undefined };
 }
 
-/** `undefined` if the point or its contents are missing or damaged. */
+/** Returns `undefined` if the point or its contents are missing or damaged. */
 export async function readStoredPoint(
   { store, clock }: ReadContext,
   key: string,
@@ -52,7 +52,7 @@ export async function readStoredPoint(
   return parts && { key, point, parts };
 }
 
-/** The key of the newest point, and then those of the points that it keeps. */
+/** The key of the newest point, followed by the keys of the points that it keeps. */
 export function keptKeys({ key, point }: StoredPoint): string[] {
   return [key, ...point.earlier.map((entry) => entry.key)];
 }

@@ -11,11 +11,11 @@ interface PartIndex {
   readonly partitions: Float64Array;
 }
 
-/** For each partition of a part: its fingerprint, and where its first and last segments start. */
+/** For each partition of a part: its fingerprint, and the start offsets of its first and last segments. */
 type Spans = Readonly<Record<"partitions" | "firstOffsets" | "lastOffsets", Float64Array>>;
 
-/** A cache of reads. It keeps no failure. */
-class Reads<Value> extends Map<string, Promise<Value>> {
+/** A cache of reads. Failed reads are not cached. */
+class ReadCache<Value> extends Map<string, Promise<Value>> {
   once(key: string, read: () => Promise<Value>): Promise<Value> {
     const reading =
       this.get(key) ??
@@ -29,30 +29,30 @@ class Reads<Value> extends Map<string, Promise<Value>> {
 }
 
 /**
- * Finds the recovery point that needs a tiered segment. It reads only the parts that it is asked
- * about, and remembers a span of offsets for each partition. It reads ids only where a span matches,
- * and drops them with the next point, so its memory does not grow with points times segments.
+ * Finds the recovery point that needs a tiered segment. It reads only the parts with the requested partition,
+ * and remembers a span of offsets for each partition. It reads ids only where a span matches, and drops them
+ * with the next point, so its memory does not grow with points times segments.
  */
 export class NamedSegments {
   readonly #context: ReadContext;
-  readonly #points = new Reads<readonly PartIndex[] | undefined>();
+  readonly #points = new ReadCache<readonly PartIndex[] | undefined>();
   readonly #unreadable = new Set<string>();
   /** The keys of the parts that were read for each point. */
   readonly #partKeys = new Map<string, Set<string>>();
-  /** By the key of the part; `undefined` if it is lost. */
-  readonly #spans = new Reads<Spans | undefined>();
-  readonly #ids = new Reads<Float64Array | undefined>();
+  /** The spans by the key of their part, or `undefined` if the part is lost. */
+  readonly #spans = new ReadCache<Spans | undefined>();
+  readonly #ids = new ReadCache<Float64Array | undefined>();
 
   constructor(context: ReadContext) {
     this.#context = context;
   }
 
-  /** Whether a point was found to be lost. It may be put back, and may need any segment. */
+  /** Whether a point was found to be lost. Such a point may be put back later, and may need any segment. */
   isUnreadable(key: string): boolean {
     return this.#unreadable.has(key);
   }
 
-  /** Frees the memory of all other points, and lets unreadable ones be read again. */
+  /** Frees the memory of all points that are not in `kept`, and lets unreadable points be read again. */
   retain(kept: ReadonlySet<string>): void {
     for (const key of this.#unreadable) this.#points.delete(key);
     this.#unreadable.clear();
@@ -63,11 +63,12 @@ export class NamedSegments {
     this.#ids.clear();
   }
 
-  /** The key of a kept point that may need the segment. A lost part may need any of its partitions. */
+  /** The key of a kept point that may need the segment. A lost part may need any segment of its partitions. */
   async findPoint(newest: StoredPoint, segment: SegmentName): Promise<string | undefined> {
     const partition = fingerprint(partitionKey(segment));
     let unreadable: string | undefined;
-    // Old points are rarely thinned out, and they have most of the segments that expire.
+    // Search the oldest points first. They are rarely thinned out, and they have most of the segments that
+    // expire.
     for (const key of keptKeys(newest).reverse()) {
       const parts = await this.#points.once(key, () => this.#readIndex(key, newest));
       if (parts === undefined) unreadable = key;

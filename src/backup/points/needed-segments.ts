@@ -4,31 +4,31 @@ import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { keptKeys, type StoredPoint } from "./kept-points.ts";
 import { NamedSegments } from "./named-segments.ts";
 
-/** A segment about which no task has asked for so many task intervals is forgotten. */
+/** A segment is forgotten if no task has asked about it for this many task intervals. */
 const FORGOTTEN_INTERVALS = 1000;
 
 type Context = Pick<TaskContext, "store" | "clock" | "intervalMs">;
 
-interface Question {
+interface KeepRequest {
   readonly firstAtMs: number;
   lastAtMs: number;
-  /** The round of the first listing that began after the first question. */
+  /** The round of the first listing that started after the first request. */
   round?: number;
 }
 
-/** One look at the bucket. */
+/** The result of one listing of the bucket. */
 export interface Listed {
   readonly newest: StoredPoint | undefined;
   /** The sequence of the newest point of this generation, or 0. */
   readonly round: number;
-  /** When the listing began; monotonic. */
+  /** When the listing started, on the monotonic clock. */
   readonly listedAtMs: number;
 }
 
 /** Keeps expired and deleted segments in the bucket for as long as a recovery point needs them. */
 export class NeededSegments {
   readonly #context: Context;
-  readonly #questions = new Map<Uuid, Question>();
+  readonly #requests = new Map<Uuid, KeepRequest>();
   /** The point that was found to need each segment. Most segments wait here for days. */
   readonly #neededBy = new Map<Uuid, string>();
   #named: NamedSegments;
@@ -42,13 +42,13 @@ export class NeededSegments {
   }
 
   update({ newest, round, listedAtMs }: Listed): void {
-    if (round < this.#round) this.#questions.clear();
+    if (round < this.#round) this.#requests.clear();
     this.#round = round;
-    if (newest?.key !== this.#newest?.key) this.#follow(newest, listedAtMs);
-    for (const [id, question] of this.#questions) {
-      if (question.firstAtMs < listedAtMs) question.round ??= round;
-      if (listedAtMs - question.lastAtMs > FORGOTTEN_INTERVALS * this.#context.intervalMs)
-        this.#questions.delete(id);
+    if (newest?.key !== this.#newest?.key) this.#setNewest(newest, listedAtMs);
+    for (const [id, request] of this.#requests) {
+      if (request.firstAtMs < listedAtMs) request.round ??= round;
+      if (listedAtMs - request.lastAtMs > FORGOTTEN_INTERVALS * this.#context.intervalMs)
+        this.#requests.delete(id);
     }
   }
 
@@ -56,21 +56,22 @@ export class NeededSegments {
     const { id } = segment;
     if (this.#neededBy.has(id)) return true;
     const nowMs = this.#context.clock.monotonicMs();
-    const question = this.#questions.get(id) ?? { firstAtMs: nowMs, lastAtMs: nowMs };
-    question.lastAtMs = nowMs;
-    this.#questions.set(id, question);
-    // The next point may have been begun before the segment expired. Only the one after it is sure to know.
-    if (this.#round < (question.round ?? Infinity) + 2) return true;
+    const request = this.#requests.get(id) ?? { firstAtMs: nowMs, lastAtMs: nowMs };
+    request.lastAtMs = nowMs;
+    this.#requests.set(id, request);
+    // The next point may have started before the segment expired. Only the point after it is sure to reflect
+    // the expiry.
+    if (this.#round < (request.round ?? Infinity) + 2) return true;
     const kept = this.#kept;
     const key = this.#newest && (await this.#named.findPoint(this.#newest, segment));
     if (key !== undefined && kept === this.#kept && !this.#named.isUnreadable(key)) {
       this.#neededBy.set(id, key);
-      this.#questions.delete(id);
+      this.#requests.delete(id);
     }
     return key !== undefined;
   }
 
-  #follow(newest: StoredPoint | undefined, nowMs: number): void {
+  #setNewest(newest: StoredPoint | undefined, nowMs: number): void {
     const hasErasure = newest?.point.erasures !== this.#newest?.point.erasures;
     if (hasErasure) this.#named = new NamedSegments(this.#context);
     this.#newest = newest;
@@ -80,7 +81,7 @@ export class NeededSegments {
       if (!hasErasure && this.#kept.has(key)) continue;
       this.#neededBy.delete(id);
       // The segment has already waited for its two points.
-      this.#questions.set(id, { firstAtMs: nowMs, lastAtMs: nowMs, round: -Infinity });
+      this.#requests.set(id, { firstAtMs: nowMs, lastAtMs: nowMs, round: -Infinity });
     }
   }
 }

@@ -10,12 +10,12 @@ import { isInForce, type Hold } from "../history/holds.ts";
 import { earlierPoints, nextHistoryMs, type PreviousPoint } from "../history/retention.ts";
 import type { StoredPoint } from "./kept-points.ts";
 
-/** What the coordinator of a point brings to its history. */
+/** The coordinator's inputs for the history of a point. */
 export interface HistoryPlan {
   readonly claim: ClaimName;
   readonly periodMs: number;
   readonly retentionMs: number;
-  /** They must have been listed after the newest point was read. */
+  /** The holds, which must have been listed after the newest point was read. */
   readonly holds: readonly Hold[];
   /** Set for the point that completes an erasure: the points that it drops. */
   readonly forgottenKeys: readonly string[] | undefined;
@@ -28,7 +28,7 @@ interface NextPoint extends HistoryPlan {
   readonly changes: readonly TopicChange[];
 }
 
-/** Reads what the decisions about the history need, and returns their fields of the next point. */
+/** Computes the history fields of the next point, and reads the objects that this needs. */
 export async function nextHistory(
   store: ObjectStore,
   newest: StoredPoint | undefined,

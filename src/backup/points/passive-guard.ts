@@ -14,7 +14,7 @@ export class PassiveGuard {
   readonly #backupIntervalMs: number;
   readonly #needed: NeededSegments;
   #listing: PointListing | undefined;
-  #look: { readonly untilMs: number; readonly result: Promise<PointListing> } | undefined;
+  #cachedListing: { readonly untilMs: number; readonly result: Promise<PointListing> } | undefined;
 
   constructor(context: Context, backupIntervalMs: number) {
     this.#context = context;
@@ -25,9 +25,9 @@ export class PassiveGuard {
   async keeps(segment: SegmentName): Promise<boolean> {
     const { clock, intervalMs } = this.#context;
     const nowMs = clock.monotonicMs();
-    if (this.#look === undefined || nowMs >= this.#look.untilMs)
-      this.#look = { untilMs: nowMs + intervalMs, result: this.#list(nowMs) };
-    const { lastKey, newest } = await this.#look.result;
+    if (this.#cachedListing === undefined || nowMs >= this.#cachedListing.untilMs)
+      this.#cachedListing = { untilMs: nowMs + intervalMs, result: this.#list(nowMs) };
+    const { lastKey, newest } = await this.#cachedListing.result;
     if (lastKey === undefined) return false;
     return newest?.key !== lastKey || this.#needed.keeps(segment);
   }
@@ -46,7 +46,7 @@ export class PassiveGuard {
       );
     }
     this.#listing = listing;
-    // No further point may ever come, so time stands in for the points that a segment waits for.
+    // No further point may ever be made, so elapsed time replaces the points that a segment waits for.
     const round = Math.floor(listedAtMs / this.#backupIntervalMs);
     this.#needed.update({ newest: listing.newest, round, listedAtMs });
     return listing;

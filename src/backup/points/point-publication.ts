@@ -1,11 +1,11 @@
 /**
- * Makes sure that all points with one number have the same content. Otherwise one of them would drop
- * out of the history with its records: a failed upload may still arrive, and brokers that cannot
- * reach each other may make a point at the same time.
+ * Makes sure that all points with one number have the same content. Otherwise one of them would drop out of
+ * the history with its records: a failed upload may still arrive, and brokers that cannot reach each other
+ * may make a point at the same time.
  *
- * This is Disk Paxos with the bucket as the disk, because not all stores have conditional writes. An
- * attempt stores an empty ballot, takes over the draft with the highest id if there is one, stores
- * its own draft, and uploads the point only if no higher ballot has appeared by then.
+ * This is Disk Paxos with the bucket as the disk, because not all stores have conditional writes. An attempt
+ * stores an empty ballot, adopts the draft with the highest id if there is one, stores its own draft, and
+ * uploads the point only if no higher ballot has appeared by then.
  */
 import { listObjects, ObjectStoreError } from "../../platform/object-store.ts";
 import { randomUuid } from "../../platform/random.ts";
@@ -28,7 +28,7 @@ type Context = Pick<TaskContext, "store" | "policy" | "random">;
 
 interface NewPoint extends PointNumber {
   readonly bytes: Buffer;
-  /** The highest key of a point when the attempt began. */
+  /** The highest point key when the attempt started. */
   readonly lastKey: string | undefined;
 }
 

@@ -7,7 +7,7 @@ import { fingerprint } from "./fingerprint.ts";
 import { dataKeysOf, keptKeys, readStoredPoint, type StoredPoint } from "./kept-points.ts";
 
 const DELETIONS_MAX = 8;
-/** For each point, the removal lists on average so many times the objects of that point. */
+/** On average, the removal lists this many times the objects of one point for each new point. */
 const LISTED_POINTS = 3;
 
 type RemovalContext = Pick<TaskContext, "store" | "clock" | "policy">;
@@ -22,7 +22,10 @@ export function isRemovable(key: string, { generation, sequence }: PointNumber):
   return number.generation < generation || number.sequence < sequence - 1;
 }
 
-/** A point that cannot be read may be put back, so all objects that it could name must stay. */
+/**
+ * Whether an unreadable point may need an object. The point may be put back, so all objects that it could
+ * refer to must stay.
+ */
 function mayNeed({ generation, sequence }: PointNumber, key: string): boolean {
   const number = parseNumberedKey(key);
   return number?.generation === generation && number.sequence <= sequence;
@@ -33,14 +36,14 @@ export class PointRemoval {
   readonly #context: RemovalContext;
   /** The fingerprints of the data keys of each kept point, so that each is read only once. */
   readonly #needed = new Map<string, Float64Array>();
-  /** The objects of the last listing for which later points have not made up yet. */
+  /** The number of objects in the last listing, minus the listing budget of each point since. */
   #listed = 0;
 
   constructor(context: RemovalContext) {
     this.#context = context;
   }
 
-  /** A long history is listed after every few points, so that it costs no more requests. */
+  /** Lists a long history only once in several points, so that it costs no more requests than a short one. */
   async runIfDue(newest: StoredPoint, signal: AbortSignal): Promise<string[]> {
     this.#listed -= Math.max(LIST_PAGE_MAX, LISTED_POINTS * dataKeysOf(newest).length);
     if (this.#listed <= 0) return this.run(newest, signal);

@@ -22,7 +22,7 @@ import type { PointListing, StoredPoint } from "./kept-points.ts";
 import { nextHistory, type HistoryPlan } from "./next-history.ts";
 import { publishPoint } from "./point-publication.ts";
 
-/** The state of a cluster, whose parts the leaders have brought into the bucket. */
+/** The state of a cluster whose parts the leaders have uploaded. */
 export interface ClusterCut {
   readonly timeMs: number;
   readonly image: MetadataImage;
@@ -31,7 +31,7 @@ export interface ClusterCut {
   readonly areTransactionsWhole: boolean;
   /** The names of the partitions that lack records of the previous point. */
   readonly losses: readonly string[];
-  /** What the leaders have noticed since the previous point. */
+  /** The changes that the leaders have noticed since the previous point. */
   readonly changes: readonly TopicChange[];
 }
 
@@ -87,17 +87,17 @@ export async function writePoint(
   return { key, point, parts };
 }
 
-/** The entries, with only the partitions of these keys. */
+/** The parts, reduced to the partitions with these keys. */
 export function partsWith(parts: readonly PartEntry[], keys: ReadonlySet<string>): PartEntry[] {
   return parts
     .map((part) => ({
       ...part,
-      partitions: part.partitions.filter((one) => keys.has(partitionKey(one))),
+      partitions: part.partitions.filter((partition) => keys.has(partitionKey(partition))),
     }))
     .filter(({ partitions }) => partitions.length > 0);
 }
 
-/** A partition that could not be copied stays as it is in the previous point. */
+/** A partition that could not be copied keeps its state from the previous point. */
 function carryOver(
   cut: ClusterCut,
   { previous, missingKeys }: PointPlan,
@@ -108,13 +108,16 @@ function carryOver(
   const staleParts = partsWith(parts, new Set(cut.stale.map(partitionKey)));
   const times = new Map(
     staleParts.flatMap(({ partitions }) =>
-      partitions.map((one) => [partitionKey(one), previous?.point.timeMs] as const),
+      partitions.map((partition) => [partitionKey(partition), previous?.point.timeMs] as const),
     ),
   );
-  for (const one of previous?.point.stale ?? [])
-    if (times.has(partitionKey(one))) times.set(partitionKey(one), one.timeMs);
+  for (const partition of previous?.point.stale ?? [])
+    if (times.has(partitionKey(partition))) times.set(partitionKey(partition), partition.timeMs);
   return {
     staleParts,
-    stale: cut.stale.map((one) => ({ ...one, timeMs: times.get(partitionKey(one)) ?? -1 })),
+    stale: cut.stale.map((partition) => ({
+      ...partition,
+      timeMs: times.get(partitionKey(partition)) ?? -1,
+    })),
   };
 }

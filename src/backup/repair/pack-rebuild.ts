@@ -7,9 +7,9 @@ import type { PackItem } from "../verification/item.ts";
 import type { RepairContext } from "./segment-rebuild.ts";
 
 /**
- * Fills the damaged ranges of a pack from local replicas, which repairs all points that name it.
- * `pack` must list the ranges of all kept points.
- * @returns false, and writes nothing, unless every range gets its checksum back
+ * Fills the damaged ranges of a pack from local replicas, which repairs all points that refer to it. `pack`
+ * must list the ranges of all kept points.
+ * @returns false, and writes nothing, unless every range matches its checksum again
  * @throws PinRevokedError, DamagedFileError, ObjectStoreError
  */
 export async function rebuildPack(

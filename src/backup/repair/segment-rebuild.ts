@@ -30,7 +30,7 @@ interface Piece extends SegmentContent {
 }
 
 /**
- * Uploads a segment again under its old keys, which repairs all points that name it.
+ * Uploads a segment again under its old keys, which repairs all points that refer to it.
  * @returns false if the log does not have exactly its records
  * @throws PinRevokedError, DamagedFileError, ObjectStoreError
  */
@@ -80,7 +80,10 @@ function joinFiles(pieces: readonly Piece[]): ObjectSource["read"] {
   };
 }
 
-/** Leaves out the entries below `startOffset`, and makes the others relative to it. */
+/**
+ * Merges the indexes of the pieces. Drops the entries below `startOffset`, and makes the others relative to
+ * it.
+ */
 function joinIndexes(pieces: readonly Piece[], startOffset: number): SegmentFiles["indexes"] {
   const offsets: Buffer[] = [];
   const times: Buffer[] = [];
@@ -93,7 +96,7 @@ function joinIndexes(pieces: readonly Piece[], startOffset: number): SegmentFile
       if (addAt(entry, 4, position) > 0) offsets.push(entry);
     }
     for (const entry of copyEntries(indexes.timestamp, TIME_ENTRY_BYTES)) {
-      // An entry promises that all earlier records are older, also those of other pieces.
+      // An entry guarantees that all earlier records are older, including the records of other pieces.
       if (entry.readBigInt64BE() <= maxTimestamp) continue;
       maxTimestamp = entry.readBigInt64BE();
       if (addAt(entry, 8, shift) >= 0) times.push(entry);

@@ -6,7 +6,7 @@ import { buildBatch, buildControlBatch } from "../../records/build.ts";
 import { batchesIn } from "../../records/record-batch.ts";
 import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
-import { correctionOf } from "./corrections.ts";
+import { createCorrection } from "./corrections.ts";
 import { imageOf, ORDERS_RECORD } from "./saved-image.fixture.ts";
 
 const SAVED = {
@@ -17,7 +17,7 @@ const SAVED = {
 const IN_TRANSACTION = { producerId: 7, producerEpoch: 0, isTransactional: true };
 
 function correct(topic: string, batches: readonly Buffer[]): StoredRecord[] {
-  const correction = correctionOf(topic, SAVED, 2)!;
+  const correction = createCorrection(topic, SAVED, 2)!;
   for (const batch of batchesIn(Buffer.concat(batches))) correction.read(batch);
   return correction.records();
 }
@@ -89,4 +89,4 @@ test("schema ids skip ahead of the highest id and of an earlier restore", () => 
 });
 
 test("the records of other topics are not read", () =>
-  assert.equal(correctionOf("orders", SAVED, 1), undefined));
+  assert.equal(createCorrection("orders", SAVED, 1), undefined));

@@ -24,7 +24,7 @@ export interface Correction {
   records(): StoredRecord[];
 }
 
-export function correctionOf(
+export function createCorrection(
   topic: string,
   plan: SavedEnds,
   generations: number,
@@ -34,7 +34,10 @@ export function correctionOf(
   return topic === "__consumer_offsets" ? limitOffsets(plan) : undefined;
 }
 
-/** Clients may have cached ids that were given after the point. This is the registry's mark of used ids. */
+/**
+ * Skips schema ids, because clients may have cached ids that were assigned after the point. It writes the
+ * registry's marker for used ids.
+ */
 function skipSchemaIds(generations: number): Correction {
   let highest = 0;
   return {
@@ -52,7 +55,10 @@ function skipSchemaIds(generations: number): Correction {
   };
 }
 
-/** A group beyond the end of a partition would skip new records. */
+/**
+ * Lowers committed offsets to the end of their partition, because a group beyond the end would skip new
+ * records.
+ */
 function limitOffsets({ image, partitions }: SavedEnds): Correction {
   type Commits = Map<
     string,
@@ -91,7 +97,10 @@ function limitOffsets({ image, partitions }: SavedEnds): Correction {
   };
 }
 
-/** A share group would take new records for delivered ones if they got offsets that it has acknowledged. */
+/**
+ * Lowers the state of share groups to the end of each partition. Otherwise new records at acknowledged
+ * offsets would count as delivered.
+ */
 function limitShareOffsets({ partitions, point }: SavedEnds): Correction {
   const timeline = new Timeline();
   timeline.tracking = false;

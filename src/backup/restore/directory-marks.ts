@@ -5,7 +5,10 @@ import { restoreRefused } from "./refusal.ts";
 export const UNFINISHED_FILE = "restore-unfinished";
 export const READ_ONLY_FILE = "restore-read-only";
 
-/** For the start of a node. It must neither serve half a restore nor change the bucket of another cluster. */
+/**
+ * Called when a node starts. The node must neither serve an unfinished restore nor change the bucket of
+ * another cluster.
+ */
 export function checkRestoreMarks(disk: Disk, path: string, changesBucket: boolean): void {
   if (exists(disk, `${path}/${UNFINISHED_FILE}`))
     throw restoreRefused(
@@ -19,7 +22,7 @@ export function checkRestoreMarks(disk: Disk, path: string, changesBucket: boole
     );
 }
 
-/** The start itself reports a directory that cannot be read. */
+/** Returns false for a directory that cannot be read, because the start of the node reports that itself. */
 export function exists(disk: Disk, path: string): boolean {
   try {
     return disk.status(path) !== undefined;

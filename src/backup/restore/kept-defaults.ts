@@ -1,22 +1,28 @@
-/** The retention of the old cluster may have been in a file that is lost. The new one must not delete its records for that. */
+/**
+ * Carries the old cluster's retention over. It may have been set in a file that is lost, and the new cluster
+ * must not delete records because of that.
+ */
 import type { LogDefaults } from "../format/log-defaults.ts";
 import { restoreRefused } from "./refusal.ts";
 
 interface Defaults {
   readonly saved: LogDefaults;
-  /** Those of a node without settings. */
+  /** The defaults of a node without settings. */
   readonly builtIn: LogDefaults;
-  /** Those of a broker that is being restored; none on a controller. */
+  /** The defaults of a broker that is being restored. Empty on a controller. */
   readonly node: LogDefaults;
-  /** The dynamic defaults of the old cluster, which return anyway. */
+  /** The dynamic defaults of the old cluster, which are restored anyway. */
   readonly dynamic: ReadonlyMap<string, string>;
-  /** All machines must write the same metadata, so the result cannot depend on `node` then. */
+  /**
+   * Whether other machines restore too. All must write the same metadata, so the result then cannot depend on
+   * `node`.
+   */
   readonly hasOtherMachines: boolean;
 }
 
 /**
- * The saved defaults that become dynamic defaults of the new cluster. These override the files of
- * the nodes from then on, so there are as few as possible.
+ * The saved defaults that become dynamic defaults of the new cluster. These override the nodes' configuration
+ * files from then on, so as few as possible are kept.
  * @throws MoldauError RESTORE_REFUSED
  */
 export function decideKeptDefaults({

@@ -15,13 +15,15 @@ export type WantedPoint = string | { readonly atMs: number };
 
 export interface PointChoice {
   readonly point: NamedPoint;
-  /** All that can be chosen, newest first. */
+  /** All points that can be chosen, newest first. */
   readonly points: readonly NamedPoint[];
-  /** No point was named, and another one may have records that this one lacks. */
+  /**
+   * Whether the user must choose: no point was named, and another point may have records that this one lacks.
+   */
   readonly needsChoice: boolean;
 }
 
-/** Takes the newest complete point, unless another one is wanted. */
+/** Chooses the wanted point, or by default the newest complete one. */
 export async function choosePoint(
   store: ObjectStore,
   wanted: WantedPoint | undefined,
@@ -29,7 +31,8 @@ export async function choosePoint(
   const [newestKey = ""] = await listPointKeys(store);
   const points: NamedPoint[] = await listHistory(store);
   const claim = await claimWithoutPoints(store, newestKey);
-  // Until a restored cluster has a point of its own, its origin counts, and no late point of the cluster that it replaced.
+  // Until a restored cluster has its own point, prefer its origin over any late point of the cluster that it
+  // replaced.
   const origin = claim?.restoredFrom ?? undefined;
   if (origin !== undefined && !points.some(({ key }) => key === origin)) {
     const point = await unlessLost(readPoint(store, origin));

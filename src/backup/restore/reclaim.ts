@@ -1,4 +1,7 @@
-/** An operator gives a bucket to a running cluster: to undo a restore, or after a move of the bucket or the disks. */
+/**
+ * Lets an operator give a bucket to a running cluster: to undo a restore, or after the bucket or the disks
+ * were moved.
+ */
 import { MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
@@ -14,13 +17,14 @@ export interface ReclaimOptions extends Pick<Claim, "clusterId" | "ownerId"> {
   readonly clock: Clock;
   /** The highest generation that the brokers know. The bucket may be an older copy. */
   readonly knownGeneration: number;
-  /** Allows a place without any trace of the cluster. */
+  /** Allows a location without any trace of the cluster. */
   readonly isNewBucket: boolean;
   readonly onWait?: (waitMs: number) => void;
 }
 
 /**
- * Only reads. The caller passes the result to `takeBucket`, and then stores the claim as the binding of the cluster.
+ * Plans the new claim without writing anything. The caller passes the result to `takeBucket`, and then stores
+ * the claim as the binding of the cluster.
  * @throws MoldauError BUCKET_CLAIMED or BUCKET_MISMATCH
  */
 export async function planReclaim(

@@ -22,19 +22,22 @@ import {
 
 const OUTDATED_MS = 3_600_000;
 
-/** What a restore brings back. */
+/** The data that a restore brings back. */
 export interface RestorePlan extends PointChoice {
   readonly image: MetadataImage;
   /** The names of the topics that `backup forget` has erased from the point. */
   readonly forgottenTopics: readonly string[];
-  /** By `partitionKey`. */
+  /** The saved partitions by `partitionKey`. */
   readonly partitions: ReadonlyMap<string, PartitionBackup>;
   readonly segments: readonly RemoteSegment[];
   /** Segments that are not part of the point. */
   readonly surplus: readonly SegmentName[];
-  /** How many of them begin after the tiered segments of the point. */
+  /** The number of surplus segments that begin after the tiered segments of the point. */
   readonly laterSegments: number;
-  /** The cluster went on tiering for long after the point. Its backups were switched off, or failed. */
+  /**
+   * Whether the cluster continued tiering long after the point, because its backups were switched off or
+   * failed.
+   */
   readonly isOutdated: boolean;
   /** Objects of tiered segments that the bucket lacks. */
   readonly missingKeys: readonly string[];
@@ -42,14 +45,14 @@ export interface RestorePlan extends PointChoice {
   readonly missingPacks: readonly string[];
 }
 
-/** Only reads. By default it takes the newest complete point. */
+/** Plans a restore without writing anything. By default it uses the newest complete point. */
 export async function planRestore(store: ObjectStore, wanted?: WantedPoint): Promise<RestorePlan> {
   const choice = await choosePoint(store, wanted);
   const reading = readPlan(store, choice);
   const plan = await unlessLost(reading);
   if (plan !== undefined) return plan;
   const cause = await reading.catch((error: unknown) => error);
-  const others = choice.points.filter((one) => one !== choice.point).map((one) => one.name);
+  const others = choice.points.filter((point) => point !== choice.point).map((point) => point.name);
   throw new MoldauError(`recovery point ${choice.point.name} cannot be read: ${messageOf(cause)}`, {
     code: "BACKUP_DAMAGED",
     remedy:
@@ -65,7 +68,7 @@ async function readPlan(store: ObjectStore, choice: PointChoice): Promise<Restor
   for (const record of await readMetadata(store, point)) delta.applyRecord(record);
   const image = delta.apply({ offset: 0, epoch: 0, timestampMs: point.timeMs });
   for (const topic of image.topicsById.values()) {
-    // The name becomes a path.
+    // Validate the name, because it becomes a file path.
     const problem = invalidTopicName(topic.name);
     if (problem !== undefined) throw damagedBackup(store, point.metadataKey, problem);
   }
@@ -100,7 +103,10 @@ async function readForgottenTopics(store: ObjectStore, point: NamedPoint): Promi
   return point.forgottenTopicIds.map((id) => names.get(id) ?? id);
 }
 
-/** The folders of the topics of all kept points. The new cluster must know their segments to ever delete them. */
+/**
+ * The folders of the topics of all kept points. The new cluster must know their segments so that it can
+ * delete them.
+ */
 async function topicFolders(
   store: ObjectStore,
   points: readonly NamedPoint[],
@@ -124,7 +130,7 @@ async function compareObjects(
 ): Promise<Pick<RestorePlan, "surplus" | "laterSegments" | "isOutdated" | "missingKeys">> {
   const ids = new Set(segments.map(({ id }) => id));
   const missing = new Set(
-    segments.flatMap((one) => OBJECT_KINDS.map((kind) => objectKey(one, kind))),
+    segments.flatMap((segment) => OBJECT_KINDS.map((kind) => objectKey(segment, kind))),
   );
   const surplus = new Map<string, SegmentName>();
   const later = new Set<string>();

@@ -25,13 +25,13 @@ export interface RestoreTarget {
   readonly plan: RestorePlan;
   readonly claim: NewClaim;
   readonly brokerIds: readonly number[];
-  /** The other machines of the cluster already run. */
+  /** Whether the other machines of the cluster are already running. */
   readonly isLate: boolean;
-  /** The bucket passes from one cluster to another. */
+  /** Whether the bucket passes from one cluster to another. */
   readonly takesOver: boolean;
 }
 
-/** Only reads. `owner` is `undefined` for a read-only copy. */
+/** Chooses the target without writing anything. `owner` is `undefined` for a read-only copy. */
 export async function chooseTarget(
   options: TargetOptions,
   owner: Owner | undefined,
@@ -50,10 +50,10 @@ export async function chooseTarget(
   const plan = await planRestore(store, point);
   if (owner !== undefined && point === undefined) refuseDoubtfulPoint(plan);
   const brokerIds = listBrokers(options, plan);
-  const odd = findMisfit(nodes, brokerIds);
-  if (odd !== undefined)
+  const mismatched = findNodeWithWrongRole(nodes, brokerIds);
+  if (mismatched !== undefined)
     throw restoreRefused(
-      `the brokers are ${brokerIds.join(", ")}, but node ${odd.config.nodeId} is ${isBroker(odd) ? "a" : "not a"} broker`,
+      `the brokers are ${brokerIds.join(", ")}, but node ${mismatched.config.nodeId} is ${isBroker(mismatched) ? "a" : "not a"} broker`,
       "Name all brokers of the new cluster with --broker-ids, on each node.",
     );
   const seed =
@@ -63,7 +63,7 @@ export async function chooseTarget(
   return { plan, claim, brokerIds, isLate: false, takesOver };
 }
 
-/** The owner, if it comes from a restore like this one, and has so far run without these nodes. */
+/** The owning cluster as a target, if it comes from the same restore and has so far run without these nodes. */
 async function findStartedRestore(
   options: TargetOptions,
   { claim, heartbeats }: Owner,
@@ -71,7 +71,7 @@ async function findStartedRestore(
   const { store, nodes } = options;
   if (options.brokerIds === undefined || heartbeats.length === 0) return undefined;
   if (claim === undefined || claim.restoredFrom === null) return undefined;
-  // A broker that has run may have acknowledged records, so it must not return with older ones.
+  // A broker that has run may have acknowledged records, so it must not come back with older data.
   if (nodes.some(({ config }) => heartbeats.some(({ brokerId }) => brokerId === config.nodeId)))
     return undefined;
   const origin = (await listHistory(store)).find(({ key }) => key === claim.restoredFrom);
@@ -79,7 +79,8 @@ async function findStartedRestore(
   if (plan === undefined) return undefined;
   const brokerIds = listBrokers(options, plan);
   const { ownerId } = deriveClaim(claim.generation, plan.point, sharedSeed(brokerIds, options));
-  if (ownerId !== claim.ownerId || findMisfit(nodes, brokerIds) !== undefined) return undefined;
+  if (ownerId !== claim.ownerId || findNodeWithWrongRole(nodes, brokerIds) !== undefined)
+    return undefined;
   // The segments beyond the point now include those of the running cluster.
   return {
     plan: { ...plan, surplus: [], laterSegments: 0 },
@@ -110,7 +111,7 @@ function listBrokers({ nodes, brokerIds }: TargetOptions, { image }: RestorePlan
   );
 }
 
-function findMisfit(
+function findNodeWithWrongRole(
   nodes: readonly RestoreNode[],
   brokerIds: readonly number[],
 ): RestoreNode | undefined {

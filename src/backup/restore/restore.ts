@@ -25,11 +25,11 @@ export interface RestoreOptions extends TargetOptions {
   readonly skipsDamaged?: boolean;
   /** The `CLUSTER_ID` with which nodes with empty disks will start. */
   readonly configuredClusterId?: string | undefined;
-  /** All checks have passed, and nothing is written yet. It may throw to cancel the restore. */
+  /** Called when all checks have passed and nothing is written yet. It may throw to cancel the restore. */
   readonly onPlan?: (target: RestoreTarget) => Promise<void>;
-  /** The directories are marked as unfinished, and the bucket is still unchanged. */
+  /** Called when the directories are marked as unfinished and the bucket is still unchanged. */
   readonly onBegin?: (clusterId: string) => void;
-  /** The old cluster has not stopped cleanly, so its heartbeats are watched. */
+  /** Called if the old cluster has not stopped cleanly, before its heartbeats are watched. */
   readonly onWait?: (waitMs: number) => void;
   readonly onProgress?: (progress: {
     readonly doneBytes: number;
@@ -38,7 +38,7 @@ export interface RestoreOptions extends TargetOptions {
 }
 
 export interface Restored extends RestoreTarget {
-  /** It is new, so that no node of the old cluster can join. */
+  /** The new cluster id. It differs from the old one, so that no node of the old cluster can join. */
   readonly clusterId: string;
   readonly keptDefaults: LogDefaults;
   readonly skipped: readonly SkippedRecords[];
@@ -70,11 +70,11 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   logs.onCopy = (sizeBytes) =>
     options.onProgress?.({ doneBytes: (doneBytes += sizeBytes), totalBytes });
   for (const node of nodes) {
-    // A late controller fetches the metadata from the others, and must not begin a second quorum.
+    // A late controller fetches the metadata from the others, and must not start a second quorum.
     const quorum = isLate ? undefined : node.quorum;
     await writeNode({ ...node, quorum }, { clusterId, cluster, plan, logs, logger });
   }
-  // This comes last, so that a restore that fails leaves the bucket to the old cluster.
+  // Claim the bucket last, so that a failed restore leaves it to the old cluster.
   if (owner !== undefined)
     await takeBucket(
       store,

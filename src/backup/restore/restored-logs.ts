@@ -10,7 +10,7 @@ import { encodeSegmentEvent, metadataPartitionOf } from "../../tiering/catalogue
 import { unlessLost } from "../format/framing.ts";
 import { readCopy } from "../format/points.ts";
 import type { PartitionBackup } from "../format/schemas.ts";
-import { correctionOf, type Correction } from "./corrections.ts";
+import { createCorrection, type Correction } from "./corrections.ts";
 import { damagedPack } from "./refusal.ts";
 import { CATALOGUE_TOPIC, firstProducerId, type NewCluster } from "./restored-metadata.ts";
 import type { RestorePlan } from "./restore-plan.ts";
@@ -36,7 +36,7 @@ export class RestoredLogs {
   readonly #cluster: NewCluster;
   readonly #skipsDamaged: boolean;
   readonly #skipped = new Map<string, SkippedRecords>();
-  /** By the partitions of `__remote_log_metadata`. */
+  /** The segments, grouped by their partition of `__remote_log_metadata`. */
   readonly #segments: ReadonlyMap<number, RemoteSegment[]>;
   readonly #surplus: ReadonlyMap<number, RemoteSegment[]>;
 
@@ -56,23 +56,27 @@ export class RestoredLogs {
       brokerId: -1,
       eventTimestampMs: plan.point.timeMs,
     }));
-    this.#segments = Map.groupBy(plan.segments, (one) => metadataPartitionOf(one, count));
-    this.#surplus = Map.groupBy(surplus, (one) => metadataPartitionOf(one, count));
+    this.#segments = Map.groupBy(plan.segments, (segment) => metadataPartitionOf(segment, count));
+    this.#surplus = Map.groupBy(surplus, (segment) => metadataPartitionOf(segment, count));
   }
 
   get skipped(): SkippedRecords[] {
     return [...this.#skipped.values()];
   }
 
-  /** The records that a restore adds get `partitionLeaderEpoch`, which the lost cluster has never reached. */
+  /**
+   * Fills a log from its backup. Added records get `partitionLeaderEpoch`, which the lost cluster never
+   * reached.
+   */
   async fill(log: Log, saved: PartitionBackup, partitionLeaderEpoch: number): Promise<void> {
     const { image, point } = this.#plan;
-    const correction = correctionOf(log.topic, this.#plan, this.#cluster.generations);
-    await this.#begin(log, saved);
+    const correction = createCorrection(log.topic, this.#plan, this.#cluster.generations);
+    await this.#initializeLogStart(log, saved);
     await this.#download(log, saved, correction);
-    // If the last records were compacted or skipped, a marker of an unused producer id keeps the end of the log.
+    // If the last records were compacted or skipped, a marker of an unused producer id preserves the log end
+    // offset.
     if (log.logEndOffset < saved.endOffset)
-      this.#abort(log, 0, {
+      this.#appendAbortMarker(log, 0, {
         baseOffset: saved.endOffset - 1,
         partitionLeaderEpoch,
         producerId: firstProducerId(image, this.#cluster) - 1,
@@ -81,7 +85,7 @@ export class RestoredLogs {
     for (const open of log.activeProducers()) {
       if (open.currentTransactionStartOffset < 0) continue;
       const producerEpoch = Math.min(open.producerEpoch + 1, PRODUCER_EPOCH_MAX);
-      this.#abort(log, Math.max(0, open.coordinatorEpoch), {
+      this.#appendAbortMarker(log, Math.max(0, open.coordinatorEpoch), {
         baseOffset: log.logEndOffset,
         partitionLeaderEpoch,
         producerId: open.producerId,
@@ -101,13 +105,19 @@ export class RestoredLogs {
   }
 
   /**
-   * After a late upload, machines find different surplus segments. So each replica has them in an epoch of its own above the high
-   * watermark, and the followers take those of the first leader.
+   * Fills a partition of `__remote_log_metadata`. After a late upload, machines find different surplus
+   * segments. So each replica writes them above the high watermark in its own epoch, and followers truncate
+   * to the first leader's.
    */
   fillCatalogue(log: Log, replicaIndex: number): void {
-    this.#enter(log, this.#segments.get(log.partition) ?? [], SegmentState.COPY_FINISHED, 0);
+    this.#appendSegmentEvents(
+      log,
+      this.#segments.get(log.partition) ?? [],
+      SegmentState.COPY_FINISHED,
+      0,
+    );
     log.advanceHighWatermark(log.logEndOffset);
-    this.#enter(
+    this.#appendSegmentEvents(
       log,
       this.#surplus.get(log.partition) ?? [],
       SegmentState.DELETE_STARTED,
@@ -115,7 +125,7 @@ export class RestoredLogs {
     );
   }
 
-  async #begin(log: Log, saved: PartitionBackup): Promise<void> {
+  async #initializeLogStart(log: Log, saved: PartitionBackup): Promise<void> {
     const { logStartOffset, copyStartOffset: offset, leaderEpochs, openTransactions } = saved;
     if (offset > logStartOffset) {
       const producers =
@@ -167,7 +177,7 @@ export class RestoredLogs {
     }
   }
 
-  #enter(
+  #appendSegmentEvents(
     log: Log,
     segments: readonly RemoteSegment[],
     state: SegmentState,
@@ -193,8 +203,8 @@ export class RestoredLogs {
     }
   }
 
-  #abort(log: Log, coordinatorEpoch: number, options: BatchOptions): void {
-    // The versions of key and value are 0, and so is the type of an abort.
+  #appendAbortMarker(log: Log, coordinatorEpoch: number, options: BatchOptions): void {
+    // The key version, the value version and the type of an abort marker are all 0.
     const marker = {
       timestamp: this.#plan.point.timeMs,
       key: Buffer.alloc(4),
@@ -211,13 +221,14 @@ export class RestoredLogs {
 }
 
 /**
- * The gap may have had the abort marker of an open transaction, so that the producer's next commit would show aborted records.
- * The records of coordinators depend on those before them.
+ * Whether the log may continue after skipped records. Not with an open transaction: its abort marker may be
+ * in the gap, and the producer's next commit would expose aborted records. Not for coordinators either, whose
+ * records depend on earlier ones.
  */
 function allowsGap(log: Log): boolean {
   return (
     !COORDINATOR_TOPICS.has(log.topic) &&
-    log.activeProducers().every((one) => one.currentTransactionStartOffset < 0)
+    log.activeProducers().every((producer) => producer.currentTransactionStartOffset < 0)
   );
 }
 

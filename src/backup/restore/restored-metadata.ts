@@ -15,9 +15,12 @@ import { formatBinding } from "../claim/binding.ts";
 import type { LogDefaults } from "../format/log-defaults.ts";
 
 export const CATALOGUE_TOPIC = "__remote_log_metadata";
-/** A broker that was not restored cannot name this epoch, and so it is no eligible leader. */
+/** A broker that was not restored cannot present this epoch, so it is not an eligible leader. */
 export const RESTORED_BROKER_EPOCH = 1;
-/** For each generation. The lost cluster may have used later epochs and ids than its last point shows. */
+/**
+ * Leader epochs and producer ids to skip per generation. The lost cluster may have used later ones than its
+ * last point shows.
+ */
 const SKIPPED_LEADER_EPOCHS = 100_000;
 const SKIPPED_PRODUCER_IDS = 1_000_000_000;
 const THROTTLE_SETTING = /^(leader|follower)\.replication\.throttled\.(replicas|rate)$/;
@@ -26,7 +29,7 @@ export interface NewCluster {
   readonly ownerId: Uuid;
   readonly generation: number;
   readonly brokerIds: readonly number[];
-  /** From the point to the new claim. */
+  /** The number of generations from the point to the new claim. */
   readonly generations: number;
   readonly isReadOnly: boolean;
   readonly keptDefaults: LogDefaults;

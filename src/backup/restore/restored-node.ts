@@ -27,7 +27,10 @@ import { inheritProtection } from "../../controller/protection-file.ts";
 
 /** Broker epochs are offsets, so the log continues above the one in the snapshot. */
 const SNAPSHOT_ID = { offset: RESTORED_BROKER_EPOCH + 1, epoch: 1 };
-/** Logs that are downloaded at once, because a small one mostly waits for the bucket. Each holds one copy in memory. */
+/**
+ * Maximum number of logs downloaded concurrently, because a small log mostly waits for the bucket. Each holds
+ * one copy in memory.
+ */
 const DOWNLOADS_MAX = 8;
 /** The files and folders of a node or of a local cluster. Others, such as certificates, may stay. */
 const NODE_DATA =
@@ -35,9 +38,9 @@ const NODE_DATA =
 
 export interface RestoreNode {
   readonly platform: Platform;
-  /** Its id and its directories. */
+  /** The configuration with the node's id and directories. */
   readonly config: BrokerConfig;
-  /** Without it the node fetches the metadata from the voters. */
+  /** The initial quorum. Without it the node fetches the metadata from the voters. */
   readonly quorum?: InitialQuorum | undefined;
 }
 
@@ -69,13 +72,13 @@ export function downloadBytes(
   return bytes;
 }
 
-/** The first is the one whose marks the start of a node checks. */
-function pathsOf({ config }: RestoreNode): string[] {
+/** The node's directories. The metadata directory is first, because a starting node checks its marks. */
+function nodeDirectories({ config }: RestoreNode): string[] {
   const { logDirs, metadataLogDir } = storageSettingsOf(config);
   return [...new Set([metadataLogDir, ...logDirs])];
 }
 
-function dataIn(disk: Disk, path: string): string[] {
+function listNodeData(disk: Disk, path: string): string[] {
   return disk.status(path) === undefined
     ? []
     : disk.list(path).filter((name) => NODE_DATA.test(name));
@@ -83,8 +86,11 @@ function dataIn(disk: Disk, path: string): string[] {
 
 export function refuseUsedDirectories(node: RestoreNode): void {
   const { disk } = node.platform;
-  for (const path of pathsOf(node)) {
-    if (dataIn(disk, path).length > 0 && disk.status(`${path}/${UNFINISHED_FILE}`) === undefined)
+  for (const path of nodeDirectories(node)) {
+    if (
+      listNodeData(disk, path).length > 0 &&
+      disk.status(`${path}/${UNFINISHED_FILE}`) === undefined
+    )
       throw directoryInUse(path);
   }
 }
@@ -96,18 +102,18 @@ export function directoryInUse(path: string): Error {
   );
 }
 
-/** Marks the directories, and removes what an interrupted restore has left there. */
+/** Marks the directories, and removes the files that an interrupted restore has left there. */
 export function beginNode(node: RestoreNode): void {
   const { disk } = node.platform;
   refuseUsedDirectories(node);
-  for (const path of pathsOf(node)) {
+  for (const path of nodeDirectories(node)) {
     makeDurableDirectory(disk, path);
     const lock = disk.lock(`${path}/${LOCK_FILE}`);
     if (lock === undefined)
       throw restoreRefused(`another process uses ${path}`, "Wait until it has ended.");
     try {
       writeFileAtomically(disk, `${path}/${UNFINISHED_FILE}`, Buffer.alloc(0));
-      for (const left of dataIn(disk, path).map((name) => `${path}/${name}`)) {
+      for (const left of listNodeData(disk, path).map((name) => `${path}/${name}`)) {
         if (disk.status(left)?.kind === "directory") disk.removeTree(left);
         else disk.remove(left);
       }
@@ -119,8 +125,9 @@ export function beginNode(node: RestoreNode): void {
 
 export function finishNode(node: RestoreNode, isReadOnly: boolean): void {
   const { disk } = node.platform;
-  // A node must not start while one of its directories is marked, because the next restore would empty that one.
-  for (const path of pathsOf(node).reverse()) {
+  // Unmark the metadata directory last. A node must not start while any directory is marked, because the next
+  // restore would empty it.
+  for (const path of nodeDirectories(node).reverse()) {
     if (isReadOnly) disk.rename(`${path}/${UNFINISHED_FILE}`, `${path}/${READ_ONLY_FILE}`);
     else disk.remove(`${path}/${UNFINISHED_FILE}`);
     disk.syncDirectory(path);
@@ -180,7 +187,7 @@ export async function writeNode(node: RestoreNode, source: NodeSource): Promise<
   if (failed !== undefined) throw unwritable(failed.path);
 }
 
-/** After a failure no further log is begun, and those under way end before the files are closed. */
+/** After a failure no further log is started, and running downloads finish before the files are closed. */
 async function writeLogs(
   manager: LogManager,
   node: BrokerConfig,

@@ -4,8 +4,8 @@ import { unlessLost } from "../format/framing.ts";
 import type { Claim } from "../format/schemas.ts";
 
 /**
- * The id that a cluster has today. A restore changes the id, so that no old disk can join. Settings
- * such as those of the Helm chart keep the old one, and a node with an empty disk gets it from them.
+ * The current id of a cluster. A restore changes the id, so that no old disk can join. But settings such as
+ * the Helm chart's keep the old id, which a node with an empty disk would otherwise use.
  */
 export async function currentClusterId(
   store: ObjectStore,

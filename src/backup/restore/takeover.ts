@@ -1,4 +1,4 @@
-/** Passes the bucket from the cluster that has it to another one. */
+/** Transfers the bucket from its current owner to another cluster. */
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { MoldauError } from "../../core/errors.ts";
@@ -15,9 +15,9 @@ const CHECK_MS = 1000;
 
 export type NewClaim = Pick<Claim, "generation" | "ownerId" | "clusterId" | "restoredFrom">;
 
-/** The cluster that has the bucket. */
+/** The cluster that owns the bucket. */
 export interface Owner {
-  /** `undefined` if it is missing or damaged. */
+  /** The owner's claim, or `undefined` if it is missing or damaged. */
   readonly claim: Claim | undefined;
   readonly heartbeats: readonly Heartbeat[];
   readonly isRunning: boolean;
@@ -60,7 +60,10 @@ export function deriveClaim(
   };
 }
 
-/** The claim of an equal restore whose cluster has not started, or else one of the next generation. */
+/**
+ * Reuses the claim of an identical restore whose cluster has not started, or derives a claim of the next
+ * generation.
+ */
 export async function nextClaim(
   store: ObjectStore,
   point: { readonly key: string; readonly generation: number },

@@ -5,7 +5,10 @@ import { unlessLost } from "../format/framing.ts";
 import { listHistory } from "../history/history.ts";
 import { readImage, type BucketReader } from "./saved-point.ts";
 
-/** Brokers keep their own state in these topics, so only a restore of the cluster brings them back. */
+/**
+ * Whether brokers keep their own state in the topic, so that only a restore of the whole cluster brings it
+ * back.
+ */
 export function isClusterTopic(name: string): boolean {
   return [
     "__consumer_offsets",
@@ -15,7 +18,7 @@ export function isClusterTopic(name: string): boolean {
   ].includes(name);
 }
 
-/** Lists the topics that the backup has and `current` lacks, the last deleted one first. */
+/** Lists the topics that the backup has and `current` lacks, most recently deleted first. */
 export async function listDeletedTopics(
   reader: BucketReader,
   current: () => MetadataImage,

@@ -55,7 +55,10 @@ export async function withLaterSegments(
   };
 }
 
-/** A segment whose deletion has begun can never be read again, so the log starts behind it. */
+/**
+ * Drops expired segments. A segment whose deletion has started can never be read again, so the log starts
+ * after it.
+ */
 export function withoutExpired(
   saved: PartitionBackup,
   catalogue: SegmentCatalogue,
@@ -78,7 +81,7 @@ async function listLater(
   for await (const key of listKeys(store, partitionPrefix(catalogue), { signal })) {
     const object = parseObjectKey(key);
     if (object?.kind !== "rsm-manifest" || object.segment.startOffset < fromOffset) continue;
-    // A superseded copy must not stand in for the segment that has replaced it.
+    // A superseded copy must not be used instead of the segment that has replaced it.
     if (
       isExpired(catalogue, object.segment.id) &&
       object.segment.startOffset > catalogue.expiredOffset

@@ -5,7 +5,7 @@ import { unlessLost } from "../format/framing.ts";
 import { mayConcern, Reason } from "../history/events.ts";
 import type { HistoryPoint } from "../history/history.ts";
 
-/** The last time that a `Date` can have. */
+/** The largest timestamp that a `Date` supports. */
 const LAST_DATE_MS = 8.64e15;
 const MISTAKES = [
   Reason.TOPIC_DELETED,
@@ -26,8 +26,8 @@ export interface ChosenPoint<Point> {
 }
 
 /**
- * Chooses the last point that has the topic with all its partitions and whole transactions. An
- * incomplete point is taken only by its name.
+ * Chooses the last point that has the topic with all its partitions and whole transactions. An incomplete
+ * point is used only if it is named.
  * @param history newest first
  * @param topicIdIn finds the id that the topic has in a point
  */
@@ -42,10 +42,12 @@ export async function choosePoint<Point extends ChoosablePoint>(
     if (topicId === undefined) continue;
     const isWhole =
       point.areTransactionsWhole && point.stale.every((stale) => stale.topicId !== topicId);
-    if (choice.point !== "") return { point, warnings: isWhole ? [] : [incompleteText(point)] };
+    if (choice.point !== "") return { point, warnings: isWhole ? [] : [describeIncomplete(point)] };
     if (isWhole) {
       const skipped =
-        incomplete === undefined ? [] : [`${incompleteText(incomplete)} ${takeItText(incomplete)}`];
+        incomplete === undefined
+          ? []
+          : [`${describeIncomplete(incomplete)} ${suggestPoint(incomplete)}`];
       const earlier = choice.timeMs < 0 ? history.slice(history.indexOf(point) + 1) : [];
       const events = await earlierEvents(earlier, { ...choice, topicId }, topicIdIn);
       return { point, warnings: [...skipped, ...events] };
@@ -65,7 +67,10 @@ function candidates<Point extends ChoosablePoint>(
   return kept.filter(({ timeMs }) => timeMs <= choice.timeMs).sort((a, b) => b.timeMs - a.timeMs);
 }
 
-/** If producers have created a deleted topic again, its last point is not the one that is wanted. */
+/**
+ * Warns of earlier points that may be the wanted ones. If producers have re-created a deleted topic, its last
+ * point is not.
+ */
 async function earlierEvents<Point extends ChoosablePoint>(
   earlier: readonly Point[],
   { topic, topicId }: { readonly topic: string; readonly topicId: Uuid },
@@ -81,7 +86,7 @@ async function earlierEvents<Point extends ChoosablePoint>(
         mistake === Reason.TOPIC_DELETED && earlierId === topicId && !event.topics.includes(topic);
       if (earlierId === undefined || hasSurvived) continue;
       warnings.push(
-        `Recovery point ${point.name} has ${topic} as it was before an earlier change (${mistake}). ${takeItText(point)}`,
+        `Recovery point ${point.name} has ${topic} as it was before an earlier change (${mistake}). ${suggestPoint(point)}`,
       );
       break;
     }
@@ -89,11 +94,11 @@ async function earlierEvents<Point extends ChoosablePoint>(
   return warnings;
 }
 
-function incompleteText({ name }: ChoosablePoint): string {
+function describeIncomplete({ name }: ChoosablePoint): string {
   return `Recovery point ${name} is incomplete: it may lack records, or have parts of transactions.`;
 }
 
-function takeItText({ name }: ChoosablePoint): string {
+function suggestPoint({ name }: ChoosablePoint): string {
   return `To restore that point, use --point ${name}.`;
 }
 
@@ -109,6 +114,6 @@ function notFound(
     remedy:
       incomplete === undefined
         ? 'Run "moldau backup list" to see the recovery points and the deleted topics.'
-        : `${incompleteText(incomplete)} ${takeItText(incomplete)}`,
+        : `${describeIncomplete(incomplete)} ${suggestPoint(incomplete)}`,
   });
 }

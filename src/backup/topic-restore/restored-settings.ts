@@ -14,8 +14,8 @@ export interface RestoredSettings {
 }
 
 /**
- * A restored topic has its saved settings, except that retention is off. Its records are older than
- * they were at the point, so retention could delete them as soon as they are back.
+ * A restored topic has its saved settings, except that retention is off. Its records are older than they were
+ * at the point, so retention could delete them as soon as they are restored.
  * @param wasCompacted is `undefined` if the point does not tell
  */
 export function restoredSettings(
@@ -43,7 +43,7 @@ export function restoredSettings(
   for (const [name, total, local] of config.delete ? limits : []) {
     // Other brokers may have other defaults, so even an unlimited default is replaced.
     changes.set(name, "-1");
-    // Local retention follows the total one by default, and the disks must not fill up.
+    // Local retention defaults to the total retention, so keep its old value, or the disks would fill up.
     if (config.tiered && total !== -1 && local === total)
       changes.set(`local.${name}`, config.remoteLogCopyDisable ? "-2" : String(local));
   }

@@ -40,7 +40,7 @@ export async function readSavedOffsets(
   return Map.groupBy(offsets.flat(), ({ groupId }) => groupId);
 }
 
-/** Follows the commits for one topic through a partition of `__consumer_offsets`. */
+/** Replays the offset commits for one topic from a partition of `__consumer_offsets`. */
 export class OffsetReplay {
   readonly #topic: Pick<TopicImage, "name" | "id">;
   readonly #committed: Commits = new Map();
@@ -61,7 +61,10 @@ export class OffsetReplay {
     }
   }
 
-  /** No offset is beyond the end of its partition, because the group would skip new records. */
+  /**
+   * The committed offsets, capped at the end of each partition, because a group beyond it would skip new
+   * records.
+   */
   offsets(endOffsets: readonly number[]): SavedOffset[] {
     return [...this.#committed.values()].flatMap(({ groupId, partition, value }) => {
       const endOffset = endOffsets[partition];

@@ -1,4 +1,4 @@
-/** Gives tiered segments of the backup to a partition of the running cluster. */
+/** Transfers tiered segments of the backup to a partition of the running cluster. */
 import { createHash } from "node:crypto";
 import { readUuid } from "../../core/uuid.ts";
 import { SegmentState, type RemoteSegment } from "../../tiering/catalogue/remote-segment.ts";
@@ -11,7 +11,7 @@ import type { TaskPool } from "../../tiering/tasks/task-pool.ts";
 import { damagedBackup } from "../format/framing.ts";
 import { checkedRecords } from "../verification/checked-objects.ts";
 
-/** These segments share their writes to the catalogue, and are copied again after a failure. */
+/** Number of segments whose events are written together. After a failure all of them are copied again. */
 const SEGMENTS_PER_ROUND = 16;
 
 export interface TransferContext extends TaskContext {
@@ -25,8 +25,8 @@ interface Transfer {
 }
 
 /**
- * Enters the segments into a catalogue, and skips those that it has. The keys of objects contain
- * the name and the id of their topic, so the segments of another topic are copied first.
+ * Adds the segments to a catalogue, and skips those that it already has. Object keys contain the name and id
+ * of their topic, so the segments of another topic are copied first.
  */
 export async function transferSegments(
   context: TransferContext,

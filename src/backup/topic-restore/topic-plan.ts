@@ -29,7 +29,7 @@ export interface PlanContext extends BucketReader {
   readonly config: BrokerConfig;
 }
 
-/** Decides how a topic returns into the cluster whose metadata are `current`. It only reads. */
+/** Plans the restore of a topic into the cluster whose metadata are `current`, without writing anything. */
 export async function planTopicRestore(
   context: PlanContext,
   current: MetadataImage,
@@ -101,7 +101,7 @@ async function findPoint(
   running: RestoreOrder | undefined,
 ): Promise<ChosenPoint<HistoryPoint>> {
   const history = await listHistory(context.store);
-  // A repeated command means the restore that is under way, although there are newer points now.
+  // A repeated command refers to the running restore, even if there are newer points now.
   const isRepeat = running !== undefined && choice.point === "" && choice.timeMs < 0;
   const points = isRepeat ? history.filter(({ key }) => key === running.pointKey) : history;
   return choosePoint(
@@ -111,7 +111,7 @@ async function findPoint(
   );
 }
 
-/** Points of older versions do not have the effective policy. */
+/** Returns `undefined` for points of older versions, which do not store the effective cleanup policy. */
 function wasCompacted(partitions: readonly PartitionBackup[]): boolean | undefined {
   const known = partitions.find(({ cleanup }) => cleanup.expiryOffset >= 0);
   return known && known.cleanup.compactionLagMs >= 0;
@@ -137,7 +137,7 @@ function checkNames(
     );
 }
 
-/** A restore that can never finish must not begin. */
+/** Checks that all objects exist, so that a restore that can never finish does not start. */
 async function checkObjects(
   store: ObjectStore,
   { name, id }: TopicImage,

@@ -1,4 +1,4 @@
-/** Downloads the objects of an item, and checks every checksum that they have. */
+/** Downloads the objects of an item, and checks every checksum in them. */
 import { crc32c } from "../../core/crc32c.ts";
 import type { ObjectSource, ObjectStore } from "../../platform/object-store.ts";
 import { parseLeaderEpochs } from "../../storage/leader-epoch-cache.ts";
@@ -14,7 +14,7 @@ const DOWNLOAD_BYTES = 8 * 1024 * 1024;
 
 interface CheckedObject {
   readonly key: string;
-  /** A source is checked while it is read. */
+  /** The bytes of the object. An `ObjectSource` is checked while it is read. */
   readonly content: Buffer | ObjectSource;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Damage within an object does not show in listings. Its mark makes every verification read the
- * object, so all brokers learn of the damage, and a restart does not forget it.
+ * Marks damaged objects, because listings do not reveal damage within an object. A mark makes every
+ * verification read the object, so all brokers learn of the damage, and it survives a restart.
  */
 import { damageMarkKey } from "../format/keys.ts";
 import type { BucketAccess } from "./item.ts";
@@ -17,9 +17,9 @@ export async function addMarks(
 }
 
 /**
- * Removes the marks of objects that are sound again, or that no point needs.
+ * Removes the marks of objects that are intact again, or that no point needs.
  * @param verification must cover all points and partitions
- * @param earlierMarks were listed before it began; a later mark may belong to a later point
+ * @param earlierMarks were listed before the verification started; a later mark may belong to a later point
  */
 export async function removeMarks(
   { store, signal }: BucketAccess,

@@ -27,7 +27,7 @@ export interface InventoryScope {
 }
 
 export class Inventory {
-  /** Newest first. Bit n of {@link Item.points} stands for key n. */
+  /** The keys of the points, newest first. Bit n of {@link Item.points} stands for key n. */
   readonly pointKeys: readonly string[];
   /** The points that could be read, by their keys. */
   readonly points = new Map<string, RecoveryPoint>();
@@ -60,9 +60,9 @@ export class Inventory {
   }
 
   /**
-   * A running cluster deletes objects after it has dropped their points, or erased a topic from
-   * them. So a problem counts only if an unchanged point is still kept after the problem was found.
-   * @returns the items that are really damaged, and the points that did not expire under the reader
+   * A running cluster deletes objects after it has dropped their points, or erased a topic from them. So a
+   * problem counts only if an unchanged point is still kept after the problem was found.
+   * @returns the items that are really damaged, and the points that did not expire during the pass
    */
   async confirmDamage(): Promise<{ damaged: Item[]; pointKeys: string[] }> {
     const { store, signal } = this.#bucket;
@@ -207,7 +207,7 @@ export class Inventory {
   }
 }
 
-/** The points that name a part, and those that take each partition from it. */
+/** The points that refer to a part, and for each partition the points that take it from this part. */
 interface PartUse {
   readonly bits: bigint[];
   readonly partitions: Map<string, bigint>;
@@ -233,7 +233,7 @@ function pointBit(index: number): bigint {
   return 1n << BigInt(index);
 }
 
-/** Unlike `readHistory`, it includes the points that should be there but cannot be read. */
+/** Unlike `readHistory`, includes the kept points that cannot be read. */
 async function listKeptKeys({ store, signal }: BucketAccess): Promise<string[]> {
   const keys: string[] = [];
   for (const key of await listPointKeys(store, { signal })) {

@@ -3,13 +3,13 @@ import { parseObjectKey } from "../../tiering/objects/object-keys.ts";
 import { itemKeys, type BucketAccess, type Item } from "./item.ts";
 
 interface Listed {
-  /** Bit n stands for key n of the item. */
+  /** The objects that were found. Bit n stands for key n of the item. */
   found: number;
   sizeBytes: number;
   problem?: string | undefined;
 }
 
-/** What one listing of a bucket shows about some items. It takes a request for 1,000 objects. */
+/** The state of some items according to one listing of a bucket. It costs one request per 1,000 objects. */
 export class ItemListing {
   readonly #listed = new Map<Item, Listed>();
 
@@ -27,7 +27,7 @@ export class ItemListing {
     return listing;
   }
 
-  /** The size of all objects of the item. */
+  /** The listing's entry for an item, with the total size of its objects. */
   get(item: Item): Readonly<Listed> | undefined {
     return this.#listed.get(item);
   }

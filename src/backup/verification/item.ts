@@ -61,7 +61,10 @@ export function explainLoss(error: unknown): string {
   throw error;
 }
 
-/** Downloads a few items at a time, and notes their problems. No work continues after it settles. */
+/**
+ * Downloads a few items at a time, and notes their problems. No download is still running when the promise
+ * settles.
+ */
 export async function transferItems<T extends Item>(
   items: readonly T[],
   transfer: (item: T) => Promise<void>,

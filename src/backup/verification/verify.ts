@@ -34,12 +34,12 @@ export interface Verification extends Pass {
   readonly marks: ReadonlySet<string>;
 }
 
-/** Checks that the bucket has what the kept points need. It only reads. */
+/** Checks that the bucket has all objects that the kept points need. It writes nothing. */
 export function verifyBackup(
   bucket: BucketAccess,
   options: VerifyOptions = {},
 ): Promise<Verification> {
-  let sound: DataItem[] = [];
+  let intact: DataItem[] = [];
   let suspects: ReadonlySet<string> | undefined;
   return repeatIfOvertaken(bucket, async () => {
     // A point is written after its objects, so a later listing must show all of them.
@@ -56,7 +56,7 @@ export function verifyBackup(
       item.problem = listing.findProblem(item);
       if (item.problem === undefined) (isMarked ? marked : others).push(item);
     }
-    // A second sample would take as long as the first, and be overtaken too.
+    // A repeated pass draws no new sample, which would take as long as the first and be overtaken too.
     const sample =
       suspects === undefined
         ? options.chooseData?.(others)
@@ -68,12 +68,12 @@ export function verifyBackup(
     );
     const failed = read.filter(({ problem }) => problem !== undefined);
     suspects = new Set(failed.map(({ id }) => id));
-    sound = [...sound, ...read.filter(({ problem }) => problem === undefined)];
-    return { inventory, read: [...sound, ...failed], marks, ...(await inventory.confirmDamage()) };
+    intact = [...intact, ...read.filter(({ problem }) => problem === undefined)];
+    return { inventory, read: [...intact, ...failed], marks, ...(await inventory.confirmDamage()) };
   });
 }
 
-/** Repeats a pass whose newest point has expired under it, so that the result covers a recent point. */
+/** Repeats a pass whose newest point expired meanwhile, so that the result covers a recent point. */
 export async function repeatIfOvertaken<P extends Pass>(
   { store }: BucketAccess,
   run: () => Promise<P>,
@@ -98,7 +98,7 @@ export async function requirePoints(store: ObjectStore): Promise<void> {
   });
 }
 
-/** Draws random items until they have at least `bytes`, or there are `countMax` of them. */
+/** Draws random items until they total at least `bytes`, or `countMax` items are drawn. */
 export function sampleItems<T extends { readonly sizeBytes: number }>(
   random: Random,
   items: readonly T[],

@@ -9,7 +9,7 @@ import { REMOTE_LOG_METADATA_TOPIC } from "../metadata/internal-topics.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
 import type { ReplicaManager } from "../partition/replica-manager.ts";
 
-/** What the parts of one broker's backup share. */
+/** The dependencies that the parts of one broker's backup share. */
 export interface BackupContext extends TaskContext {
   readonly clusterId: string;
   readonly config: BrokerConfig;
@@ -18,7 +18,7 @@ export interface BackupContext extends TaskContext {
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
   readonly transactions: TransactionCoordinator;
-  /** From the beginning of one point to that of the next. */
+  /** The time from the start of one point to the start of the next. */
   readonly periodMs: number;
   /** `rsm.config.backup.retention.ms`. */
   readonly retentionMs: number;
@@ -29,8 +29,14 @@ export interface LedPartition extends TopicIdPartition {
   readonly leaderEpoch: number;
 }
 
-/** The partitions that a point depends on, or those of one leader. A point has its own list of tiered segments. */
-export function* partitionsOf(image: MetadataImage, leaderId?: number): Generator<LedPartition> {
+/**
+ * The partitions that a point covers, optionally of one leader. `__remote_log_metadata` is left out, because
+ * a point has its own list of tiered segments.
+ */
+export function* backedUpPartitions(
+  image: MetadataImage,
+  leaderId?: number,
+): Generator<LedPartition> {
   for (const { name: topic, id: topicId, partitions } of image.topicsByName.values()) {
     if (topic === REMOTE_LOG_METADATA_TOPIC || restoreOrderOf(image, topic) !== undefined) continue;
     for (const [partition, { leader, leaderEpoch }] of partitions.entries()) {
@@ -40,7 +46,7 @@ export function* partitionsOf(image: MetadataImage, leaderId?: number): Generato
 }
 
 /** How many running brokers have a lower id than this one. */
-export function rankOf({ metadata, brokerId }: BackupContext): number {
+export function takeoverRank({ metadata, brokerId }: BackupContext): number {
   return [...metadata.image.brokers.values()].filter(({ id, fenced }) => !fenced && id < brokerId)
     .length;
 }

@@ -3,21 +3,21 @@ import { test } from "node:test";
 import { BucketScene } from "../../backup/points/bucket-scene.fixture.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { pause } from "../../platform/simulated/eventually.fixture.ts";
-import { briefly } from "./briefly.ts";
+import { runBestEffort } from "./best-effort.ts";
 
 test("a step that is slow or fails is logged and stopped, but a bug is not hidden", () =>
   BucketScene.run(async (scene, context) => {
     const signals: AbortSignal[] = [];
     for (const durationMs of [99, 101])
-      await briefly(context, `waiting ${durationMs} ms`, 100, (signal) => {
+      await runBestEffort(context, `waiting ${durationMs} ms`, 100, (signal) => {
         signals.push(signal);
         return pause(context.clock, durationMs);
       });
-    await briefly(context, "writing", 100, () =>
+    await runBestEffort(context, "writing", 100, () =>
       Promise.reject(new MoldauError("denied", { code: "BUCKET_DENIED" })),
     );
     await assert.rejects(
-      briefly(context, "writing", 100, () => Promise.reject(new TypeError("a bug"))),
+      runBestEffort(context, "writing", 100, () => Promise.reject(new TypeError("a bug"))),
       TypeError,
     );
     assert.deepEqual(scene.warnings, [

@@ -14,7 +14,7 @@ import type { BrokerTiering } from "../tiering/broker-tiering.ts";
 import { TopicRestores, type TopicRestoresOptions } from "../topic-restore/topic-restores.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { BackupRequests } from "./backup-requests.ts";
-import { briefly } from "./briefly.ts";
+import { runBestEffort } from "./best-effort.ts";
 import type { SendStep } from "./cut-coordinator.ts";
 import { LastPoint } from "./last-point.ts";
 import { PointMaker } from "./point-maker.ts";
@@ -24,12 +24,12 @@ import { StepServer } from "./step-server.ts";
 import { SelfCheck, type VerificationFigures } from "./verification/self-check.ts";
 
 const REQUEST_MS_MAX = 5000;
-/** How often a new cluster looks whether it has something to back up. */
+/** How often a new cluster checks whether it has anything to back up. */
 const EMPTY_CHECK_MS = 500;
-/** The most that a slow bucket adds to a stop. */
+/** Maximum time that a slow bucket adds to a shutdown. */
 const LAST_READ_MS_MAX = 1000;
 const LAST_POINT_MS_MAX = 4000;
-/** Each new point also wakes the removal of old ones. */
+/** The interval is long, because each new point also wakes the removal of old ones. */
 const REMOVAL_INTERVAL_MS = 24 * 3_600_000;
 
 export interface BrokerBackupOptions
@@ -44,7 +44,10 @@ export interface BrokerBackupOptions
   readonly protection?: BackupContext["protection"];
 }
 
-/** Every broker knows the points of the whole cluster. A figure is `undefined` until it has seen such a point. */
+/**
+ * Metrics of the backup. Every broker knows the points of the whole cluster. A value is `undefined` until the
+ * broker has seen such a point.
+ */
 export interface BackupFigures {
   /** `rsm.config.backup.interval.ms`: the age that the newest complete point should stay below. */
   readonly intervalMs: number;
@@ -52,14 +55,14 @@ export interface BackupFigures {
   readonly isActive: boolean;
   readonly pointTimeMs: number | undefined;
   readonly completePointTimeMs: number | undefined;
-  /** Of the newest point. */
+  /** The number of stale partitions in the newest point. */
   readonly stalePartitions: number | undefined;
   readonly restore: RestoreReport;
   readonly verification: VerificationFigures | undefined;
-  /** Of this broker, since its start. */
+  /** Bytes that this broker has copied since it started. */
   readonly copiedBytes: number;
   readonly errors: number;
-  /** Why a task of this broker is failing now. */
+  /** The error of a task that is currently failing on this broker. */
   readonly failure: MoldauError | undefined;
 }
 
@@ -81,7 +84,7 @@ export class BrokerBackup {
 
   constructor(options: BrokerBackupOptions) {
     const { tiering, clusterId, metadata, replicas, transactions, logger } = options;
-    // A record just misses one point, and the next has the other half of the interval for its uploads.
+    // If a record just misses one point, the next point has the other half of the interval for its uploads.
     const periodMs = tiering.settings.backup.intervalMs / 2;
     const context = {
       ...tiering.context,
@@ -156,13 +159,13 @@ export class BrokerBackup {
     };
   }
 
-  /** Begins a clean stop with a last point, while the broker still leads. */
+  /** Makes a last point at the start of a clean shutdown, while the broker still leads its partitions. */
   async finish(): Promise<void> {
     for (const task of this.#tasks) task.stop();
     if (!this.#isActive) return;
     const lastPoint = new LastPoint(this.#context, this.#maker, this.steps);
     this.#lastPoint = lastPoint;
-    await briefly(
+    await runBestEffort(
       this.#context,
       "making a last recovery point",
       LAST_POINT_MS_MAX,
@@ -173,12 +176,15 @@ export class BrokerBackup {
     );
   }
 
-  /** Comes when the broker has handed over all partitions that another broker can lead. */
+  /** Called when the broker has handed over all partitions that another broker can lead. */
   async warnOfUnsaved(): Promise<void> {
     const lastPoint = this.#lastPoint;
     if (lastPoint === undefined) return;
-    await briefly(this.#context, "reading the last recovery point", LAST_READ_MS_MAX, (signal) =>
-      lastPoint.readSavedEnds(signal),
+    await runBestEffort(
+      this.#context,
+      "reading the last recovery point",
+      LAST_READ_MS_MAX,
+      (signal) => lastPoint.readSavedEnds(signal),
     );
     lastPoint.warnOfUnsaved();
   }
@@ -195,7 +201,10 @@ export class BrokerBackup {
     return this.#context.metadata.image.topic(REMOTE_LOG_METADATA_TOPIC)?.id;
   }
 
-  /** Until then brokers may still be joining, and `__remote_log_metadata` would get too few replicas. */
+  /**
+   * Whether there is anything to back up. Until then brokers may still be joining, and
+   * `__remote_log_metadata` would get too few replicas.
+   */
   get #isActive(): boolean {
     const { topicsByName, acls } = this.#context.metadata.image;
     return topicsByName.size + acls.size > 0;

@@ -1,8 +1,8 @@
 import { BucketScene, ID } from "../../backup/points/bucket-scene.fixture.ts";
 import { Machine } from "../../controller/machine.fixture.ts";
-import { partitionsOf, type BackupContext } from "./backup-context.ts";
+import { backedUpPartitions, type BackupContext } from "./backup-context.ts";
 import { PointMaker } from "./point-maker.ts";
-import { resultOf, StepStatus, type StepRequest, type StepResult } from "./step-messages.ts";
+import { emptyStepResult, StepStatus, type StepRequest, type StepResult } from "./step-messages.ts";
 
 export const PERIOD_MS = 8000;
 
@@ -53,7 +53,7 @@ export class CoordinatorScene {
 
   /** The reports of broker 1 about all its partitions. */
   reports(fields: Partial<StepResult["reports"][number]> = {}): StepResult["reports"] {
-    return Array.from(partitionsOf(this.controller.image, 1), (led) => ({
+    return Array.from(backedUpPartitions(this.controller.image, 1), (led) => ({
       ...led,
       problem: null,
       hasLoss: false,
@@ -68,6 +68,6 @@ export class CoordinatorScene {
 
   async #send(brokerId: number, request: StepRequest): Promise<StepResult> {
     if (brokerId === 1) this.steps.push(request.step);
-    return { ...resultOf(StepStatus.DONE), ...(await this.answer(brokerId, request)) };
+    return { ...emptyStepResult(StepStatus.DONE), ...(await this.answer(brokerId, request)) };
   }
 }

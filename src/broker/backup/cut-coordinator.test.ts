@@ -12,7 +12,7 @@ type Trouble = (scene: CoordinatorScene) => Partial<StepResult> | Promise<never>
 const troubles: [reason: RegExp, Trouble][] = [
   [/broker 1 failed: disk/, () => ({ status: StepStatus.FAILED, failure: "disk" })],
   [/broker 1 failed: gone/, () => Promise.reject(new MoldauError("gone", { code: "TIMED_OUT" }))],
-  [/broker 1 takes no part/, () => ({ status: StepStatus.UNSUPPORTED })],
+  [/broker 1 does not take part/, () => ({ status: StepStatus.UNSUPPORTED })],
   [/its leader has changed/, (scene) => ({ reports: scene.reports({ leaderEpoch: 7 }) })],
   [/offline/, (scene) => ({ reports: scene.reports({ problem: "offline" }) })],
   [/the same bucket/, () => ({ parts: [{ key: "elsewhere", partitions: [], packs: [] }] })],

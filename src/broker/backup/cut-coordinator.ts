@@ -7,9 +7,15 @@ import { NO_LEADER } from "../../metadata/partition-image.ts";
 import type { Timer } from "../../platform/clock.ts";
 import { randomUuid } from "../../platform/random.ts";
 import { checkRunning } from "../../tiering/tasks/sleep.ts";
-import { partitionsOf, type BackupContext } from "./backup-context.ts";
-import { failureOf, judgeCut, type CutVerdict } from "./cut-verdict.ts";
-import { resultOf, Step, StepStatus, type StepRequest, type StepResult } from "./step-messages.ts";
+import { backedUpPartitions, type BackupContext } from "./backup-context.ts";
+import { describeStepFailure, judgeCut, type CutVerdict } from "./cut-verdict.ts";
+import {
+  emptyStepResult,
+  Step,
+  StepStatus,
+  type StepRequest,
+  type StepResult,
+} from "./step-messages.ts";
 import { SILENCE_MS_MAX } from "./step-server.ts";
 import { within } from "./within.ts";
 
@@ -19,7 +25,7 @@ export type SendStep = (brokerId: number, request: StepRequest) => Promise<StepR
 
 export interface CutOptions {
   readonly plan: PointPlan;
-  /** Whether the attempt goes on without the partitions that fail. */
+  /** Whether the attempt continues without the partitions that fail. */
   readonly allowsStale: boolean;
   readonly send: SendStep;
   readonly signal: AbortSignal;
@@ -30,7 +36,7 @@ export class CutCoordinator {
   readonly #context: BackupContext;
   readonly #options: CutOptions;
   readonly #request: Omit<StepRequest, "step">;
-  /** The last answer of each leader. One that has failed is not asked again. */
+  /** The last result of each leader. A leader that has failed is not asked again. */
   readonly #results = new Map<number, StepResult>();
   #keepAlive: Timer | undefined;
   #hasEnded = false;
@@ -53,22 +59,22 @@ export class CutCoordinator {
     };
   }
 
-  /** The brokers serve no other coordinator until `save` has ended. */
+  /** Runs all steps and then `save`. The brokers serve no other coordinator until `save` has finished. */
   async run<T>(save: (cut: ClusterCut & CutVerdict) => Promise<T>): Promise<T> {
     const { metadata, brokerId } = this.#context;
     const leaders = new Set([brokerId]);
-    for (const { leader } of partitionsOf(metadata.image)) leaders.add(leader);
+    for (const { leader } of backedUpPartitions(metadata.image)) leaders.add(leader);
     if (leaders.delete(NO_LEADER) && !this.#options.allowsStale)
       throw new BackupInterruptedError("a partition has no leader");
     for (const id of [...leaders].sort((a, b) => a - b))
-      this.#results.set(id, resultOf(StepStatus.DONE));
+      this.#results.set(id, emptyStepResult(StepStatus.DONE));
     this.#keepBrokersWaiting();
     try {
       return await save(await this.#cut());
     } finally {
       this.#hasEnded = true;
       this.#keepAlive?.cancel();
-      this.#tellAll(Step.END);
+      this.#broadcast(Step.END);
     }
   }
 
@@ -109,10 +115,10 @@ export class CutCoordinator {
         if (result.status === StepStatus.RUNNING) this.#warnIfLate(id);
       } while (result.status === StepStatus.RUNNING && !this.#hasEnded);
       this.#results.set(id, result);
-      const goesOn =
+      const canContinue =
         allowsStale && result.status !== StepStatus.BUSY && id !== this.#context.brokerId;
-      if (result.status !== StepStatus.DONE && !goesOn)
-        throw new BackupInterruptedError(failureOf(id, result));
+      if (result.status !== StepStatus.DONE && !canContinue)
+        throw new BackupInterruptedError(describeStepFailure(id, result));
     };
     const working = [...this.#results].filter(([, { status }]) => status === StepStatus.DONE);
     await Promise.all(working.map(([id]) => ask(id)));
@@ -148,18 +154,21 @@ export class CutCoordinator {
       throw new BackupInterruptedError("the active controller cannot be reached");
   }
 
-  /** A broker with another bucket cannot read the previous point, but the first point has none. */
+  /**
+   * Checks for the first point that all brokers use the same bucket. Later, a broker with another bucket
+   * fails to read the previous point.
+   */
   async #checkBuckets(): Promise<void> {
     const { store } = this.#context;
     const { plan, signal } = this.#options;
     for (const [id, { parts }] of plan.previous === undefined ? this.#results : []) {
-      const isThere =
+      const isStored =
         parts[0] === undefined ||
         (await unlessLost(store.get(parts[0].key, { signal }))) !== undefined;
-      if (!isThere)
+      if (!isStored)
         this.#results.set(
           id,
-          resultOf(
+          emptyStepResult(
             StepStatus.FAILED,
             `its objects are not in ${store.url}; all brokers need the same bucket or a shared folder`,
           ),
@@ -169,12 +178,12 @@ export class CutCoordinator {
 
   #keepBrokersWaiting(): void {
     this.#keepAlive = this.#context.clock.setTimer(SILENCE_MS_MAX / 4, () => {
-      this.#tellAll(Step.KEEP_ALIVE);
+      this.#broadcast(Step.KEEP_ALIVE);
       this.#keepBrokersWaiting();
     });
   }
 
-  #tellAll(step: number): void {
+  #broadcast(step: number): void {
     for (const id of this.#results.keys()) void this.#send(id, step);
   }
 
@@ -184,7 +193,7 @@ export class CutCoordinator {
       return await this.#options.send(id, { ...this.#request, step, missingKeys });
     } catch (error) {
       if (!(error instanceof MoldauError)) throw error;
-      return resultOf(StepStatus.FAILED, error.message);
+      return emptyStepResult(StepStatus.FAILED, error.message);
     }
   }
 }

@@ -7,7 +7,12 @@ import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { judgeCut, type CutVerdict } from "./cut-verdict.ts";
-import { resultOf, StepStatus, type PartitionReport, type StepResult } from "./step-messages.ts";
+import {
+  emptyStepResult,
+  StepStatus,
+  type PartitionReport,
+  type StepResult,
+} from "./step-messages.ts";
 
 const { topicId } = ORDERS;
 const PART = { key: "part", partitions: [{ topicId, partition: 0 }], packs: [] };
@@ -21,7 +26,7 @@ function reported(fields: Partial<PartitionReport> = {}): StepResult {
     changes: [],
     ...fields,
   };
-  return { ...resultOf(StepStatus.DONE), reports: [report], parts: [PART] };
+  return { ...emptyStepResult(StepStatus.DONE), reports: [report], parts: [PART] };
 }
 
 function judge(records: ClusterRecord[], result: StepResult | undefined): Promise<CutVerdict> {
@@ -34,14 +39,14 @@ test("a partition without a sample of its current leader is stale", async () => 
     [{ leader: -1 }, reported(), "it has no leader"],
     [{}, undefined, "its leader has changed"],
     [{ leaderEpoch: 1 }, reported({ hasLoss: true }), "its leader has changed"],
-    [{ leaderEpoch: 1 }, resultOf(StepStatus.DONE), "its leader has changed"],
+    [{ leaderEpoch: 1 }, emptyStepResult(StepStatus.DONE), "its leader has changed"],
     [{}, reported({ problem: "its disk failed" }), "its disk failed"],
-    [{}, resultOf(StepStatus.FAILED, "timeout"), "broker 1 failed: timeout"],
-    [{}, resultOf(StepStatus.BUSY), "broker 1 is making another recovery point"],
+    [{}, emptyStepResult(StepStatus.FAILED, "timeout"), "broker 1 failed: timeout"],
+    [{}, emptyStepResult(StepStatus.BUSY), "broker 1 is making another recovery point"],
     [
       {},
-      resultOf(StepStatus.UNSUPPORTED),
-      "broker 1 takes no part: it is Apache Kafka, has no backups, or denies CLUSTER_ACTION",
+      emptyStepResult(StepStatus.UNSUPPORTED),
+      "broker 1 does not take part: it is Apache Kafka, has no backups, or denies CLUSTER_ACTION",
     ],
   ] as const) {
     const { image: _, ...verdict } = await judge(topicRecords(ORDERS, [state]), result);

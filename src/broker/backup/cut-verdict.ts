@@ -10,11 +10,11 @@ import { withoutRestoringTopics } from "../../metadata/restore-order.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
-import { partitionsOf, type LedPartition } from "./backup-context.ts";
+import { backedUpPartitions, type LedPartition } from "./backup-context.ts";
 import { StepStatus, type PartitionReport, type StepResult } from "./step-messages.ts";
 
 export interface CutVerdict extends Omit<ClusterCut, "timeMs"> {
-  /** Each names a partition and the reason. There are none if the point is complete. */
+  /** The problems, each with a partition and a reason. Empty if the point is complete. */
   readonly problems: readonly string[];
 }
 
@@ -33,7 +33,7 @@ export async function judgeCut(
   >();
   for await (const [id, { reports }] of inSlices(clock, results)) {
     brokers.set(id, {
-      reports: new Map(reports.map((one) => [partitionKey(one), one])),
+      reports: new Map(reports.map((report) => [partitionKey(report), report])),
       accepted: new Set(),
     });
   }
@@ -41,10 +41,10 @@ export async function judgeCut(
   const problems: string[] = [];
   const losses: string[] = [];
   const changes: TopicChange[] = [];
-  for await (const led of inSlices(clock, partitionsOf(image))) {
+  for await (const led of inSlices(clock, backedUpPartitions(image))) {
     const { topic, topicId, partition, leader } = led;
     const report = brokers.get(leader)?.reports.get(partitionKey(led));
-    const reason = problemOf(led, results.get(leader), report);
+    const reason = findPartitionProblem(led, results.get(leader), report);
     if (reason === null) {
       brokers.get(leader)?.accepted.add(partitionKey(led));
       for (const change of report?.changes ?? []) changes.push({ reason: change, topic });
@@ -72,20 +72,21 @@ export async function judgeCut(
   };
 }
 
-function problemOf(
+function findPartitionProblem(
   { leader, leaderEpoch }: LedPartition,
   result: StepResult | undefined,
   report: PartitionReport | undefined,
 ): string | null {
   if (leader === NO_LEADER) return "it has no leader";
-  if (result !== undefined && result.status !== StepStatus.DONE) return failureOf(leader, result);
-  // Its first leader did not know of the partition yet, so it was empty.
+  if (result !== undefined && result.status !== StepStatus.DONE)
+    return describeStepFailure(leader, result);
+  // The partition's first leader did not know of it yet, so it was empty.
   if (result !== undefined && report === undefined && leaderEpoch === 0) return null;
   return report?.leaderEpoch === leaderEpoch ? report.problem : "its leader has changed";
 }
 
-export function failureOf(brokerId: number, { status, failure }: StepResult): string {
+export function describeStepFailure(brokerId: number, { status, failure }: StepResult): string {
   if (status === StepStatus.BUSY) return `broker ${brokerId} is making another recovery point`;
   if (status !== StepStatus.UNSUPPORTED) return `broker ${brokerId} failed: ${failure}`;
-  return `broker ${brokerId} takes no part: it is Apache Kafka, has no backups, or denies CLUSTER_ACTION`;
+  return `broker ${brokerId} does not take part: it is Apache Kafka, has no backups, or denies CLUSTER_ACTION`;
 }

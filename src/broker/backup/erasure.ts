@@ -16,7 +16,7 @@ import type { BackupContext } from "./backup-context.ts";
 import type { PointMaker } from "./point-maker.ts";
 import type { BackupAnswer } from "./running-operations.ts";
 
-/** Erases whole points, or the past of topics, from the bucket. Each step can be repeated. */
+/** Erases whole points, or the history of topics, from the bucket. Each step can be repeated. */
 export class Erasure {
   readonly #context: BackupContext;
   readonly #maker: PointMaker;
@@ -59,7 +59,7 @@ export class Erasure {
       );
     if (request.isDryRun) return { points: planned.map(({ listed }) => listed), warnings };
 
-    // The backup first gets a point without any deleted records, which replaces the forgotten ones.
+    // First make a point without any deleted records, which replaces the forgotten points.
     const current = await this.#maker.makeComplete({ signal });
     const avoidedPacks = await packsWithDeleted(context, current, signal);
     const clean = await this.#maker.makeComplete({ signal, avoidedPacks });

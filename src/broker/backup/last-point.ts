@@ -7,19 +7,24 @@ import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
 import { sleep } from "../../tiering/tasks/sleep.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
-import { partitionsOf, rankOf, type BackupContext, type LedPartition } from "./backup-context.ts";
+import {
+  backedUpPartitions,
+  takeoverRank,
+  type BackupContext,
+  type LedPartition,
+} from "./backup-context.ts";
 import type { PointMaker } from "./point-maker.ts";
 import type { StepServer } from "./step-server.ts";
 
 const CHECK_MS = 20;
-/** Brokers that stop together and get in each other's way try again in the order of their ids. */
+/** Brokers that stop together and conflict retry in the order of their ids, this far apart. */
 const TURN_MS = 100;
 const COMPLETE_ATTEMPTS = 3;
 const NAMED_PARTITIONS_MAX = 10;
 
 /**
- * The recovery point of a clean stop. A broker cannot know whether the others stop too, so each
- * waits for a point that begins after its own stop has begun, and makes it if no other broker does.
+ * The recovery point of a clean stop. A broker cannot know whether the others stop too, so each waits for a
+ * point that begins after its own stop has begun, and makes that point itself if no other broker does.
  */
 export class LastPoint {
   readonly #context: BackupContext;
@@ -34,7 +39,7 @@ export class LastPoint {
     this.#context = context;
     this.#maker = maker;
     this.#steps = steps;
-    this.#pending = [...partitionsOf(context.metadata.image, context.brokerId)];
+    this.#pending = [...backedUpPartitions(context.metadata.image, context.brokerId)];
   }
 
   async make(signal: AbortSignal): Promise<void> {
@@ -46,20 +51,23 @@ export class LastPoint {
         break;
       const allowsStale = failed >= COMPLETE_ATTEMPTS;
       if (allowsStale) await this.readSavedEnds(signal);
-      // An incomplete point makes a restore ask for a choice, so it must be worth that.
+      // An incomplete point forces a choice at a restore, so make one only if there are unsaved records.
       if (allowsStale && this.#unsaved().length === 0) return;
       try {
         if (!isComplete((await this.#maker.make({ allowsStale, signal })).point)) return;
         break;
       } catch (error) {
         if (!(error instanceof BackupInterruptedError)) throw error;
-        await sleep(clock, (rankOf(this.#context) + 1) * TURN_MS, signal);
+        await sleep(clock, (takeoverRank(this.#context) + 1) * TURN_MS, signal);
       }
     }
     this.#pending = [];
   }
 
-  /** Reads nothing if other brokers now lead all partitions that have records. */
+  /**
+   * Reads the end offsets of the newest point, unless other brokers now lead all partitions that have
+   * records.
+   */
   async readSavedEnds(signal: AbortSignal): Promise<void> {
     this.#savedEnds = undefined;
     if (this.#unsaved().length === 0) return;
@@ -71,7 +79,7 @@ export class LastPoint {
     this.#savedEnds = ends;
   }
 
-  /** Says which committed records are in no point. It comes after {@link readSavedEnds}. */
+  /** Warns of committed records that are in no point. Call it after {@link readSavedEnds}. */
   warnOfUnsaved(): void {
     const unsaved = this.#unsaved();
     if (unsaved.length === 0) return;
@@ -97,7 +105,7 @@ export class LastPoint {
   #unsaved(): string[] {
     const { metadata, replicas, brokerId } = this.#context;
     const pending = new Set(this.#pending.map(partitionKey));
-    return [...partitionsOf(metadata.image)].flatMap((led) => {
+    return [...backedUpPartitions(metadata.image)].flatMap((led) => {
       const { topic, partition, leader } = led;
       const isOwn = leader === brokerId || leader === NO_LEADER || pending.has(partitionKey(led));
       const log = replicas.partitionOf(topic, partition)?.log;

@@ -24,9 +24,9 @@ import {
   TRANSACTION_STATE_TOPIC,
 } from "../metadata/internal-topics.ts";
 import type { Partition } from "../partition/partition.ts";
-import { partitionsOf, type BackupContext, type LedPartition } from "./backup-context.ts";
+import { backedUpPartitions, type BackupContext, type LedPartition } from "./backup-context.ts";
 import {
-  resultOf,
+  emptyStepResult,
   Step,
   StepStatus,
   type PartitionReport,
@@ -34,9 +34,12 @@ import {
   type StepResult,
 } from "./step-messages.ts";
 
-/** A point waits for the tiering of more bytes than this. In other topics it copies them before the cut, so that the cut is brief. */
+/**
+ * Above this size, a point waits for tiering. In topics that are not tiered it copies the records before the
+ * cut, so that the cut is brief.
+ */
 const LARGE_BYTES = 8 * 1024 * 1024;
-/** For the high watermark to pass the segments that were rolled. */
+/** Maximum wait for the high watermark to pass the segments that were rolled. */
 const REPLICATION_MS_MAX = 500;
 const CHECK_MS = 20;
 
@@ -56,7 +59,10 @@ interface Sample {
   changes?: readonly string[];
 }
 
-/** The work of one broker for one attempt to make a recovery point. The signal ends it, and releases all that it holds. */
+/**
+ * The work of one broker for one attempt to make a recovery point. Aborting the signal ends the attempt and
+ * releases its pins and holds.
+ */
 export class LeaderAttempt {
   readonly #context: BackupContext;
   readonly #copies: LeaderCopies;
@@ -91,13 +97,16 @@ export class LeaderAttempt {
     else if (step === Step.HOLD_COMMITS) await this.#holdCommits();
     else if (step === Step.RELEASE_COMMITS) this.#releaseCommits();
     else await this.#sample(step);
-    return resultOf(StepStatus.DONE);
+    return emptyStepResult(StepStatus.DONE);
   }
 
-  /** A restore aborts the open transactions, so it needs no records of their coordinators. */
-  #led(): LedPartition[] {
+  /**
+   * The led partitions without `__transaction_state`, which a restore does not need because it aborts open
+   * transactions.
+   */
+  #ledPartitions(): LedPartition[] {
     const { metadata, brokerId } = this.#context;
-    return [...partitionsOf(metadata.image, brokerId)].filter(
+    return [...backedUpPartitions(metadata.image, brokerId)].filter(
       ({ topic }) => topic !== TRANSACTION_STATE_TOPIC,
     );
   }
@@ -105,21 +114,22 @@ export class LeaderAttempt {
   async #prepare(): Promise<void> {
     const { policy, clock } = this.#context;
     await policy.checkWritable();
-    const partitions = this.#led();
+    const partitions = this.#ledPartitions();
     await this.#copies.load(this.#next, partitions, this.#signal);
     this.#prepared = new Set(partitions.map(partitionKey));
     const target = this.#copies.target(this.#next, this.#signal);
     for await (const led of inSlices(clock, partitions)) {
-      await this.#notingProblem({ led }, target, async () => {
-        const { log } = this.#replicaOf(led);
-        if (log.sizeBytes > LARGE_BYTES && !isTieredAtOnce(log)) await this.#copyAhead(led, target);
+      await this.#recordingProblem({ led }, target, async () => {
+        const { log } = this.#requireLeader(led);
+        if (log.sizeBytes > LARGE_BYTES && !isTieredWithoutLag(log))
+          await this.#copyAhead(led, target);
       });
     }
     await target.packs.finish();
   }
 
   async #copyAhead(led: LedPartition, target: CopyTarget): Promise<void> {
-    const cut = await this.#cutOf(led);
+    const cut = await this.#openCut(led);
     try {
       await this.#copies.of(led).copies.update(cut, cut.log.highWatermark, target);
     } finally {
@@ -129,7 +139,7 @@ export class LeaderAttempt {
 
   async #openAll(): Promise<void> {
     const { clock, transactions } = this.#context;
-    for await (const led of inSlices(clock, this.#led())) await this.#open(led);
+    for await (const led of inSlices(clock, this.#ledPartitions())) await this.#open(led);
     await this.#rollLarge();
     // If a commit is stuck, as at a partition without a leader, holding the others would only delay them.
     this.#canHoldCommits = await transactions.commits.finishDecided(this.#signal);
@@ -139,7 +149,7 @@ export class LeaderAttempt {
     const { clock } = this.#context;
     const rolled = new Map<Log, number>();
     for await (const { cut } of inSlices(clock, this.#samples.values())) {
-      if (cut === undefined || cut.log.isOffline || !isTieredAtOnce(cut.log)) continue;
+      if (cut === undefined || cut.log.isOffline || !isTieredWithoutLag(cut.log)) continue;
       const { log, tiered } = cut;
       const sizes = { tieredBytes: totalBytes(tiered), segmentBytes: log.config.segmentBytes };
       const isLarge = log.segments.at(-1)!.sizeBytes > rollBytes(sizes);
@@ -153,19 +163,19 @@ export class LeaderAttempt {
   async #open(led: LedPartition): Promise<Sample> {
     const sample: Sample = { led };
     this.#samples.set(partitionKey(led), sample);
-    await this.#notingProblem(sample, undefined, async () => {
+    await this.#recordingProblem(sample, undefined, async () => {
       // Without the previous state, a deletion or a loss under the former leader would go unnoticed.
       if (led.leaderEpoch > 0 && !this.#prepared.has(partitionKey(led)))
         throw new BackupInterruptedError("its leader has changed");
-      sample.cut = await this.#cutOf(led);
+      sample.cut = await this.#openCut(led);
       if (this.#signal.aborted) sample.cut.release();
     });
     return sample;
   }
 
-  #cutOf(led: LedPartition, endOffset = Infinity): Promise<LogCut> {
+  #openCut(led: LedPartition, endOffset = Infinity): Promise<LogCut> {
     const { clock, journal } = this.#context;
-    const { log } = this.#replicaOf(led);
+    const { log } = this.#requireLeader(led);
     const catalogue = log.config.tiered ? journal.catalogueOf(led) : undefined;
     const isSmall = log.localStartOffset <= log.logStartOffset && log.sizeBytes <= LARGE_BYTES;
     if (log.config.tiered && catalogue === undefined && !isSmall)
@@ -180,7 +190,7 @@ export class LeaderAttempt {
   }
 
   async #sample(step: number): Promise<void> {
-    const due = this.#led().filter(
+    const due = this.#ledPartitions().filter(
       ({ topic }) => (SAMPLING_STEPS.get(topic) ?? Step.SAMPLE_RECORDS) === step,
     );
     for await (const led of inSlices(this.#context.clock, due)) {
@@ -188,8 +198,8 @@ export class LeaderAttempt {
         this.#samples.get(partitionKey(led)) ??
         (led.leaderEpoch === 0 ? await this.#open(led) : undefined);
       if (sample?.cut === undefined) continue;
-      await this.#notingProblem(sample, undefined, () => {
-        const { log } = this.#replicaOf(sample.led);
+      await this.#recordingProblem(sample, undefined, () => {
+        const { log } = this.#requireLeader(sample.led);
         if (log !== sample.cut?.log)
           throw new BackupInterruptedError("it has moved to another directory");
         sample.endOffset = log.highWatermark;
@@ -200,7 +210,7 @@ export class LeaderAttempt {
   #releaseCommits(): void {
     const { metadata, brokerId } = this.#context;
     const quietEpochs = this.#hold?.release();
-    for (const led of partitionsOf(metadata.image, brokerId)) {
+    for (const led of backedUpPartitions(metadata.image, brokerId)) {
       if (led.topic !== TRANSACTION_STATE_TOPIC) continue;
       const isQuiet = quietEpochs?.get(led.partition) === led.leaderEpoch;
       this.#samples.set(
@@ -219,7 +229,7 @@ export class LeaderAttempt {
     const reports: PartitionReport[] = [];
     for await (const sample of inSlices(this.#context.clock, this.#samples.values())) {
       const { led } = sample;
-      await this.#notingProblem(sample, target, async () => {
+      await this.#recordingProblem(sample, target, async () => {
         await this.#awaitTiering(sample, untilMs);
         if (sample.cut !== undefined) backups.push(await this.#backUp(sample, sample.cut, target));
       });
@@ -229,16 +239,19 @@ export class LeaderAttempt {
     }
     await target.packs.finish();
     return {
-      ...resultOf(StepStatus.DONE),
+      ...emptyStepResult(StepStatus.DONE),
       reports,
       parts: await this.#copies.writeParts(this.#next, backups, this.#signal),
     };
   }
 
-  /** Saves a second upload of closed segments. Those that are not tiered in time, or wait for a transaction, are copied. */
+  /**
+   * Waits for closed segments to be tiered, which saves a second upload. Segments that are late, or wait for
+   * a transaction, are copied.
+   */
   async #awaitTiering(sample: Sample, untilMs: number): Promise<void> {
     const { led, cut, endOffset } = sample;
-    if (cut === undefined || endOffset === undefined || !isTieredAtOnce(cut.log)) return;
+    if (cut === undefined || endOffset === undefined || !isTieredWithoutLag(cut.log)) return;
     const { log } = cut;
     const stableOffset = Math.min(endOffset, log.lastStableOffset);
     const stable = log.segments.filter(({ baseOffset }) => baseOffset <= stableOffset);
@@ -251,7 +264,7 @@ export class LeaderAttempt {
       () => hasLostStart() || log.tiering.highestOffset + 1 >= stable.at(-1)!.baseOffset,
       untilMs,
     );
-    const later = await this.#cutOf(led, endOffset);
+    const later = await this.#openCut(led, endOffset);
     const isSame = later.logStartOffset === cut.logStartOffset && later.log === log;
     if (isSame) sample.cut = later;
     (isSame && !this.#signal.aborted ? cut : later).release();
@@ -274,7 +287,8 @@ export class LeaderAttempt {
     sample.hasLoss =
       this.#reportsRefill(led) || (saved !== undefined && cut.hasLost(saved, endOffset));
     const { clock, periodMs } = this.#context;
-    // If one of the two clocks is ahead, what it expires must not count as expected.
+    // Use the earlier of the two clocks, so that expiry caused by a clock that is ahead does not count as
+    // expected.
     const nowMs = Math.min(clock.nowMs(), this.#next.timeMs);
     const cleanup = describeCleanup(cut, nowMs + 2 * periodMs);
     const expectedOffset = Math.max(logStartOffset, saved?.cleanup.expiryOffset ?? 0);
@@ -294,14 +308,17 @@ export class LeaderAttempt {
     return backup;
   }
 
-  /** One point notes a lost disk, so that the alert outlasts a restart of this broker. */
+  /**
+   * Whether this point reports a lost disk. Exactly one point does, so that the alert survives a restart of
+   * this broker.
+   */
   #reportsRefill({ topic, partition }: LedPartition): boolean {
     const replica = this.#context.replicas.partitionOf(topic, partition);
     if (replica?.lossPoint === "next") replica.lossPoint = this.#next.sequence;
     return replica?.lossPoint === this.#next.sequence;
   }
 
-  #replicaOf({ topic, topicId, partition, leaderEpoch }: LedPartition): Partition {
+  #requireLeader({ topic, topicId, partition, leaderEpoch }: LedPartition): Partition {
     const replica = this.#context.replicas.partitionOf(topic, partition);
     if (replica?.topicId !== topicId || replica.isOffline)
       throw new BackupInterruptedError("its log is not open");
@@ -314,8 +331,11 @@ export class LeaderAttempt {
     return replica;
   }
 
-  /** The problem of one partition does not end the step. The loss of a pack does, because other partitions share it. */
-  async #notingProblem(
+  /**
+   * Records an error of one partition without failing the step. A failed pack fails the step, because other
+   * partitions share it.
+   */
+  async #recordingProblem(
     sample: Sample,
     target: CopyTarget | undefined,
     work: () => void | Promise<void>,
@@ -335,7 +355,7 @@ export class LeaderAttempt {
   }
 }
 
-function isTieredAtOnce({ config }: Log): boolean {
+function isTieredWithoutLag({ config }: Log): boolean {
   return (
     config.tiered &&
     !config.remoteLogCopyDisable &&

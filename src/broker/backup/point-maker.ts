@@ -18,7 +18,7 @@ import type { BackupContext } from "./backup-context.ts";
 import { CutCoordinator, type CutOptions, type SendStep } from "./cut-coordinator.ts";
 import type { CutVerdict } from "./cut-verdict.ts";
 
-/** The pauses between the attempts at a point that a client waits for. */
+/** The backoff between attempts at a point that a client waits for. */
 const RETRY_PAUSES_MS = [100, 300, 1000, 2000, 4000, 8000];
 
 export interface PointMakerOptions {
@@ -58,7 +58,7 @@ export class PointMaker {
     this.removal = new PointRemoval(context);
   }
 
-  /** As of the last look at the bucket. */
+  /** The newest point at the last listing of the bucket. */
   get newest(): StoredPoint | undefined {
     return this.#newest;
   }
@@ -67,7 +67,10 @@ export class PointMaker {
     return this.#complete?.timeMs;
   }
 
-  /** Looks at the bucket. With `"fresh"` it reads the newest point again, so that the next one is not built on one that is lost. */
+  /**
+   * Lists the bucket and plans the next point. With `"fresh"` it reads the newest point again, so that the
+   * next point is not built on a lost one.
+   */
   async plan(how: "cached" | "fresh", signal: AbortSignal): Promise<PointPlan> {
     const { clock, clusterId } = this.#context;
     const claim = await this.#options.claim.check();
@@ -84,7 +87,7 @@ export class PointMaker {
     // A listing whose newest point is gone may be out of date.
     if (newest?.key === lastKey)
       this.neededSegments.update({ newest, round: sequence, listedAtMs });
-    await this.#follow(newest, signal);
+    await this.#setNewest(newest, signal);
     // The parts of a point still name the copies of its forgotten topics, which are erased.
     const isBase =
       newest?.point.generation === generation && newest.point.forgottenTopicIds.length === 0;
@@ -101,7 +104,7 @@ export class PointMaker {
     };
   }
 
-  /** Makes one attempt, after those that this broker has already begun. */
+  /** Makes one attempt, after the attempts that this broker has already started. */
   make(options: PointOptions): Promise<StoredPoint> {
     const made = this.#making.then(() => this.#make(options));
     this.#making = made.catch(() => undefined);
@@ -138,7 +141,7 @@ export class PointMaker {
     }
     if (this.#missingKeys.length === 0 || newest.key !== this.#newest?.key) return;
     logger.warn(
-      `${store.url} has lost ${firstOf(this.#missingKeys)}, so the next recovery point copies their content again`,
+      `${store.url} has lost ${summarizeList(this.#missingKeys)}, so the next recovery point copies their content again`,
       {
         code: "BACKUP_DAMAGED",
         remedy: "Check that no lifecycle rule and no other program deletes objects there.",
@@ -163,7 +166,7 @@ export class PointMaker {
         const stored = await writePoint(this.#context, { ...plan, ...history }, cut, signal);
         const kept = new Set(keptKeys(stored));
         this.#obsoleteHolds = holds.filter(({ pointKey }) => !kept.has(pointKey));
-        await this.#follow(stored, signal);
+        await this.#setNewest(stored, signal);
         this.#log(stored, cut, plan.previous);
         logEvents(this.#context.logger, stored.point);
         onPoint();
@@ -172,7 +175,7 @@ export class PointMaker {
     );
   }
 
-  async #follow(newest: StoredPoint | undefined, signal: AbortSignal): Promise<void> {
+  async #setNewest(newest: StoredPoint | undefined, signal: AbortSignal): Promise<void> {
     this.#newest = newest;
     const key = newest?.point.earlier.find((entry) => entry.isComplete)?.key;
     if (newest !== undefined && isComplete(newest.point))
@@ -192,13 +195,15 @@ export class PointMaker {
     const { logger, store } = this.#context;
     const line = `recovery point ${point.sequence} in ${store.url}`;
     if (problems.length > 0)
-      logger.warn(`${line} is incomplete: ${firstOf(problems)}`, { code: "BACKUP_INCOMPLETE" });
+      logger.warn(`${line} is incomplete: ${summarizeList(problems)}`, {
+        code: "BACKUP_INCOMPLETE",
+      });
     else if (previous !== undefined && isComplete(previous.point))
       logger.debug(`${line} is complete`);
     else logger.info(`${line} is complete`);
     if (losses.length === 0) return;
     logger.warn(
-      `${firstOf(losses)} lost committed records; the recovery point with them stays for at least ${LOSS_KEPT_DAYS} days`,
+      `${summarizeList(losses)} lost committed records; the recovery point with them stays for at least ${LOSS_KEPT_DAYS} days`,
       {
         code: "BACKUP_HAS_LOST_RECORDS",
         remedy: 'To get them back, see "moldau restore --dry-run".',
@@ -207,6 +212,6 @@ export class PointMaker {
   }
 }
 
-function firstOf([first = "", ...others]: readonly string[]): string {
+function summarizeList([first = "", ...others]: readonly string[]): string {
   return others.length === 0 ? first : `${first} (and ${others.length} more)`;
 }

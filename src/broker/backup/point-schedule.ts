@@ -1,12 +1,15 @@
 import { BackupInterruptedError } from "../../backup/interruption.ts";
 import type { StoredPoint } from "../../backup/points/kept-points.ts";
-import { rankOf, type BackupContext } from "./backup-context.ts";
+import { takeoverRank, type BackupContext } from "./backup-context.ts";
 import type { PointMaker } from "./point-maker.ts";
 
-/** The pause before the first point, and between the turns of two brokers to take over. */
+/** Maximum delay before the first point, and between the takeovers of two brokers. */
 const TURN_MS_MAX = 5000;
 const RETRY_MS_MIN = 100;
-/** Before a point is made without the partitions that fail. They must also have failed for half a period. */
+/**
+ * Failed attempts before a point is made without the failing partitions. They must also have failed for half
+ * a period.
+ */
 const COMPLETE_ATTEMPTS_MIN = 3;
 
 export interface PointScheduleOptions {
@@ -55,7 +58,7 @@ export class PointSchedule {
       clock.monotonicMs() - attempts.sinceMs >= periodMs / 2;
     try {
       const { key } = await maker.make({ allowsStale, signal });
-      // Compaction and retention need time between two points, however long these take.
+      // Compaction and retention need time between two points, however long the points take.
       this.#last = {
         key,
         dueAtMs: Math.max(attempts.sinceMs + periodMs, clock.monotonicMs() + periodMs / 4),
@@ -64,7 +67,7 @@ export class PointSchedule {
       return 0;
     } catch (error) {
       if (!(error instanceof BackupInterruptedError) || allowsStale) throw error;
-      logger.debug(`a recovery point is begun again: ${error.message}`);
+      logger.debug(`retrying a recovery point: ${error.message}`);
       const pauseMs = Math.ceil(Math.min(RETRY_MS_MIN * 3 ** attempts.failed++, periodMs / 16));
       return pauseMs + random.below(pauseMs);
     }
@@ -76,7 +79,7 @@ export class PointSchedule {
     return (
       periodMs -
       Math.min(Math.max(ageMs, 0), periodMs) +
-      (rankOf(this.#context) + 1) * Math.min(TURN_MS_MAX, periodMs / 4)
+      (takeoverRank(this.#context) + 1) * Math.min(TURN_MS_MAX, periodMs / 4)
     );
   }
 }

@@ -8,7 +8,7 @@ import { BackupRequests } from "./backup-requests.ts";
 import { CoordinatorScene } from "./coordinator-scene.fixture.ts";
 import { PointMaker } from "./point-maker.ts";
 import type { BackupAnswer } from "./running-operations.ts";
-import { resultOf, StepStatus } from "./step-messages.ts";
+import { emptyStepResult, StepStatus } from "./step-messages.ts";
 
 export const RETENTION_MS = 86_400_000;
 
@@ -29,7 +29,7 @@ export class RequestScene {
     this.#context = { ...context, retentionMs: RETENTION_MS };
     const maker = new PointMaker(this.#context, {
       claim: { check: async () => ({ generation: 1, ownerId: ID }) },
-      send: async () => resultOf(StepStatus.DONE),
+      send: async () => emptyStepResult(StepStatus.DONE),
       isBusy: () => false,
       onPoint: () => undefined,
       damagedKeys: () => [],

@@ -5,15 +5,18 @@ import { within } from "./within.ts";
 
 /** An operation that takes longer is answered with `RUNNING`. */
 const ANSWER_MS_MAX = 1000;
-/** How long a result waits for a client that has stopped asking. */
+/** How long a result is kept for a client that has stopped polling. */
 const RESULT_KEPT_MS = 60_000;
 const OPERATIONS_MAX = 64;
-/** A string of the protocol has a limit, and an error may quote input of any length. */
+/**
+ * Messages are truncated, because protocol strings have a length limit and an error may quote input of any
+ * length.
+ */
 const MESSAGE_LENGTH_MAX = 2000;
 
 export type BackupAnswer = Partial<BackupResponse>;
 
-/** Runs operations that may outlast a request. They continue if their client goes away. */
+/** Runs operations that may outlast a request. They continue if their client disconnects. */
 export class RunningOperations {
   readonly #clock: Clock;
   readonly #abort = new AbortController();
@@ -24,7 +27,7 @@ export class RunningOperations {
     this.#clock = clock;
   }
 
-  /** Begins the work, unless an operation with this id is under way or has an unfetched result. */
+  /** Starts the work, unless an operation with this id is running or has an unfetched result. */
   async answer(
     id: string,
     work: (signal: AbortSignal) => Promise<BackupAnswer>,

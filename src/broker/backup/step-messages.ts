@@ -1,6 +1,6 @@
 /**
- * The steps of a recovery point travel in a tagged field of WriteTxnMarkers without markers. So they need the rights of a
- * broker, clients see no further API, and Apache Kafka answers without the field.
+ * The steps of a recovery point travel in a tagged field of WriteTxnMarkers without markers. So they need the
+ * permissions of a broker, clients see no additional API, and Apache Kafka answers without the field.
  */
 import { partEntry, partitionId } from "../../backup/format/schemas.ts";
 import { request, response } from "../../protocol/api-message.ts";
@@ -29,15 +29,15 @@ export const Step = {
   /** Notes where the logs start, and keeps their records. */
   OPEN: 2,
   HOLD_COMMITS: 3,
-  /** Before the records, so that no group stands beyond them or beyond their results. */
+  /** Comes before the records, so that no group offset is ahead of the sampled records or of their results. */
   SAMPLE_OFFSETS: 4,
   SAMPLE_RECORDS: 5,
-  /** After the records, so that each of them has its schema. */
+  /** Comes after the records, so that every sampled record has its schema. */
   SAMPLE_SCHEMAS: 6,
   RELEASE_COMMITS: 7,
   UPLOAD: 8,
   END: 9,
-  /** At any time: the coordinator is still at work. */
+  /** May be sent at any time, to show that the coordinator is still working. */
   KEEP_ALIVE: 10,
 } as const;
 
@@ -45,7 +45,7 @@ export const StepStatus = {
   /** The field is absent. */
   UNSUPPORTED: 0,
   DONE: 1,
-  /** The coordinator asks again. */
+  /** The step has not finished, and the coordinator polls again. */
   RUNNING: 2,
   /** The broker works for another coordinator. */
   BUSY: 3,
@@ -53,7 +53,7 @@ export const StepStatus = {
 } as const;
 
 const stepRequest = struct("BackupStep", {
-  /** 0 if the field is absent. */
+  /** The step to run, or 0 if the field is absent. */
   step: int8("0+"),
   attemptId: uuid("0+"),
   coordinatorId: int32("0+"),
@@ -61,7 +61,7 @@ const stepRequest = struct("BackupStep", {
   sequence: int64("0+"),
   contentsKey: string("0+", { nullableVersions: "0+", default: null }),
   missingKeys: array("0+", "string"),
-  /** By the clock of the coordinator; −1 from versions without a history. */
+  /** The time on the coordinator's clock, or −1 from versions without a history. */
   timeMs: int64("0+", { tag: 1, taggedVersions: "0+", default: -1 }),
 });
 export type StepRequest = ValueOf<typeof stepRequest>;
@@ -86,11 +86,11 @@ const stepResult = struct("BackupStepResult", {
 });
 export type StepResult = ValueOf<typeof stepResult>;
 
-export function resultOf(status: number, failure = ""): StepResult {
+export function emptyStepResult(status: number, failure = ""): StepResult {
   return { status, failure, reports: [], parts: [] };
 }
 
-/** Far above the tags that Kafka counts up from 0. */
+/** The tag is far above Kafka's own tags, which count up from 0. */
 const TAGGED = { tag: 19_788, taggedVersions: "1+" } as const;
 
 export const markersOrStepRequest = request(ApiKey.WRITE_TXN_MARKERS, {

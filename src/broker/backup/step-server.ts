@@ -3,12 +3,18 @@ import { MoldauError } from "../../core/errors.ts";
 import type { Timer } from "../../platform/clock.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { LeaderAttempt } from "./leader-attempt.ts";
-import { resultOf, Step, StepStatus, type StepRequest, type StepResult } from "./step-messages.ts";
+import {
+  emptyStepResult,
+  Step,
+  StepStatus,
+  type StepRequest,
+  type StepResult,
+} from "./step-messages.ts";
 import { within } from "./within.ts";
 
 /** A step that takes longer is answered with `RUNNING`. */
 const ANSWER_MS_MAX = 1000;
-/** An attempt ends if its coordinator is silent for so long. */
+/** An attempt ends if its coordinator is silent for this long. */
 export const SILENCE_MS_MAX = 8000;
 
 interface Session {
@@ -47,31 +53,36 @@ export class StepServer {
   async serve(request: StepRequest): Promise<StepResult> {
     const { clock } = this.#context;
     const { step, attemptId, coordinatorId } = request;
-    if (this.#isClosed) return resultOf(StepStatus.FAILED, "it is stopping");
-    // The point of an older version would drop the history. No coordinator goes on after `BUSY`.
-    if (request.timeMs === -1 && this.#hasHistory()) return resultOf(StepStatus.BUSY);
+    if (this.#isClosed) return emptyStepResult(StepStatus.FAILED, "it is stopping");
+    // The point of an older version would drop the history. Every coordinator gives up after `BUSY`.
+    if (request.timeMs === -1 && this.#hasHistory()) return emptyStepResult(StepStatus.BUSY);
     let session = this.#session;
     if (session?.first.attemptId !== attemptId) {
       if (step !== Step.PREPARE)
-        return resultOf(
+        return emptyStepResult(
           StepStatus.FAILED,
           "it has restarted, or did not hear from the coordinator in time",
         );
       if (session !== undefined && session.first.coordinatorId !== coordinatorId)
-        return resultOf(StepStatus.BUSY);
+        return emptyStepResult(StepStatus.BUSY);
       session = this.#begin(request);
     }
     session.expiry?.cancel();
     session.expiry = clock.setTimer(SILENCE_MS_MAX, () => this.#end());
     if (step === Step.END) this.#end();
-    if (step === Step.END || step === Step.KEEP_ALIVE) return resultOf(StepStatus.DONE);
+    if (step === Step.END || step === Step.KEEP_ALIVE) return emptyStepResult(StepStatus.DONE);
     if (step === session.step + 1 && step <= Step.UPLOAD) {
       session.step = step;
       session.result = session.attempt.run(step).catch(asResult);
     }
     if (step !== session.step)
-      return resultOf(StepStatus.FAILED, `step ${step} does not follow step ${session.step}`);
-    return (await within(clock, ANSWER_MS_MAX, session.result)) ?? resultOf(StepStatus.RUNNING);
+      return emptyStepResult(
+        StepStatus.FAILED,
+        `step ${step} does not follow step ${session.step}`,
+      );
+    return (
+      (await within(clock, ANSWER_MS_MAX, session.result)) ?? emptyStepResult(StepStatus.RUNNING)
+    );
   }
 
   close(): void {
@@ -103,5 +114,5 @@ export class StepServer {
 
 function asResult(error: unknown): StepResult {
   if (!(error instanceof MoldauError)) throw error;
-  return resultOf(StepStatus.FAILED, error.message);
+  return emptyStepResult(StepStatus.FAILED, error.message);
 }

@@ -1,6 +1,9 @@
 import type { Clock } from "../../platform/clock.ts";
 
-/** `undefined` if the work takes longer. It goes on then, and its failure is ignored. */
+/**
+ * Resolves with `undefined` if the work takes longer than `timeoutMs`. The work then continues, and its
+ * failure is ignored.
+ */
 export function within<T>(
   clock: Clock,
   timeoutMs: number,

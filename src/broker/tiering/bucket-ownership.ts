@@ -11,7 +11,7 @@ import { storageSettingsOf } from "../../storage/storage-settings.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { TaskGroup, type TaskGroupOptions } from "../../tiering/tasks/task-group.ts";
-import { briefly } from "../backup/briefly.ts";
+import { runBestEffort } from "../backup/best-effort.ts";
 import { BrokerCluster, type BrokerClusterOptions } from "./broker-cluster.ts";
 
 const HEARTBEATS_PER_BACKUP_INTERVAL = 4;
@@ -68,7 +68,7 @@ export class BucketOwnership {
     const context = this.#context;
     const isNew = (): boolean => this.#cluster.ownerId() === undefined;
     let refusal: MoldauError | undefined;
-    await briefly(context, "checking who owns the bucket", START_MS_MAX, async (signal) => {
+    await runBestEffort(context, "checking who owns the bucket", START_MS_MAX, async (signal) => {
       // A failure is ignored here, because the first heartbeat reports it.
       if (!isNew()) return void (await Promise.allSettled([this.claim.find()]));
       const found = await refusalOfNewCluster(context.store, { signal });
@@ -117,7 +117,7 @@ export class BucketOwnership {
   /** Called when the broker no longer leads any partition. From then on it changes nothing in the bucket. */
   signOff(): Promise<void> {
     this.close();
-    return briefly(this.#context, "writing the last heartbeat", LAST_HEARTBEAT_MS_MAX, () =>
+    return runBestEffort(this.#context, "writing the last heartbeat", LAST_HEARTBEAT_MS_MAX, () =>
       this.claim.stop(),
     );
   }

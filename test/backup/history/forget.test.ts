@@ -200,7 +200,7 @@ test("a broker erases a pack again if a whole erasure has passed during its repa
     await tiered.deleteTopic();
     assert.equal((await forget(tiered, orders)).status, BackupStatus.DONE);
     upload.release();
-    await tiered.logged("infos", /is whole again/);
+    await tiered.logged("infos", /is intact again/);
     assert.deepEqual(kindsWithSecret(tiered), []);
     await assertPointsAreWhole(backup);
   }));

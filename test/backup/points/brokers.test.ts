@@ -35,7 +35,7 @@ test("brokers make points with their logins, and a client without rights cannot 
 });
 
 for (const [setting, reason] of [
-  ["rsm.config.backup.enable=false", /broker 1 takes no part/],
+  ["rsm.config.backup.enable=false", /broker 1 does not take part/],
   ["rsm.config.tier=s3://bucket/other", /broker 1 failed: .*is not the bucket of this cluster/],
 ] as const) {
   test(`a broker with ${setting} is named, and the others are backed up`, () =>

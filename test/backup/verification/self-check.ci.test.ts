@@ -27,7 +27,7 @@ test("damage to a deleted topic is reported after a start, until a copy has repa
     assert.equal(tiered.node().broker.backup?.figures().verification?.damagedObjects, 1);
     await repairFromCopy({ from: vault, to: live });
     await untilVerified(tiered, { damagedObjects: 0 });
-    await tiered.logged("infos", /is whole again/);
+    await tiered.logged("infos", /is intact again/);
   }));
 
 test("new points are not built on damage that cannot be repaired", () =>

@@ -11,7 +11,7 @@ import type { BackupContext } from "../backup-context.ts";
 interface Repair {
   readonly item: Item;
   readonly inventory: Inventory;
-  /** Called before the upload, because one that fails may still land. */
+  /** Called before the upload, because an upload that fails may still be stored. */
   readonly onUpload: () => void;
 }
 
@@ -35,7 +35,7 @@ export async function repairItem(
     if (item.kind === "pack")
       return await rebuildPack(repair, item, (id) => findReplica(context, id)?.log);
     const replica = findReplica(context, item);
-    // The indexes of replicas differ, so only one of them may write the segment.
+    // The indexes of replicas differ, so only the leader may write the segment.
     if (replica?.isLeader !== true) return false;
     const segment = journal
       .catalogueOf(replica)

@@ -25,7 +25,8 @@ export class LostSegments {
   /** The offset from which a replica must keep its local segments, or Infinity. */
   retainedFrom(replica: LocalReplica): number {
     const { logStartOffset, localStartOffset, directory } = replica.log;
-    // Otherwise a restart would delete what the previous process has retained.
+    // Keep everything until the first verification, or a restart would delete what the previous process has
+    // retained.
     if (this.#byPartition === undefined) return directory.isFull ? Infinity : 0;
     const lost = this.#byPartition.get(partitionKey(replica)) ?? [];
     const local = lost.filter(

@@ -8,15 +8,21 @@ const EARLIER_POINTS_PER_ROUND = 2;
 /** The average download of a round, for packs and again for segments. */
 const BYTES_PER_ROUND = 8 * 1024 * 1024;
 const PACKS_PER_ROUND_MAX = 4;
-/** Half an hour by default. */
+/** Minimum number of periods between two rounds: half an hour by default. */
 const ROUND_PERIODS_MIN = 12;
-/** An idle broker makes about 30 other requests in the period of one recovery point. */
+/**
+ * The request budget per period of a recovery point. An idle broker makes about 30 other requests in that
+ * time.
+ */
 const REQUESTS_PER_PERIOD = 3;
 
 /** Chooses what each routine verification covers, so that its cost has a bound. */
 export class RoutineScope {
   readonly #random: Random;
-  /** Negative after a download that was larger than the budget, until later rounds have paid for it. */
+  /**
+   * The download budget. It is negative after a download that exceeded it, until later rounds have made up
+   * for that.
+   */
   readonly #budgetBytes = { pack: 0, segment: 0 };
   #lastKey = "";
 
@@ -24,7 +30,7 @@ export class RoutineScope {
     this.#random = random;
   }
 
-  /** Takes the newest point, and the next ones on a walk from the newest to the oldest. */
+  /** Chooses the newest point, and the next few points of a cycle from the newest to the oldest. */
   choosePoints(keys: readonly string[]): string[] {
     const start = Math.max(
       1,
@@ -55,14 +61,15 @@ export function pausePeriods(requests: number): number {
   return Math.max(ROUND_PERIODS_MIN, requests / REQUESTS_PER_PERIOD);
 }
 
-/** The further pause after a failed round. Only a cheap round is repeated within seconds. */
+/** The additional backoff after a failed round, in periods. Only a cheap round is retried within seconds. */
 export function retryPeriods(requests: number): number {
   return Math.min(ROUND_PERIODS_MIN, pausePeriods(requests) - ROUND_PERIODS_MIN);
 }
 
 /**
- * After a restore or its undo, the other cluster may have deleted segments that only this cluster's
- * points will name. Local retention waits too, so a partition that stays offline delays one round.
+ * Whether verification must wait for a point of this cluster. After a restore or its undo, the other cluster
+ * may have deleted segments that only this cluster's points will refer to. Local retention waits too, so a
+ * partition that stays offline delays verification by at most one round.
  */
 export function awaitsOwnPoint(
   newest: Pick<RecoveryPoint, "clusterId" | "generation" | "sequence" | "stale">,

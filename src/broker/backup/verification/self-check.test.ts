@@ -110,7 +110,7 @@ test("a lost segment is reported and kept locally until it is back", () =>
     await run();
     assert.deepEqual(
       [retainedFrom(), lines],
-      [Infinity, [`the backup in ${backup.store.url} is whole again`]],
+      [Infinity, [`the backup in ${backup.store.url} is intact again`]],
     );
   }));
 

@@ -29,17 +29,20 @@ export interface VerificationFigures extends VerificationReport {
   readonly repairedObjects: number;
 }
 
-/** Verifies the backup in rounds, repairs what this broker's replicas have, and reports the rest. */
+/**
+ * Verifies the backup in rounds, repairs the objects whose records this broker's replicas have, and reports
+ * the rest.
+ */
 export class SelfCheck {
   readonly #context: BackupContext;
   readonly #tiering: BrokerTiering;
   readonly #store: ReturnType<typeof countReads>;
   readonly #scope: RoutineScope;
-  /** Repaired items that may have erased records, with the erasures that their repair knew. */
+  /** Repaired items that may contain erased records, with the erasure count at the time of their repair. */
   readonly #uploaded = new Map<Item, number>();
   #lost = new LostSegments("unknown");
   #damaged: readonly Item[] = [];
-  /** Also has the damage that an unfinished round has found, by the ids of the items. */
+  /** The damaged items by id, including those that an unfinished round has found. */
   #suspects = new Map<string, Item>();
   #damagedPoints: readonly string[] = [];
   #verifiedAtMs: number | undefined;
@@ -59,7 +62,7 @@ export class SelfCheck {
     return this.#damaged.filter(({ kind }) => kind !== "segment").map(({ id }) => id);
   }
 
-  /** `undefined` until a recovery point has been verified. */
+  /** Returns `undefined` until a recovery point has been verified. */
   figures(): VerificationFigures | undefined {
     if (this.#verifiedAtMs === undefined) return undefined;
     const { clock, replicas } = this.#context;
@@ -119,8 +122,8 @@ export class SelfCheck {
   }
 
   /**
-   * Goes by the assignment, because a replica may not be open yet in the first round. Deleted
-   * topics have no replicas, so every broker checks their segments.
+   * Whether this broker checks a partition's segments. It uses the assignment, because a replica may not be
+   * open yet in the first round. Deleted topics have no replicas, so every broker checks their segments.
    */
   readonly #isOwn = ({ topicId, partition }: PartitionId): boolean => {
     const { metadata, brokerId } = this.#context;
@@ -151,7 +154,10 @@ export class SelfCheck {
     await removeMarks({ store, clock, signal }, result, earlier.marks);
   }
 
-  /** While a point cannot be read, which is reported as damage, each round tries again. */
+  /**
+   * Erases again from repaired objects. While a point is unreadable, which is reported as damage, each round
+   * retries.
+   */
   async #repeatErasure(signal: AbortSignal): Promise<void> {
     const erasing = repeatErasure(this.#context, this.#uploaded, signal);
     await unlessLost(erasing.then(() => this.#uploaded.clear()));
@@ -173,7 +179,7 @@ export class SelfCheck {
     return result;
   }
 
-  /** Takes the result of a verification of all points. */
+  /** Records the result of a verification of all points. */
   #record(result: Verification): void {
     const { clock, logger, store } = this.#context;
     const { damaged } = result;
@@ -186,7 +192,7 @@ export class SelfCheck {
             "Check that no lifecycle rule and no other program changes objects there. Brokers upload again what they still have; see docs/operate/backup-verification.md#repair.",
         },
       );
-    } else if (this.#damaged.length > 0) logger.info(`the backup in ${store.url} is whole again`);
+    } else if (this.#damaged.length > 0) logger.info(`the backup in ${store.url} is intact again`);
     this.#damaged = damaged;
     this.#damagedPoints = affectedPoints(result, damaged);
     this.#verifiedAtMs = clock.monotonicMs();

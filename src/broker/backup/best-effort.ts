@@ -2,8 +2,11 @@ import { MoldauError } from "../../core/errors.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { within } from "./within.ts";
 
-/** Runs a step of a start or a stop. It logs a failure or a timeout, and does not throw. */
-export async function briefly(
+/**
+ * Runs a step of the start or the shutdown with a timeout. It logs a failure or a timeout, and does not
+ * throw.
+ */
+export async function runBestEffort(
   { clock, logger }: Pick<TaskContext, "clock" | "logger">,
   activity: string,
   timeoutMs: number,
