@@ -1,4 +1,5 @@
 import { MoldauError, type MoldauErrorOptions } from "../core/errors.ts";
+import type { Chunk } from "./file-region.ts";
 
 /** Listening or connecting failed. `code` is the system's name, such as `EADDRINUSE`. */
 export class NetworkError extends MoldauError {
@@ -98,13 +99,17 @@ export interface Connection {
   readonly localPort: number;
   /** The distinguished name in the client's certificate (RFC 2253), on a listener with TLS that has verified one. */
   readonly peerName?: string | undefined;
+  /** Whether `write` accepts regions of files. Reading it may load native code, so read it only for a large write. */
+  readonly sendsRegions?: boolean;
+  /** Why `sendsRegions` is false, as a clause for the log. */
+  readonly whyNoRegions?: string | undefined;
   /** Begins receiving; called once. */
   start(receiver: Receiver): void;
   /**
    * Sends the chunks together. They must not change until `done` is called, after they were handed to the
-   * system or the connection has ended.
+   * system or the connection has ended. The file of a region must stay open until then, and its pages should be cached.
    */
-  write(chunks: readonly Uint8Array[], done?: () => void): void;
+  write(chunks: readonly Chunk[], done?: () => void): void;
   /** Bytes of `write` that were not handed to the system yet. */
   readonly pendingWriteBytes: number;
   /** Stops receiving until `resume`, which slows the peer down. */

@@ -1,5 +1,6 @@
 import { ANONYMOUS, type Principal } from "../../broker/request/request-context.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
+import { hasNoRegion, type Chunk } from "../../platform/file-region.ts";
 import type { Connection, Receiver } from "../../platform/network.ts";
 import { REQUEST_HEAP_FACTOR_MAX } from "../../protocol/reader.ts";
 import { IncomingFrames } from "./incoming-frames.ts";
@@ -23,7 +24,7 @@ export const LINGER_MS = 2000;
 
 /** A response, and a callback for when it has left the process. */
 export interface Reply {
-  readonly chunks: readonly Uint8Array[];
+  readonly chunks: readonly Chunk[];
   readonly onSent: (() => void) | undefined;
 }
 
@@ -143,7 +144,7 @@ export class ClientConnection implements Receiver, MemoryHolder {
   #newest: Exchange | undefined;
   #inFlight = 0;
   /** What the next write will send. */
-  #out: Uint8Array[] | undefined;
+  #out: Chunk[] | undefined;
   #outBytes = 0;
   /** Bytes of `#out` without records, which `broker/fetch/memory.ts` counts. */
   #outCounted = 0;
@@ -195,6 +196,15 @@ export class ClientConnection implements Receiver, MemoryHolder {
     this.principal = principal;
     this.#host.onLoggedIn?.(this);
     this.#frames.frameBytesMax = this.#host.frameBytesMax;
+  }
+
+  /** Whether a response may contain regions of files. */
+  get sendsRegions(): boolean {
+    return this.#connection.sendsRegions === true;
+  }
+
+  get whyNoRegions(): string | undefined {
+    return this.#connection.whyNoRegions;
   }
 
   /** Whether requests are no longer handled. */
@@ -496,7 +506,7 @@ export class ClientConnection implements Receiver, MemoryHolder {
     const out = this.#out;
     if (out === undefined) return;
     const isSmall = out.length > 1 && this.#outBytes <= JOINED_BYTES_MAX;
-    const chunks = isSmall ? [Buffer.concat(out, this.#outBytes)] : out;
+    const chunks = isSmall && hasNoRegion(out) ? [Buffer.concat(out, this.#outBytes)] : out;
     const sent = this.#outSent;
     this.#out = undefined;
     this.#outBytes = 0;
