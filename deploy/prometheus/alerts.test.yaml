@@ -85,7 +85,7 @@ tests:
           - exp_labels: { severity: "critical", job: "kafka", broker: "2" }
             exp_annotations:
               summary: "Broker 2 is fenced."
-              description: The log of the active controller gives the reason. Unregister a broker that is gone for good.
+              description: The log of the active controller gives the reason. Unregister a broker that is permanently gone.
 
   - interval: 1m
     input_series:
@@ -207,7 +207,7 @@ tests:
           - exp_labels: { severity: "critical", job: "kafka", broker: "3" }
             exp_annotations:
               summary: "Partitions without a leader wait for broker 3."
-              description: "It may be the only one with all committed records, so start or repair it. If it is gone for good, and you accept the loss of those records, run: moldau kafka-leader-election --election-type unclean --all-topic-partitions"
+              description: "It may be the only one with all committed records, so start or repair it. If it is permanently gone, and you accept the loss of those records, run: moldau kafka-leader-election --election-type unclean --all-topic-partitions"
 
   - interval: 1m
     input_series:

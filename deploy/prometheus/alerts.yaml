@@ -39,7 +39,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Broker {{ $labels.broker }} is fenced."
-          description: The log of the active controller gives the reason. Unregister a broker that is gone for good.
+          description: The log of the active controller gives the reason. Unregister a broker that is permanently gone.
 
       - alert: MoldauNoActiveController
         expr: max by (job, namespace) (moldau_node_has_controller) == 0
@@ -104,7 +104,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Partitions without a leader wait for broker {{ $labels.broker }}."
-          description: "It may be the only one with all committed records, so start or repair it. If it is gone for good, and you accept the loss of those records, run: moldau kafka-leader-election --election-type unclean --all-topic-partitions"
+          description: "It may be the only one with all committed records, so start or repair it. If it is permanently gone, and you accept the loss of those records, run: moldau kafka-leader-election --election-type unclean --all-topic-partitions"
 
       - alert: MoldauControllerCannotAskBroker
         expr: max by (job, namespace, broker) (moldau_controller_cannot_ask_broker) > 0

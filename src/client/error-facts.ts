@@ -120,7 +120,7 @@ const rows = {
   TIMED_OUT: {
     cause: "timeout",
     retriable: true,
-    remedy: "Give it more time (timeoutMs), or see what keeps the broker busy.",
+    remedy: "Allow more time (timeoutMs), or see what keeps the broker busy.",
   },
   REQUEST_TIMED_OUT: { cause: "timeout", sentence: "the broker did not finish in time" },
 
@@ -428,8 +428,8 @@ const rows = {
     sentence: "the name of the topic is not allowed",
     remedy: "Use letters, digits, dots, underscores and dashes, at most 249 of them.",
   },
-  TOPIC_ALREADY_EXISTS: { cause: "request", sentence: "it exists already" },
-  INVALID_PARTITIONS: { cause: "request", sentence: "the number of partitions is not possible" },
+  TOPIC_ALREADY_EXISTS: { cause: "request", sentence: "it already exists" },
+  INVALID_PARTITIONS: { cause: "request", sentence: "the number of partitions is invalid" },
   INVALID_REPLICATION_FACTOR: {
     cause: "request",
     sentence: "there are fewer brokers than requested replicas",

@@ -46,7 +46,7 @@ export function validateClientMetricsConfig(
       if (wrong !== undefined && parsed.text !== "") {
         return refused(
           "INVALID_CONFIG",
-          `"${wrong}" is no pattern of a client, such as client_id=a.*`,
+          `"${wrong}" is not a client pattern, such as client_id=a.*`,
         );
       }
     }

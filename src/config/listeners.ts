@@ -282,7 +282,7 @@ function checkNames(config: BrokerConfig, listeners: NodeListeners, report: Repo
   if (stray !== undefined) {
     report(
       "early.start.listeners",
-      `${stray} is no listener of this node`,
+      `${stray} is not a listener of this node`,
       `Name some of ${known.join(", ")}.`,
     );
   }

@@ -116,7 +116,7 @@ const endTransaction: ClusterRecord = { kind: "EndTransactionRecord", version: 0
 const abortTransaction: ClusterRecord = {
   kind: "AbortTransactionRecord",
   version: 0,
-  value: { reason: "It was not written to its end" },
+  value: { reason: "It was not written completely" },
 };
 
 /**

@@ -112,7 +112,7 @@ function isFormatted(options: FormatOptions, path: string): boolean {
       `log directory ${path} belongs to node ${properties.nodeId} of cluster ${properties.clusterId}`,
       {
         code: "LOG_DIRECTORY_FOREIGN",
-        remedy: `Format it as what it is, or choose another directory than ${path}.`,
+        remedy: `Format it with those ids, or choose a directory other than ${path}.`,
       },
     );
   }
@@ -203,7 +203,7 @@ export function writeBootstrapSnapshot(
   if (bootstrap.kraftVersion !== undefined && bootstrap.kraftVersion !== kraftVersion) {
     throw new MoldauError(`${KRAFT_VERSION} is ${kraftVersion} for this kind of quorum`, {
       code: "FORMAT_FEATURE",
-      remedy: "Static voters mean kraft.version 0; --standalone and its companions mean 1.",
+      remedy: "Static voters mean kraft.version 0; --standalone and the related options mean 1.",
     });
   }
   const folder = `${metadataLogDir}/${METADATA_FOLDER}`;
@@ -257,7 +257,7 @@ export function parseInitialControllers(text: string, listenerName: string): Ini
     const bad =
       port > 0xffff || uuidBytes(directoryId) === undefined || isReservedUuid(directoryId);
     if (match === null || bad) {
-      throw new MoldauError(`"${entry}" is no initial controller`, {
+      throw new MoldauError(`"${entry}" is not a valid initial controller`, {
         code: "FORMAT_QUORUM",
         remedy: "Write ID@HOST:PORT:DIRECTORY, such as 1@localhost:9093:MvDxzVmcRsaTz33bUuRU6A.",
       });

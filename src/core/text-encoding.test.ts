@@ -73,6 +73,6 @@ test("bytes that are not text are refused with their line number", () => {
   refused(Buffer.concat([Buffer.from("\ufffd\n\ufffd\n"), Buffer.of(0xff)]), /^line 3 of it\.txt/);
   refused(Buffer.from("a\nb\0"), /^line 2 of it\.txt has a zero byte/);
   refused(Buffer.from([0xff, 0xfe, 0, 0, 65, 0, 0, 0]), /UTF-32/);
-  refused(Buffer.from([0xff, 0xfe, 65, 0, 66]), /does not go on/);
+  refused(Buffer.from([0xff, 0xfe, 65, 0, 66]), /does not continue/);
   assert.equal(decodeText(latin1, { ...NAME, orLatin1: true }), latin1.toString("latin1"));
 });

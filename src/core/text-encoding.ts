@@ -112,7 +112,7 @@ export function decodeText(bytes: Uint8Array, { name, orLatin1 = false }: Decode
 /** Concatenated files have a byte order mark at the start of each. */
 const MARKS = /(^|[\r\n])\ufeff+/g;
 
-const NOT_WHOLE = "begins as UTF-16, but does not go on so";
+const NOT_WHOLE = "begins as UTF-16, but does not continue as UTF-16";
 
 function decodedAs(encoding: TextEncoding, bytes: Uint8Array): string | undefined {
   try {

@@ -86,5 +86,5 @@ function readVarint(bytes: Buffer, at: number): { readonly value: number; readon
     value |= (byte & 0x7f) << (7 * i);
     if (byte < 0x80) return { value, next: at + i + 1 };
   }
-  throw new MetadataReplayError("a metadata record is cut short");
+  throw new MetadataReplayError("a metadata record is truncated");
 }

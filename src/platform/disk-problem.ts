@@ -32,7 +32,7 @@ const problems: Readonly<Record<DiskErrorKind, DiskProblem>> = {
   failed: { reason: "the device reports an error", remedy: CHECK_DEVICE, isTemporary: false },
   denied: { reason: "access is denied", remedy: CHECK_PERMISSIONS, isTemporary: false },
   "not-found": { reason: "a file is missing", remedy: CHECK_DEVICE, isTemporary: false },
-  exists: { reason: "a file exists already", remedy: CHECK_DEVICE, isTemporary: false },
+  exists: { reason: "a file already exists", remedy: CHECK_DEVICE, isTemporary: false },
   other: { reason: "the disk reports an error", remedy: CHECK_DEVICE, isTemporary: false },
 };
 

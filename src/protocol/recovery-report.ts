@@ -13,7 +13,7 @@ const TAGGED = { tag: 19_788, taggedVersions: "0+", ignorable: true } as const;
 
 /** What the log and the health check advise if partitions wait for a broker. */
 export const WAITING_REMEDY =
-  "Start or repair each broker that is named. If one is gone for good, and you accept the loss of " +
+  "Start or repair each broker that is named. If one is permanently gone, and you accept the loss of " +
   "the records that only it has, run: " +
   "moldau kafka-leader-election --election-type unclean --all-topic-partitions";
 

@@ -241,7 +241,7 @@ test("a leader adds a voter, removes itself, and resigns when that is committed"
   const { quorum, clock, leader, voterChanges, observer } = await dynamicQuorum();
   assert.equal((await clock.wait(voterChanges.add(observer.driver.asVoter))).error, "NONE");
   assert.equal((await clock.wait(voterChanges.remove(leader.driver.asVoter))).error, "NONE");
-  assert.match(leader.lines.at(-1) ?? "", /is resigned .* was leader: it is no voter any more$/);
+  assert.match(leader.lines.at(-1) ?? "", /is resigned .* was leader: it is no longer a voter$/);
   const { driver } = await quorum.elected();
   assert.deepEqual(
     driver.voters.ids,

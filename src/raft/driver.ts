@@ -624,7 +624,7 @@ export class RaftDriver<T> implements AnsweringReplica {
       this.voterChanges.committed(highWatermark);
       this.#voterLines.committed(highWatermark, this.#isCatchingUp);
       if (this.#raft.isRemovedLeader) {
-        this.#raft.resign(this.#clock.monotonicMs(), "it is no voter any more");
+        this.#raft.resign(this.#clock.monotonicMs(), "it is no longer a voter");
       }
     }
     if (leader !== undefined) {

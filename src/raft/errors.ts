@@ -17,8 +17,7 @@ export class MetadataLogError extends MoldauError {
     super(message, {
       code: "METADATA_LOG_FAILED",
       cause,
-      remedy:
-        "Look after the disk of metadata.log.dir (or the first of log.dirs), then start again.",
+      remedy: "Check the disk of metadata.log.dir (or the first of log.dirs), then start again.",
     });
   }
 }

@@ -381,7 +381,7 @@ function separateQuorumWarning(voterIds: readonly number[]): string {
 
 function formedAnew({ nodeId, leaderId, folder }: Names): MoldauError {
   return new MoldauError(
-    `the quorum that node ${leaderId} leads lacks the committed metadata of node ${nodeId}: one of the two was formed anew`,
+    `the quorum that node ${leaderId} leads lacks the committed metadata of node ${nodeId}: one of the two was re-created`,
     {
       code: "QUORUM_FORMED_ANEW",
       remedy:
@@ -394,7 +394,7 @@ function formedAnew({ nodeId, leaderId, folder }: Names): MoldauError {
 
 function recoveredWithout({ nodeId, folder }: Names): MoldauError {
   return new MoldauError(
-    `"moldau quorum recover" has formed the quorum anew without node ${nodeId}, which may have later metadata and records`,
+    `"moldau quorum recover" has re-created the quorum without node ${nodeId}, which may have later metadata and records`,
     {
       code: "QUORUM_FORMED_ANEW",
       remedy:
@@ -406,7 +406,7 @@ function recoveredWithout({ nodeId, folder }: Names): MoldauError {
 
 function recoveredMeanwhile(): MoldauError {
   return new MoldauError(
-    `"moldau quorum recover" has formed the quorum anew while this broker ran`,
+    `"moldau quorum recover" has re-created the quorum while this broker ran`,
     {
       code: "QUORUM_FORMED_ANEW",
       remedy: "Start this broker again.",

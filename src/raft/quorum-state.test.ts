@@ -48,7 +48,7 @@ test("the bytes are those of Apache Kafka", () => {
 
 const good = { leaderId: 1, leaderEpoch: 2, votedId: -1, data_version: 0 };
 const changed = (fields: object): string => JSON.stringify({ ...good, ...fields });
-const noNumber = (name: string): string => `${name} is missing or no 32-bit number`;
+const noNumber = (name: string): string => `${name} is missing or not a 32-bit number`;
 
 for (const [content, reason] of [
   ["", "Unexpected end of JSON input"],
@@ -63,8 +63,8 @@ for (const [content, reason] of [
   [changed({ leaderEpoch: undefined }), noNumber("leaderEpoch")],
   [changed({ leaderId: 1.5 }), noNumber("leaderId")],
   [changed({ votedId: 2 ** 31 }), noNumber("votedId")],
-  [changed({ data_version: 1 }), "votedDirectoryId is no uuid"],
-  [changed({ data_version: 1, votedDirectoryId: "x" }), "votedDirectoryId is no uuid"],
+  [changed({ data_version: 1 }), "votedDirectoryId is not a uuid"],
+  [changed({ data_version: 1, votedDirectoryId: "x" }), "votedDirectoryId is not a uuid"],
 ] as const) {
   test(`a quorum-state with the content '${content}' is refused`, () => {
     assert.throws(() => decodeQuorumState(Buffer.from(content), "quorum-state"), {

@@ -79,7 +79,7 @@ export function decodeQuorumState(bytes: Buffer, path: string): ElectionState {
     throw damaged(path, "a negative number");
   const directoryId = version === 0 ? ZERO_UUID : fields.get("votedDirectoryId");
   if (typeof directoryId !== "string" || uuidBytes(directoryId) === undefined) {
-    throw damaged(path, "votedDirectoryId is no uuid");
+    throw damaged(path, "votedDirectoryId is not a uuid");
   }
   return {
     epoch,
@@ -91,7 +91,7 @@ export function decodeQuorumState(bytes: Buffer, path: string): ElectionState {
 function integerField(fields: ReadonlyMap<string, unknown>, name: string, path: string): number {
   const value = fields.get(name);
   if (typeof value !== "number" || !Number.isInteger(value) || value > 0x7fffffff) {
-    throw damaged(path, `${name} is missing or no 32-bit number`);
+    throw damaged(path, `${name} is missing or not a 32-bit number`);
   }
   return value;
 }

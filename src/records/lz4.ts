@@ -130,7 +130,7 @@ function readFrameHeader(bytes: Buffer, skipChecksum: boolean): FrameHeader {
   checkDescriptor(flags, blockDescriptor);
   let at = 6;
   if ((flags & CONTENT_SIZE) !== 0) at += 8;
-  if (at >= bytes.length) throw damaged("cut within the frame header");
+  if (at >= bytes.length) throw damaged("truncated within the frame header");
   if (!skipChecksum && bytes[at] !== ((xxHash32(bytes, 4, at) >>> 8) & 0xff)) {
     throw damaged("wrong checksum of the frame header");
   }
@@ -161,22 +161,22 @@ function readBlockHeader(
   flags: number,
   blockBytesMax: number,
 ): Block | undefined {
-  if (at + 4 > bytes.length) throw damaged("cut before the end of the frame");
+  if (at + 4 > bytes.length) throw damaged("truncated before the end of the frame");
   const word = bytes.readUInt32LE(at);
   const start = at + 4;
   if (word === 0) {
     if ((flags & CONTENT_CHECKSUM) !== 0 && start + 4 > bytes.length) {
-      throw damaged("cut within the content checksum");
+      throw damaged("truncated within the content checksum");
     }
     return undefined;
   }
   const size = word & ~UNCOMPRESSED_BLOCK;
   const end = start + size;
   if (size > blockBytesMax) throw damaged("a block larger than the frame allows");
-  if (end > bytes.length) throw damaged("cut within a block");
+  if (end > bytes.length) throw damaged("truncated within a block");
   const checksumBytes = (flags & BLOCK_CHECKSUMS) !== 0 ? 4 : 0;
   if (checksumBytes !== 0) {
-    if (end + 4 > bytes.length) throw damaged("cut within a block checksum");
+    if (end + 4 > bytes.length) throw damaged("truncated within a block checksum");
     if (bytes.readUInt32LE(end) !== xxHash32(bytes, start, end)) {
       throw damaged("wrong checksum of a block");
     }
@@ -214,7 +214,7 @@ function decompressBlock(
     if (literals === 15) {
       let byte;
       do {
-        if (at >= end) throw damaged("cut within a length");
+        if (at >= end) throw damaged("truncated within a length");
         byte = bytes[at++]!;
         literals += byte;
       } while (byte === 255);
@@ -225,14 +225,14 @@ function decompressBlock(
       at += literals;
     }
     if (at === end) break;
-    if (at + 2 > end) throw damaged("cut within a match");
+    if (at + 2 > end) throw damaged("truncated within a match");
     const distance = bytes[at]! | (bytes[at + 1]! << 8);
     at += 2;
     let count = token & 0x0f;
     if (count === 15) {
       let byte;
       do {
-        if (at >= end) throw damaged("cut within a length");
+        if (at >= end) throw damaged("truncated within a length");
         byte = bytes[at++]!;
         count += byte;
       } while (byte === 255);

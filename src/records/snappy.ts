@@ -106,10 +106,10 @@ function* blocksOf(bytes: Buffer): Generator<Block, void, undefined> {
   }
   let at = XERIAL_HEADER_BYTES;
   while (at < bytes.length) {
-    if (at + 4 > bytes.length) throw damaged("cut within a block size");
+    if (at + 4 > bytes.length) throw damaged("truncated within a block size");
     const size = bytes.readUInt32BE(at);
     at += 4;
-    if (size > bytes.length - at) throw damaged("cut within a block");
+    if (size > bytes.length - at) throw damaged("truncated within a block");
     yield { bytes, at, end: at + size };
     at += size;
   }
@@ -181,7 +181,7 @@ function decompressElement(
   const kind = tag & 3;
   if (kind === 0) return appendLiteral(bytes, at, end, output, tag >>> 2);
   const extraBytes = kind === 3 ? 4 : kind;
-  if (at + extraBytes > end) throw damaged("cut within a copy");
+  if (at + extraBytes > end) throw damaged("truncated within a copy");
   let count = (tag >>> 2) + 1;
   let distance: number;
   if (kind === 1) {
@@ -205,7 +205,7 @@ function appendLiteral(
   let count = code + 1;
   if (code >= 60) {
     const extraBytes = code - 59;
-    if (at + extraBytes > end) throw damaged("cut within a length");
+    if (at + extraBytes > end) throw damaged("truncated within a length");
     count = bytes.readUIntLE(at, extraBytes) + 1;
     at += extraBytes;
   }

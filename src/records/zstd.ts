@@ -112,7 +112,7 @@ export function* zstdFrames(bytes: Buffer): Generator<Buffer, void, undefined> {
   if (bytes.length === 0) throw damaged("no bytes");
   for (let at = 0; at < bytes.length;) {
     const end = frameEnd(bytes, at);
-    if (end > bytes.length) throw damaged("cut within a frame");
+    if (end > bytes.length) throw damaged("truncated within a frame");
     if (!isSkippable(bytes, at)) yield bytes.subarray(at, end);
     at = end;
   }

@@ -146,7 +146,7 @@ for (const [name, topic, reason] of [
   broker.test(`a topic that ${name} takes no change, and the log says why`, async (registry) => {
     await broker.replaceTopic([], topic);
     assert.deepEqual(await registry.ask("GET /subjects"), []);
-    assert.deepEqual(registry.errors, ["the schema registry takes no changes (reason)"]);
+    assert.deepEqual(registry.errors, ["the schema registry accepts no changes (reason)"]);
     const answer = JSON.stringify(await registry.ask("POST /subjects/a/versions", { schema: A }));
     assert.match(answer, /42205/);
     assert.match(answer, reason);

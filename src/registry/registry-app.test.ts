@@ -224,7 +224,10 @@ broker.test(
       ...[undefined, "{", "null", "7", "[]"].map((text) => [text, NO_OBJECT] as const),
       [{}, refusal(42201, "Empty schema")],
       [{ schema: " " }, refusal(42201, "Empty schema")],
-      [{ schema: {} }, refusal(42201, "The schema is not a text: send its JSON as a JSON string")],
+      [
+        { schema: {} },
+        refusal(42201, "The schema is not a string: send its JSON as a JSON string"),
+      ],
       [
         { schema: A, id: 2 ** 31 },
         refusal(42201, "The id 2147483648 is not a whole number up to 2147483647"),

@@ -223,7 +223,7 @@ export class RegistryLog {
     }
     const fault = await faultOfTopic(this.#kafka.admin, topic);
     if (fault !== undefined)
-      this.#logger.error("the schema registry takes no changes", { reason: fault });
+      this.#logger.error("the schema registry accepts no changes", { reason: fault });
     const read = new Reading(this.#kafka, topic);
     this.#read = read;
     await Promise.all([before?.committed.close(), before?.attempts.close()]);

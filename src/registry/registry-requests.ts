@@ -172,7 +172,7 @@ export async function schemaRequest(context: Context): Promise<SchemaRequest> {
       `Invalid schema type ${typeof schemaType === "string" ? schemaType : JSON.stringify(schemaType)}`,
     );
   if (!isMissing(schema) && typeof schema !== "string")
-    throw invalidSchema("The schema is not a text: send its JSON as a JSON string");
+    throw invalidSchema("The schema is not a string: send its JSON as a JSON string");
   // Tags decide which fields serializers encrypt, so they must not be dropped without a word.
   const edit = ["schemaTagsToAdd", "schemaTagsToRemove", "propagateSchemaTags"].find(
     (name) => body[name] === true || listOf(body[name]).length > 0,

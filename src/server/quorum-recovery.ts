@@ -143,7 +143,7 @@ function offsetsIn(checkpoint: OffsetCheckpoint): ReadonlyMap<string, number> {
 function checkNode({ platform, config }: QuorumRecoveryOptions): void {
   if (!config.get("process.roles").includes("controller")) {
     throw refused(
-      `node ${config.nodeId} is no controller`,
+      `node ${config.nodeId} is not a controller`,
       "Run this on a controller. If none is left, give this node that role and a listener for controllers first.",
     );
   }

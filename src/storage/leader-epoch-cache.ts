@@ -281,7 +281,7 @@ export function parseLeaderEpochs(text: string, path: string): LeaderEpochEntry[
     }
     const last = entries.at(-1);
     if (last !== undefined && (epoch <= last.epoch || startOffset <= last.startOffset)) {
-      throw new DamagedFileError(path, `epochs do not rise at "${line}"`);
+      throw new DamagedFileError(path, `epochs do not increase at "${line}"`);
     }
     entries.push({ epoch, startOffset });
   }

@@ -343,7 +343,7 @@ class Loading {
   ): void {
     const segment = this.#segments[index]!;
     this.#environment.logger.warn(
-      `cut ${segment.sizeBytes - validBytes} bytes of ${segment.file.path} behind byte ` +
+      `removed ${segment.sizeBytes - validBytes} bytes of ${segment.file.path} after byte ` +
         `${validBytes}: they are not valid batches, so the log is truncated to offset ${nextOffset}`,
     );
     // In this order, so that a crash in between leaves no gap.
@@ -359,7 +359,7 @@ class Loading {
     const paths: string[] = [];
     for (const segment of later) {
       logger.warn(
-        `put aside segment ${segment.baseOffset} of ${this.#log.folder}: it follows lost records`,
+        `set aside segment ${segment.baseOffset} of ${this.#log.folder}: it follows lost records`,
       );
       pushAll(paths, segment.renameToDeleted());
       const snapshot = this.#producers.snapshots.renameToDeleted(segment.baseOffset);

@@ -152,7 +152,7 @@ test("bytes behind the records are cut, after a clean stop too", async (t) => {
   await manager.loadLogs(() => config);
   assert.equal(manager.logOf(place)?.logEndOffset, 5);
   assert.equal(fs.statSync(file).size, size);
-  assert.ok(warnings.some((line) => /cut 100 bytes.*truncated to offset 5$/.test(line)));
+  assert.ok(warnings.some((line) => /removed 100 bytes.*truncated to offset 5$/.test(line)));
 });
 
 test("a segment is recovered if its offset index is missing, but not for a missing time index", async (t) => {

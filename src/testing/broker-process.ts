@@ -58,7 +58,7 @@ export class BrokerProcess {
   /** Resolves when the broker accepts requests. If it rejects, nothing of the broker remains. */
   async start(): Promise<void> {
     if (this.#connections !== undefined) {
-      throw new MoldauError("the broker is running already", { code: "BROKER_RUNS" });
+      throw new MoldauError("the broker is already running", { code: "BROKER_RUNS" });
     }
     const { host, time, network, disk, config, logger, random, clusterId } = this.#options;
     const life = new SimProcessLife((thrown) => this.#died(life, thrown));
@@ -122,7 +122,7 @@ export class BrokerProcess {
   #died(life: SimProcessLife, thrown: unknown): void {
     if (this.#connections?.life !== life) return;
     const error = thrown instanceof Error ? thrown : new Error(String(thrown));
-    this.#options.logger.error("the broker has ended by itself", { error });
+    this.#options.logger.error("the broker has exited by itself", { error });
     this.#end(life).then(
       () => this.#options.onDeath(error),
       () => this.#options.onDeath(error),

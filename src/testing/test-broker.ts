@@ -519,7 +519,7 @@ export class TestBroker implements AsyncDisposable {
     });
     const death = this.#death;
     if (death === undefined) return;
-    throw new MoldauError(`the broker has ended by itself: ${death.message}`, {
+    throw new MoldauError(`the broker has exited by itself: ${death.message}`, {
       code: "BROKER_DIED",
       cause: death,
     });

@@ -51,7 +51,7 @@ export class TestUsers {
     }));
     for (const { name, password } of this.#users) {
       if (USER_NAME.test(name) && name !== OWN_USER && /^[^\0\n\r]+$/.test(password)) continue;
-      throw new MoldauError(`the user "${name}" cannot be made`, {
+      throw new MoldauError(`the user "${name}" cannot be created`, {
         code: "INVALID_CONFIG",
         remedy: `Give it a password of one line, and a name other than ${OWN_USER} of letters, digits, ".", "_", "$" and "-".`,
       });

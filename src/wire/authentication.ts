@@ -185,8 +185,8 @@ export class Authentication {
 const ofPassword = "Check sasl.username and sasl.password, and that the broker knows this user";
 const credentialRemedies: Readonly<Record<SaslOptions["mechanism"], string>> = {
   PLAIN: `${ofPassword}.`,
-  "SCRAM-SHA-256": `${ofPassword} for SCRAM-SHA-256 (it is kept apart from SCRAM-SHA-512).`,
-  "SCRAM-SHA-512": `${ofPassword} for SCRAM-SHA-512 (it is kept apart from SCRAM-SHA-256).`,
+  "SCRAM-SHA-256": `${ofPassword} for SCRAM-SHA-256 (its credentials are separate from SCRAM-SHA-512).`,
+  "SCRAM-SHA-512": `${ofPassword} for SCRAM-SHA-512 (its credentials are separate from SCRAM-SHA-256).`,
   OAUTHBEARER:
     "Compare audience, issuer, scope and time of the token with what the broker expects.",
 };

@@ -79,7 +79,7 @@ test("a restore and a copy say what an erasure means for them", async () => {
   ])
     await machines.ok(line);
   const { stderr } = await machines.run(`restore ${BUCKET} --point 1.1 --dry-run`);
-  assert.match(stderr, /The topic orders does not return/);
+  assert.match(stderr, /The topic orders is not restored/);
   await machines.ok("backup forget 1.1 --yes");
   await assertFails(machines, copy, 0, /may still have erased records/);
   await assertFails(machines, `${copy} --prune --yes`, 0, /^(?!.*erased)/s);

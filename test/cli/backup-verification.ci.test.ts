@@ -52,7 +52,7 @@ test("a backup is verified, copied, repaired from its copy, and restored from th
     [`copy ${LIVE} s3://third --skip-damaged`, 5, /is damaged/],
     [`verify ${LIVE} --read-data 100% --mark`, 1, /MLD1040/],
     [`copy ${VAULT} ${LIVE}`, 1, /MLD1041/],
-    [`copy s3://third ${LIVE} --repair`, 1, /no sound version/],
+    [`copy s3://third ${LIVE} --repair`, 1, /no intact version/],
     [`copy ${VAULT} ${LIVE} --repair`, 0, /^Copied 1 object/],
     [`verify ${LIVE} --read-data 100%`, 0, /Found no damage/],
   ] as const)

@@ -243,7 +243,7 @@ test("old voters that have formed a quorum again end when they reach the recover
   await machines.start(1, STATIC);
   await machines.until("both end", () => machines.failures.size === 2);
   for (const id of [2, 3])
-    assert.match(machines.failures.get(id)?.message ?? "", /formed the quorum anew/);
+    assert.match(machines.failures.get(id)?.message ?? "", /re-created the quorum/);
   assert.deepEqual([await rolesOf(machines), await recordsOf(machines)], [["1 voter"], "abc"]);
 });
 

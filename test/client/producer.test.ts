@@ -217,7 +217,7 @@ test("every codec and level can be read", async () => {
   const producer = new Producer(cluster);
   await assert.rejects(producer.send(name, odd), {
     code: "ENCODE_FAILED",
-    message: `topic ${name}: the headers cannot be encoded: expected text, bytes or null, not number`,
+    message: `topic ${name}: the headers cannot be encoded: expected a string, bytes or null, not number`,
   });
   await producer.close();
 });

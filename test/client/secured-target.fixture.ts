@@ -57,7 +57,7 @@ export interface SecuredTarget {
   readonly clients: {
     readonly alice: Credential;
     readonly expired: Credential;
-    /** Signed by an authority that the broker does not trust. */
+    /** Signed by a CA that the broker does not trust. */
     readonly untrusted: Credential;
   };
   /** Alice's certificate and key as PKCS #12 in base64, and its password; absent without OpenSSL. */

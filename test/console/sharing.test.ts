@@ -147,7 +147,7 @@ test("a node warns of passwords over HTTP, and has no such console at a public U
   const { platform } = cluster.serving;
   for (const [flags, requiresHttps, warning] of [
     [{}, false, /^$/],
-    [{ console: "0.0.0.0:1" }, false, /^the console takes passwords/],
+    [{ console: "0.0.0.0:1" }, false, /^the console accepts passwords/],
     [{ "console-url": publicUrl }, true, /^$/],
     [{ "console-url": `http://${host}` }, undefined, /^starting without a console/],
     [{ "console-url": `http://${host}`, "console-allow-http": true }, false, /^$/],

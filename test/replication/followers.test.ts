@@ -75,7 +75,7 @@ test("a follower ends its log where the leader's does, if the leader knows none 
     assert.equal((await orders.areEqual()).log.logEndOffset, 1);
     const reported = cluster.errors
       .splice(0)
-      .map((line) => line.slice(0, line.indexOf(". They are cut")));
+      .map((line) => line.slice(0, line.indexOf(". They are removed")));
     const loss = "orders-0: the leader lacks the offsets 0 to 4, and those below 5 were committed";
     assert.deepEqual(reported.sort(), [`1: ${loss}`, `3: ${loss}`]);
   });

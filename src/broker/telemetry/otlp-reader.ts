@@ -93,7 +93,7 @@ function fieldsOf(bytes: Buffer): Fields {
   const cursor: ByteCursor = { bytes, at: 0, end: bytes.length };
   const take = (size: number): Buffer => {
     const end = cursor.at + size;
-    if (end > bytes.length) throw new RangeError("a field ends behind its message");
+    if (end > bytes.length) throw new RangeError("a field extends beyond its message");
     const taken = bytes.subarray(cursor.at, end);
     cursor.at = end;
     return taken;

@@ -47,7 +47,7 @@ export async function commitSavedOffsets(
     if (errorCode !== ErrorCode.NONE)
       throw restoreStalled(
         `the offsets of group ${JSON.stringify(groupId)} cannot be set: ${errorName(errorCode)}`,
-        "If this lasts, delete the topic and restore it without --groups.",
+        "If this persists, delete the topic and restore it without --groups.",
       );
   }
 }

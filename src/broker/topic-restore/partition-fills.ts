@@ -138,7 +138,7 @@ export class PartitionFills {
     this.#refilled.set(partition, { offset, atMs: clock.monotonicMs() });
     partition.lossPoint = "next";
     logger.warn(
-      `${name} was elected with an empty disk, and continues at offset ${offset} behind its records in the bucket; later records are lost`,
+      `${name} was elected with an empty disk, and continues at offset ${offset} after its records in the bucket; later records are lost`,
       {
         code: "PARTITION_REFILLED",
         remedy: "Produce the lost records again; see docs/operate/topic-restore.md#lost-disks.",

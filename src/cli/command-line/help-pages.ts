@@ -89,7 +89,7 @@ const output: Page = {
       title: "Formats of -o",
       terms: [
         ["table", "a table that fits the terminal"],
-        ["wide", "a table with more columns, and no cut values"],
+        ["wide", "a table with more columns, and no truncated values"],
         ["json", "an array, or an object if there is always just one"],
         ["ndjson", "one object per line"],
         ["yaml", "YAML"],

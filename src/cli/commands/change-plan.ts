@@ -71,7 +71,7 @@ export async function carryOut<C extends Change>(
   const losses = new Set(open.flatMap(({ loss }) => loss ?? []));
   const { yellow } = paintFor(terminal, terminal.stderr);
   for (const loss of losses) await write(terminal.stderr, `${yellow("warning:")} ${loss}\n`);
-  const question = plan.question ?? (losses.size > 0 ? "Change it all the same?" : undefined);
+  const question = plan.question ?? (losses.size > 0 ? "Change it anyway?" : undefined);
   if (options["dry-run"]) {
     const items = plan.changes.map((change) => itemOf(change, "planned", {}));
     await showItems(terminal, options, { items, empty: plan.empty }, (wide) =>
@@ -106,7 +106,7 @@ export async function carryOut<C extends Change>(
   return conclude(terminal, options, plan.changes, outcomes);
 }
 
-const COUNTS_OFFSETS = "These figures count offsets, so there may be fewer records.\n";
+const COUNTS_OFFSETS = "These numbers count offsets, so there may be fewer records.\n";
 const NOTHING_TO_CHANGE = "There is nothing to change.";
 
 function itemOf(change: Change, result: ChangeResult, outcome: Outcome): ChangeItem {

@@ -34,7 +34,7 @@ test("a wrong file is refused with the reason", () => {
     [JSON.stringify({ issuer: given.issuer }), /has no "client_id"/],
     [JSON.stringify({ ...given, issuer: "idp.example.com" }), /is not a URL/],
     [JSON.stringify({ ...given, secret: "x" }), /unknown "secret"/],
-    [JSON.stringify({ ...given, client_secret: 7 }), /"client_secret" in .* is not a text/],
+    [JSON.stringify({ ...given, client_secret: 7 }), /"client_secret" in .* is not a string/],
     [JSON.stringify({ ...given, parameters: { audience: 7 } }), /"parameters" in/],
   ] as const) {
     assert.throws(() => read(content), { message: reason });

@@ -32,7 +32,7 @@ export function readIdentityProvider(file: string): IdentityProviderOptions {
   const text = (name: string): string | undefined => {
     const found: unknown = given.get(name);
     if (found === undefined || (typeof found === "string" && found !== "")) return found;
-    throw usageProblem(`"${name}" in ${file} is not a text`, EXAMPLE);
+    throw usageProblem(`"${name}" in ${file} is not a string`, EXAMPLE);
   };
   const issuer = text("issuer");
   const clientId = text("client_id");
@@ -48,7 +48,7 @@ export function readIdentityProvider(file: string): IdentityProviderOptions {
   const parameters: unknown = given.get("parameters") ?? {};
   const pairs = Object.entries(typeof parameters === "object" ? { ...parameters } : {});
   if (typeof parameters !== "object" || pairs.some(([, one]) => typeof one !== "string")) {
-    throw usageProblem(`"parameters" in ${file} is not an object with texts`);
+    throw usageProblem(`"parameters" in ${file} is not an object of strings`);
   }
   return {
     issuer,

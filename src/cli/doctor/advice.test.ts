@@ -70,7 +70,7 @@ test("every failure has a reason and a fix", () => {
     [["UNSUPPORTED_API"], /is a controller/, /controller\.listener\.names/],
     [["TLS_REQUIRED"], /requires TLS/, /--tls/],
     [["TLS_NOT_SPOKEN"], /does not use TLS/, /remove --tls/],
-    [["TLS_UNKNOWN_CA"], /does not trust the authority/, /--ca/],
+    [["TLS_UNKNOWN_CA"], /does not trust the CA/, /--ca/],
     [["SASL_REQUIRED"], /it failed/, /--user/],
     [["SASL_AUTHENTICATION_FAILED"], /it failed/, /user, password and mechanism/],
     [["UNSUPPORTED_SASL_MECHANISM"], /it failed/, /sasl\.enabled\.mechanisms/],

@@ -175,7 +175,7 @@ const controllerPort: Advise = ({ host, port }) => ({
 
 const tlsRequired: Advise = ({ host, port }) => ({
   problem: `${host}:${port} requires TLS, but this client does not use it`,
-  fix: "add --tls (and --ca ca.pem if you have your own authority); in other clients set security.protocol=SSL or SASL_SSL",
+  fix: "add --tls (and --ca ca.pem if you have your own CA); in other clients set security.protocol=SSL or SASL_SSL",
 });
 
 const tlsNotSpoken: Advise = ({ host, port }) => ({
@@ -210,8 +210,8 @@ const noToken: Advise = (_situation, { message, remedy }) => ({
 });
 
 const unknownAuthority: Advise = ({ host, port }) => ({
-  problem: `this client does not trust the authority that signed the certificate of ${host}:${port}`,
-  fix: "add the certificate of the authority: --ca ca.pem (or, for a test, --insecure)",
+  problem: `this client does not trust the CA that signed the certificate of ${host}:${port}`,
+  fix: "add the CA certificate: --ca ca.pem (or, for a test, --insecure)",
 });
 
 const wrongHost: Advise = (situation, { message }) => ({

@@ -25,7 +25,7 @@ export class JsonEntry {
   text(name: string): string {
     const value = this.#needed(name);
     if (typeof value === "string") return value;
-    throw this.#wrong(`has ${name} ${JSON.stringify(value)}, which is not text`);
+    throw this.#wrong(`has ${name} ${JSON.stringify(value)}, which is not a string`);
   }
 
   integer(name: string): number {

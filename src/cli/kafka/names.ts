@@ -36,7 +36,7 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
   "kafka-metadata-shell": "use: moldau log dump DATA/__cluster_metadata-0",
   "kafka-replica-verification": "use: moldau cluster health",
   "kafka-jmx": "read the metrics of the console: http://127.0.0.1:8080/metrics",
-  "kafka-delegation-tokens": "use kafka.admin.createDelegationToken of the client library",
+  "kafka-delegation-tokens": "use: moldau token create, list, renew or delete",
   "kafka-client-metrics": "use: moldau config set client-metrics NAME interval.ms=1000",
   "kafka-console-share-consumer": "use kafka.share() of the client library",
   "kafka-share-consumer-perf-test": "use kafka.share() of the client library",

@@ -60,13 +60,13 @@ export function run(
 function check(options: Options<typeof kafkaTopics>, action: string): void {
   if (options["delete-config"] !== undefined) {
     throw usageProblem(
-      "--delete-config is not taken any more",
+      "--delete-config is no longer supported",
       "use kafka-configs --alter --delete-config",
     );
   }
   if (options.config.size > 0 && action !== "create") {
     throw usageProblem(
-      "--config goes with --create alone",
+      "--config can only be used with --create",
       "use kafka-configs --alter --add-config",
     );
   }

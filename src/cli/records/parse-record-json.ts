@@ -312,5 +312,5 @@ function headerBytes(value: unknown, key: string, wrong: Complain): Buffer | nul
   if (typeof value === "number" || typeof value === "boolean" || typeof value === "object") {
     return Buffer.from(JSON.stringify(value));
   }
-  throw wrong(`the header "${key}" is not text`);
+  throw wrong(`the header "${key}" is not a string`);
 }

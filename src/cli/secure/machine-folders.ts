@@ -39,7 +39,7 @@ export function parseHosts(text: string): readonly string[] {
   }
   const twice = hosts.find((host, index) => hosts.indexOf(host) !== index);
   if (twice === undefined) return hosts;
-  throw usageProblem(`${twice} is there twice`, "each machine has one node");
+  throw usageProblem(`${twice} is listed twice`, "each machine has one node");
 }
 
 /**

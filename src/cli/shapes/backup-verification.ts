@@ -20,7 +20,7 @@ export const verificationShape = shape("BackupVerification", "the result of a ve
   segments: integer("number of tiered segments"),
   packs: integer("number of objects with records that are not tiered"),
   sizeBytes: integer("size of the segments and packs"),
-  readBytes: integer("size of those whose records were checked"),
+  readBytes: integer("size of the objects whose records were checked"),
   damage,
 });
 

@@ -2,7 +2,7 @@ import { boolean, integer, list, object, shape, text, type ItemOf } from "./shap
 
 export const pointShape = shape("RecoveryPoint", "one recovery point", {
   point: text("its name, such as 1.42"),
-  time: text("it has all that was committed before this time; ISO 8601"),
+  time: text("it has everything that was committed before this time; ISO 8601"),
   complete: boolean("whether it has every partition, and only whole transactions"),
   expiring: boolean("whether it leaves the bucket with the next point"),
   remainingMs: integer(

@@ -42,7 +42,10 @@ export const clusterNodeShape = shape("ClusterNode", "one node of the cluster", 
   behindBytes: nullable(integer("how much smaller they are than their leaders")),
   metadataLag: nullable(integer("records behind in the metadata log")),
   voter: nullable(
-    choice(["in-sync", "behind", "lost-disk"], "its state in the quorum; null if it is no voter"),
+    choice(
+      ["in-sync", "behind", "lost-disk"],
+      "its state in the quorum; null if it is not a voter",
+    ),
   ),
 });
 
@@ -52,9 +55,9 @@ export const partitionMoveShape = shape("PartitionMove", "a partition that is mo
   topic: text(""),
   partition: integer(""),
   adding: list(integer(""), "brokers that get a replica"),
-  removing: list(integer(""), "brokers that will have none any more"),
+  removing: list(integer(""), "brokers that lose their replica"),
   copiedBytes: nullable(integer("size of the new replicas; null if unknown")),
-  totalBytes: nullable(integer("their size when they are complete; null if unknown")),
+  totalBytes: nullable(integer("size of the new replicas when they are complete; null if unknown")),
 });
 
 export type PartitionMoveRow = ItemOf<typeof partitionMoveShape>;
@@ -144,7 +147,9 @@ export const quorumShape = shape("Quorum", "the quorum of controllers", {
   leaderEpoch: integer("epoch of the leader"),
   highWatermark: integer("high watermark of the metadata log"),
   maxFollowerLag: integer("largest lag of a follower, in records"),
-  maxFollowerLagTimeMs: nullable(integer("the same in milliseconds; null if one never caught up")),
+  maxFollowerLagTimeMs: nullable(
+    integer("largest lag of a follower, in milliseconds; null if one never caught up"),
+  ),
   voters: list(object(replicaFields, ""), "controllers that vote"),
   observers: list(object(replicaFields, ""), "nodes that only replicate"),
 });

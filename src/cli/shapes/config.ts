@@ -12,7 +12,7 @@ export const configShape = shape("Config", "one setting of a topic, broker, grou
   sensitive: boolean("whether the value is secret"),
   synonyms: list(
     object({ setting: text(""), value: nullable(text("")), source: text("") }, ""),
-    "all places where it is set; the first one counts",
+    "all places where it is set; the first one takes precedence",
   ),
   documentation: nullable(text("Kafka's documentation")),
 });

@@ -24,12 +24,12 @@ export const recordShape = shape("Record", "one record, as produce -f ndjson rea
   keyBase64: optional(text("instead of key if it is not UTF-8; beside it if it has a schema")),
   keyError: optional(text("why decoding failed")),
   keySchema: optional(object(schemaFields, "the schema that key was decoded with")),
-  keyChecksum: optional(text("of the decoded key, so that produce notices a change")),
+  keyChecksum: optional(text("checksum of the decoded key, so that produce notices a change")),
   value: optional(any("text, or null for a tombstone; another type with --decode")),
   valueBase64: optional(text("instead of value if it is not UTF-8; beside it if it has a schema")),
   valueError: optional(text("why decoding failed")),
   valueSchema: optional(object(schemaFields, "the schema that value was decoded with")),
-  valueChecksum: optional(text("of the decoded value, so that produce notices a change")),
+  valueChecksum: optional(text("checksum of the decoded value, so that produce notices a change")),
   headers: list(object(headerFields, ""), "headers in order"),
 });
 

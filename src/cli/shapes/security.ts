@@ -33,8 +33,8 @@ export const tokenShape = shape("Token", "one delegation token, without its pass
   id: text("the user name for SCRAM"),
   owner: text("such as User:ada"),
   renewers: list(text(""), "who may renew it besides the owner"),
-  expires: text("when it ends, unless it is renewed"),
-  latestEnd: text("when it ends in any case"),
+  expires: text("when it expires, unless it is renewed"),
+  latestEnd: text("when it expires, even if it is renewed"),
 });
 
 export type TokenRow = ItemOf<typeof tokenShape>;

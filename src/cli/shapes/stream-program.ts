@@ -2,7 +2,7 @@ import { boolean, integer, list, number, object, optional, text } from "./shape.
 
 const figures = object(
   {
-    records: optional(integer("records taken in")),
+    records: optional(integer("input records")),
     rate: optional(number("records per second")),
     lag: optional(integer("offsets that wait to be read")),
     late: optional(integer("records that came after their window had closed")),
@@ -10,7 +10,7 @@ const figures = object(
     failed: optional(integer("records for which a codec or a callback threw")),
     stateBytes: optional(integer("size of the state")),
   },
-  "counts are since the start of each instance; an unknown figure is missing",
+  "counts are since the start of each instance; an unknown metric is missing",
 );
 
 const task = object(

@@ -42,16 +42,18 @@ export const clusterMoves = command({
   name: "cluster moves",
   about: "Show the partitions that are moving to other brokers, with their progress",
   options: common,
-  examples: [["moldau cluster moves", "also those of broker add, topic move and the console"]],
+  examples: [
+    ["moldau cluster moves", "including the moves of broker add, topic move and the console"],
+  ],
   shape: async () => (await shapes()).partitionMoveShape,
 });
 
 export const clusterCancel = command({
   name: "cluster cancel",
   about: "Cancel moves; the partitions keep their old replicas",
-  args: [{ name: "[topic...]", about: "only those of these topics", completes: "topics" }],
+  args: [{ name: "[topic...]", about: "only the moves of these topics", completes: "topics" }],
   options: { ...changeOptions, ...common },
-  examples: [["moldau cluster cancel", "all moves under way"]],
+  examples: [["moldau cluster cancel", "all moves in progress"]],
   changes: true,
   shape: changeShape,
 });

@@ -43,7 +43,7 @@ export const moreConnectionOptions = {
   tls: flag({ about: "encrypt, and verify the broker's certificate", section }),
   ca: text({
     takes: "file",
-    about: "PEM file of the authority behind the broker's certificate (default: the system's)",
+    about: "PEM file of the CA that signed the broker's certificate (default: the system's)",
     completes: "files",
     section,
   }),
@@ -148,7 +148,7 @@ export function regexOption(noun: string) {
 
 /** Options of every command that moves replicas. */
 export const waitOptions = {
-  throttle: text({ takes: "bytes", about: "limit of the copying per second, such as 10MiB" }),
+  throttle: text({ takes: "bytes", about: "maximum bytes to copy per second, such as 10MiB" }),
   "no-wait": flag({ about: "do not wait until the new replicas are in sync" }),
 };
 

@@ -23,7 +23,7 @@ export const kafkaProducerPerfTest = tool({
     ...settings,
     topic: text({ takes: "name", about: "topic to write to", completes: "topics" }),
     "num-records": whole({ takes: "count", min: 1, about: "number of records" }),
-    throughput: text({ takes: "rate", about: "records per second at most; -1 for no limit" }),
+    throughput: text({ takes: "rate", about: "maximum records per second; -1 for no limit" }),
     "record-size": whole({
       takes: "bytes",
       min: 1,

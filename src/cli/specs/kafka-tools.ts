@@ -221,7 +221,7 @@ export const kafkaReassignPartitions = tool({
     "replica-alter-log-dirs-throttle": whole({
       takes: "rate",
       min: -1,
-      about: "the same between directories",
+      about: "bytes per second between directories",
     }),
     "preserve-throttles": flag({ about: "keep throttles with --verify" }),
     timeout: whole({ takes: "ms", min: 1, about: "time to wait, in milliseconds" }),

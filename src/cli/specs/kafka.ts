@@ -44,7 +44,7 @@ export const kafkaTopics = tool({
     "partition-size-limit-per-response": whole({
       takes: "count",
       min: 1,
-      about: "partitions per response of a broker, at most",
+      about: "maximum partitions per response of a broker",
     }),
     ...dryRunOption,
   },

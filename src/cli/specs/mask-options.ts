@@ -9,7 +9,7 @@ export function maskOptions(hides: string) {
     }),
     "mask-file": text({
       takes: "file",
-      about: "a file with such fields, one a line",
+      about: "a file with such fields, one per line",
       completes: "files",
     }),
     "unmask-for": texts({ takes: "user,…", about: "users who see all fields" }),

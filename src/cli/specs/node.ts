@@ -6,7 +6,7 @@ import { BROKERS_MAX } from "./start.ts";
 
 export const secure = command({
   name: "secure",
-  about: "Make an authority, certificates, users and client files; run it again to renew them",
+  about: "Create a CA, certificates, users and client files; run it again to renew them",
   args: [{ name: "[user...]", about: "more users besides admin" }],
   options: {
     data: text({
@@ -83,7 +83,7 @@ export const restore = command({
       takes: "count",
       min: 1,
       max: BROKERS_MAX,
-      about: "restore so many brokers on this machine",
+      about: "restore this many brokers on this machine",
     }),
     "broker-ids": text({
       takes: "id,…",
@@ -98,12 +98,12 @@ export const restore = command({
     "read-only": flag({ about: "make a copy that never changes the bucket" }),
     "skip-damaged": flag({ about: "give up the records of damaged or missing objects" }),
     set: format.options.set,
-    "dry-run": flag({ about: "show up to which time each topic would return" }),
+    "dry-run": flag({ about: "show up to which time each topic would be restored" }),
     yes: flag({ short: "y", about: "do not ask for confirmation on a terminal" }),
     output: format.options.output,
   },
   examples: [
-    ["moldau restore s3://logs/shop --dry-run", "see what would return"],
+    ["moldau restore s3://logs/shop --dry-run", "see what would be restored"],
     ["moldau restore s3://logs/shop --brokers 3", "a cluster on this machine"],
   ],
 });

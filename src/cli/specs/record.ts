@@ -283,7 +283,7 @@ export const replay = command({
     }),
     "keep-partitions": flag({ about: "write each record to the partition it came from" }),
     "new-timestamps": flag({ about: "use the current time instead of the records' timestamps" }),
-    rate: whole({ takes: "count", min: 1, about: "records per second at most" }),
+    rate: whole({ takes: "count", min: 1, about: "maximum records per second" }),
     create: flag({ about: "create the target with the partitions and settings of the source" }),
     compression: choice({
       short: "z",

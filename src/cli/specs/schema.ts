@@ -102,7 +102,9 @@ export const schemaDelete = command({
   args: [{ name: "<subject...>", about: "such as orders-value" }],
   options: {
     version: whole({ takes: "number", min: 1, about: "only this version" }),
-    permanent: flag({ about: "delete what was deleted before, so that its ids are gone too" }),
+    permanent: flag({
+      about: "permanently delete what was soft-deleted, so that its ids are gone too",
+    }),
     ...changeOptions,
     ...outputOptions,
     ...registryOptions,
@@ -123,7 +125,7 @@ export const schemaCompatibility = command({
   examples: [
     ["moldau schema compatibility orders-value", "show it"],
     ["moldau schema compatibility orders-value FULL", "set it"],
-    ["moldau schema compatibility - NONE", "set that of all others"],
+    ["moldau schema compatibility - NONE", "set the level of all other subjects"],
   ],
   shape: async () => (await shapes()).levelShape,
 });

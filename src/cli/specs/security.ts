@@ -198,7 +198,7 @@ export const tokenCreate = command({
   about: "Create a delegation token, and print its id and password",
   args: [],
   options: {
-    owner: text({ takes: "name", about: "for another user (default: the one who asks)" }),
+    owner: text({ takes: "name", about: "for another user (default: the current user)" }),
     renewer: texts({ takes: "name", about: "a user who may renew it" }),
     lifetime: duration({ takes: "duration", about: "such as 8h (default: the broker's longest)" }),
     ...changeOptions,
@@ -212,7 +212,7 @@ export const tokenCreate = command({
 
 export const tokenRenew = command({
   name: "token renew",
-  about: "Let delegation tokens expire later",
+  about: "Renew delegation tokens, so that they expire later",
   args: [{ name: "<id...>", about: "ids of tokens" }],
   options: {
     for: duration({ takes: "duration", about: "from now (default: the broker's period)" }),

@@ -13,7 +13,7 @@ const nodeOptions = {
     takes: "count",
     min: 1,
     max: BROKERS_MAX,
-    about: "start a cluster of so many brokers, each a process",
+    about: "start a cluster of this many brokers, each a process",
   }),
   port: whole({
     short: "p",
@@ -69,7 +69,7 @@ const nodeOptions = {
     of: ["required", "off"],
     about: "required, or off to let every visitor use the console",
   }),
-  "console-allow-http": flag({ about: "the console takes passwords over plain HTTP" }),
+  "console-allow-http": flag({ about: "the console accepts passwords over plain HTTP" }),
   "console-read-only": flag({ about: "the console refuses all changes" }),
   "console-connect": text({
     takes: "url",

@@ -41,7 +41,7 @@ export const consoleCommand = command({
       about: "its private key in PEM (default: in the same file)",
       completes: "files",
     }),
-    "allow-http": flag({ about: "take passwords over plain HTTP from other machines" }),
+    "allow-http": flag({ about: "accept passwords over plain HTTP from other machines" }),
     "read-only": flag({ about: "refuse all changes" }),
     oidc: texts({
       takes: "file",

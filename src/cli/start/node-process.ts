@@ -65,7 +65,7 @@ export class NodeProcess {
       };
       child.on("error", (error) => end(`cannot run: ${error.message}`));
       child.on("close", (code, signal) => {
-        end(signal === null ? `ended with exit code ${code}` : `was ended by ${signal}`);
+        end(signal === null ? `exited with code ${code}` : `was killed by ${signal}`);
       });
     });
   }

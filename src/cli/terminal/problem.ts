@@ -115,7 +115,7 @@ const known: Readonly<Record<string, Known>> = {
     code: "MLD3007",
     remedy: "check --ca, --cert and --cert-key, and the passwords of stores",
   },
-  TLS_REQUIRED: { code: "MLD3008", remedy: "add --tls, and --ca if you have your own authority" },
+  TLS_REQUIRED: { code: "MLD3008", remedy: "add --tls, and --ca if you have your own CA" },
   TLS_NOT_SPOKEN: {
     code: "MLD3008",
     remedy: "remove --tls, or give -b the port of a listener with SSL or SASL_SSL",
@@ -123,7 +123,7 @@ const known: Readonly<Record<string, Known>> = {
   TLS_INTERRUPTED: { code: "MLD3008" },
   TLS_UNKNOWN_CA: {
     code: "MLD3008",
-    remedy: "give the certificate of the authority that signed it: --ca ca.pem",
+    remedy: "give the certificate of the CA that signed it: --ca ca.pem",
   },
   TLS_WRONG_HOST: {
     code: "MLD3008",

@@ -95,7 +95,10 @@ import {
 const typedTopic = kind<AnyTopic>("what `topic()` gives", (value, path) =>
   isTypedTopic(value)
     ? undefined
-    : { message: `${path} is not what topic() gives`, remedy: 'Write topic("orders", { … }).' },
+    : {
+        message: `${path} is not a topic that topic() has declared`,
+        remedy: 'Write topic("orders", { … }).',
+      },
 );
 const topicToCreate = kind<NewTopic>(newTopic.words, (value, path) =>
   isTypedTopic(value) ? undefined : newTopic.refusal(value, path),
@@ -216,7 +219,7 @@ const newAcl = unionOf<NewAcl>({
 const scramAlteration = unionOf<ScramAlteration>({
   user: text().required(),
   mechanism: text().required(),
-  password: unchecked("text, bytes or null"),
+  password: unchecked("a string, bytes or null"),
   iterations: whole(),
   salt: unchecked("bytes"),
 });

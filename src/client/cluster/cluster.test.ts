@@ -175,7 +175,7 @@ test("concurrent metadata lookups share a request, and cached topics need none",
   cluster.close();
 });
 
-test("old metadata are refreshed for topics in use only", async () => {
+test("old metadata is refreshed for topics in use only", async () => {
   const scene = await Scene.start(2, 1, { metadataMaxAgeMs: 60_000 });
   scene.topics.set("idle", [{ leaderId: 1, leaderEpoch: 0 }]);
   const cluster = await scene.connect();

@@ -239,7 +239,7 @@ function checkTogether(options: ConsumeOptions): void {
   for (const name of inGroup) {
     if (group !== undefined || options[name] === undefined) continue;
     throw invalidArgument({
-      message: `${name} means something only together with group`,
+      message: `${name} can only be used together with group`,
       remedy: `Give group, or leave out ${name}.`,
     });
   }

@@ -35,7 +35,7 @@ export class RecordDecodeError extends RecordError {
     record: ConsumerRecord,
     part: "key" | "value" | "headers",
     cause: unknown,
-    remedy = 'Consume with onDecodeError "skip" or { deadLetter: "topic" } to go on behind it.',
+    remedy = 'Consume with onDecodeError "skip" or { deadLetter: "topic" } to continue after it.',
   ) {
     const { topic, partition, offset } = record;
     const where = `record ${offset} of ${topic}-${partition}`;

@@ -120,7 +120,7 @@ export class TopicTracker {
         return;
       }
       const reason = messageOf(thrown);
-      this.#cluster.logger.debug("metadata are refreshed", { reason });
+      this.#cluster.logger.debug("metadata is refreshed", { reason });
       for (const topic of topics) this.#wanted.add(topic);
       if (isFollowing) this.#nextFollowMs = this.#nowMs() + retryPauseMs(1, this.#cluster);
     }

@@ -94,7 +94,7 @@ export class FailedJobs {
     const { cluster, buffer } = this.#context;
     const bounds = { firstMs: delayMs, maxMs: delayMaxMs };
     const waitMs = backoffMs(cluster.platform.random, record.attempt, bounds);
-    cluster.logger.warn("a job failed and is tried again", {
+    cluster.logger.warn("a job failed and is retried", {
       ...factsOf(record),
       delayMs: Math.round(waitMs),
       reason: messageOf(cause ?? "it was released"),

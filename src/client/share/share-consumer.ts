@@ -338,7 +338,7 @@ function checkDeadLetter(deadLetter: string | undefined, topics: readonly string
   checkTopicName(deadLetter);
   if (!topics.includes(deadLetter)) return;
   throw clientError("INVALID_ARGUMENT", `the group reads its own dead letter topic ${deadLetter}`, {
-    remedy: "Give deadLetter another topic, or failed jobs would come back for ever.",
+    remedy: "Give deadLetter another topic, or failed jobs would come back forever.",
   });
 }
 

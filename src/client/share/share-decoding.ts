@@ -8,7 +8,7 @@ import type { ShareCore } from "./share-core.ts";
 import type { ShareRecord } from "./share-record.ts";
 
 const REMEDY =
-  'Share with onDecodeError "reject", "release" or { deadLetter: "topic" } to go on behind it, or acknowledge its record.';
+  'Share with onDecodeError "reject", "release" or { deadLetter: "topic" } to continue after it, or acknowledge its record.';
 
 /** Applies `onDecodeError` of a share consumer. */
 export class ShareDecoding extends RecordDecoding<AcquiredChunk, ShareRecord> {

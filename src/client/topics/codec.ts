@@ -96,7 +96,7 @@ export class NotRaw extends MoldauError {
       value === undefined
         ? "Records are objects with value and, if they have one, key."
         : 'Declare what the topic has, such as topic("orders", { key: "string", value: json() }).';
-    super(`expected text, bytes or null, not ${what}`, { code: "MALFORMED", remedy });
+    super(`expected a string, bytes or null, not ${what}`, { code: "MALFORMED", remedy });
   }
 }
 

@@ -38,11 +38,11 @@ export function givenSchema(schemaType: SchemaType, schema: unknown): GivenSchem
   const standard = standardOf(schema);
   if (standard !== undefined) return converted(schemaType, standard);
   if (schemaType === "PROTOBUF") {
-    throw refused("the schema of protobuf() is not text", "Give the text of the .proto file.");
+    throw refused("the schema of protobuf() is not a string", "Give the text of the .proto file.");
   }
   if (!hasJsonForm(schema)) {
     throw refused(
-      "the option schema is neither text nor a plain object",
+      "the option schema is neither a string nor a plain object",
       'Give the text of the schema, as from readFileSync(path, "utf8"), or its parsed JSON.',
     );
   }

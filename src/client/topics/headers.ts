@@ -86,5 +86,5 @@ function isSeveral(value: HeaderValue | readonly HeaderValue[]): value is readon
 function bytesOf(value: HeaderValue): Uint8Array | null {
   if (typeof value === "string") return Buffer.from(value, "utf8");
   if (value === null || value instanceof Uint8Array) return value;
-  throw new TypeError(`expected text, bytes or null, not ${typeof value}`);
+  throw new TypeError(`expected a string, bytes or null, not ${typeof value}`);
 }

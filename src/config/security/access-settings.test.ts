@@ -27,7 +27,7 @@ for (const { name, implemented, type } of brokerSettings) {
     continue;
   test(`${name} is refused with any prefix, unless it has Kafka's default`, () => {
     for (const setting of [name, LISTENER + name, MECHANISM + name]) {
-      assert.throws(() => load(`${setting}=com.example.Own`), /decides who gets in/, setting);
+      assert.throws(() => load(`${setting}=com.example.Own`), /decides who has access/, setting);
       if (typeof type.defaultText === "string") load(`${setting}=${type.defaultText}`);
     }
   });

@@ -101,7 +101,7 @@ function javaChoice(config: BrokerConfig, setting: string): Mistake | undefined 
   if (choices === undefined || value === "") return undefined;
   if (choices.some((choice) => choice.toLowerCase() === value.toLowerCase())) return undefined;
   return {
-    reason: `${value} is Java code that decides who gets in, and Moldau does not load it`,
+    reason: `${value} is Java code that decides who has access, and Moldau does not load it`,
     remedy: `Leave ${setting} out if Kafka's own checks are enough for you.`,
   };
 }
@@ -146,7 +146,7 @@ function trustOfJvm(config: BrokerConfig, setting: string): Mistake | undefined 
         config.getFor(name, "ssl.truststore.certificates")) === null
     ) {
       return {
-        reason: `the listener ${name} would not use these authorities`,
+        reason: `the listener ${name} would not use these CA certificates`,
         remedy: "Set ssl.truststore.location to that file.",
       };
     }

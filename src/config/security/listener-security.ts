@@ -201,7 +201,7 @@ function checkTokenOptions(
   if (usesHttps)
     refuse(
       /^ssl\.truststore\./,
-      "Leave it out, and name the authority of the identity provider in NODE_EXTRA_CA_CERTS.",
+      "Leave it out, and name the CA certificate of the identity provider in NODE_EXTRA_CA_CERTS.",
     );
 }
 

@@ -67,7 +67,7 @@ function replacementOf(text: string, pattern: JavaPattern): Replacement {
     if (group === undefined) throw refusal(`${written}, which names no group of the pattern`);
     if (unreliableGroups.has(group)) {
       throw refusal(
-        `${written}, a group within a repetition or a lookahead, which could have another text in Java`,
+        `${written}, a group within a repetition or a lookahead, which could have a different value in Java`,
       );
     }
     return [group, digits.slice(length)];

@@ -7,7 +7,7 @@ export const groupsSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Least time between two assignments computed for one consumer group.",
+    about: "Minimum time between two assignments computed for one consumer group.",
   }),
   setting("group.consumer.assignor.offload.enable", boolean({ default: true }), {
     changes: "cluster-wide",
@@ -23,7 +23,7 @@ export const groupsSettings = settings(
   setting("group.consumer.heartbeat.interval.ms", int32({ default: 5000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "How often a member of a consumer group reports.",
+    about: "How often a member of a consumer group sends a heartbeat.",
   }),
   setting("group.consumer.max.assignment.interval.ms", int32({ default: 15_000, min: 0 }), {
     importance: "medium",
@@ -43,7 +43,7 @@ export const groupsSettings = settings(
   setting("group.consumer.max.size", int32({ default: INT_MAX, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Members that one consumer group may have.",
+    about: "Maximum number of members of a consumer group.",
   }),
   setting(
     "group.consumer.migration.policy",
@@ -129,7 +129,7 @@ export const groupsSettings = settings(
   setting("group.max.size", int32({ default: INT_MAX, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Members that one classic group may have.",
+    about: "Maximum number of members of a classic group.",
   }),
   setting("group.min.session.timeout.ms", int32({ default: 6000 }), {
     importance: "medium",
@@ -139,7 +139,7 @@ export const groupsSettings = settings(
   setting("offset.metadata.max.bytes", int32({ default: 4096 }), {
     importance: "high",
     implemented: true,
-    about: "Bytes of text that a client may store with a committed offset.",
+    about: "Maximum bytes of metadata that a client may store with a committed offset.",
   }),
   setting("offsets.commit.timeout.ms", int32({ default: 5000, min: 1 }), {
     importance: "high",

@@ -60,7 +60,7 @@ export const logSettings = settings(
   setting("delete.topic.enable", boolean({ default: true }), {
     importance: "high",
     implemented: true,
-    about: "Lets topics be deleted.",
+    about: "Allows topics to be deleted.",
   }),
   setting("log.cleaner.backoff.ms", int64({ default: 15_000, min: 0 }), {
     changes: "cluster-wide",
@@ -131,7 +131,7 @@ export const logSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "How old records leave a log: deleted by age and size, compacted by key, or both.",
+    about: "How a log removes old records: deleted by age and size, compacted by key, or both.",
   }),
   setting("log.dir", list({ default: ["/tmp/kafka-logs"], nonEmpty: true }), {
     importance: "high",
@@ -141,7 +141,7 @@ export const logSettings = settings(
   setting("log.dir.failure.timeout.ms", int64({ default: 30_000, min: 1 }), {
     importance: "low",
     about:
-      "How long the controller may fail to hear of a broken log directory before the broker stops.",
+      "How long a broker tries to report a failed log directory to the controller before it stops.",
   }),
   setting("log.dirs", list({ default: null, nonEmpty: true }), {
     importance: "high",
@@ -152,7 +152,7 @@ export const logSettings = settings(
     changes: "cluster-wide",
     importance: "high",
     implemented: true,
-    about: "Records of a partition after which it is flushed to disk.",
+    about: "Number of records after which a partition is flushed to disk.",
   }),
   setting("log.flush.interval.ms", int64({ default: null }), {
     changes: "cluster-wide",
@@ -253,7 +253,7 @@ export const logSettings = settings(
     importance: "high",
     synonyms: RETENTION_SYNONYMS,
     implemented: true,
-    about: "Age after which segments are deleted; -1 keeps them for ever.",
+    about: "Age after which segments are deleted; -1 keeps them forever.",
   }),
   setting("log.roll.hours", int32({ default: 168, min: 1 }), {
     importance: "high",

@@ -52,13 +52,13 @@ export const networkSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Connections that this node keeps open at a time.",
+    about: "Maximum number of open connections of this node.",
   }),
   setting("max.connections.per.ip", int32({ default: INT_MAX, min: 0 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Connections that one address may have open at a time.",
+    about: "Maximum number of open connections from one address.",
   }),
   setting("max.connections.per.ip.overrides", string({ default: "", rule: connectionOverrides }), {
     changes: "cluster-wide",
@@ -69,7 +69,7 @@ export const networkSettings = settings(
   setting("max.request.partition.size.limit", int32({ default: 2000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Most partitions that one DescribeTopicPartitions answer lists.",
+    about: "Maximum number of partitions in one DescribeTopicPartitions response.",
   }),
   setting("num.io.threads", int32({ default: 8, min: 1 }), {
     changes: "cluster-wide",
@@ -92,7 +92,7 @@ export const networkSettings = settings(
   }),
   setting("request.timeout.ms", int32({ default: 30_000 }), {
     importance: "high",
-    about: "How long this node waits for the answer of another.",
+    about: "How long this node waits for the response of another node.",
   }),
   setting(
     "security.inter.broker.protocol",

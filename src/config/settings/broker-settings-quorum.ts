@@ -8,7 +8,7 @@ export const quorumSettings = settings(
     importance: "medium",
 
     implemented: true,
-    about: "How often a broker reports to the controller.",
+    about: "How often a broker sends a heartbeat to the controller.",
   }),
   setting("broker.id", int32({ default: -1 }), {
     importance: "high",
@@ -25,7 +25,7 @@ export const quorumSettings = settings(
 
     implemented: true,
     about:
-      "Time without heartbeats after which the controller fences a broker. Unless it is set, a broker whose process has ended is fenced at once.",
+      "Time without heartbeats after which the controller fences a broker. Unless it is set, a broker whose process has exited is fenced at once.",
   }),
   setting("controlled.shutdown.enable", boolean({ default: true }), {
     importance: "medium",
@@ -84,7 +84,7 @@ export const quorumSettings = settings(
     importance: "high",
     implemented: true,
     about:
-      "How long a voter goes without hearing from the leader before it stands for election. Unless it is set, a voter stands at once when the leader's process has ended.",
+      "How long a voter goes without hearing from the leader before it stands for election. Unless it is set, a voter stands at once when the leader's process has exited.",
   }),
   setting("controller.quorum.request.timeout.ms", int32({ default: 2000, min: 0 }), {
     importance: "medium",
@@ -94,7 +94,7 @@ export const quorumSettings = settings(
   setting("controller.quorum.retry.backoff.ms", int32({ default: 20, min: 0 }), {
     importance: "low",
     implemented: true,
-    about: "Pause before a failed request to a controller is repeated.",
+    about: "Pause before a failed request to a controller is retried.",
   }),
   setting("controller.quorum.voters", list({ default: [], rule: quorumVoters }), {
     importance: "high",
@@ -113,7 +113,7 @@ export const quorumSettings = settings(
   }),
   setting("controller.socket.timeout.ms", int32({ default: 30_000 }), {
     importance: "medium",
-    about: "Time without an answer after which the connection to the controller is closed.",
+    about: "Time without a response after which the connection to the controller is closed.",
   }),
   setting("initial.broker.registration.timeout.ms", int32({ default: 60_000 }), {
     importance: "medium",
@@ -170,7 +170,8 @@ export const quorumSettings = settings(
   setting("metadata.max.idle.interval.ms", int32({ default: 500, min: 0 }), {
     importance: "low",
     implemented: true,
-    about: "How often the active controller writes an empty record while nothing happens; 0 never.",
+    about:
+      "How often the active controller writes an empty record while nothing happens; 0 disables it.",
   }),
   setting("metadata.max.retention.bytes", int64({ default: 104_857_600 }), {
     importance: "high",

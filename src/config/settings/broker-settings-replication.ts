@@ -15,7 +15,7 @@ export const replicationSettings = settings(
   setting("fetch.max.bytes", int32({ default: 57_671_680, min: 1024 }), {
     importance: "medium",
     implemented: true,
-    about: "Most bytes in the answer to one fetch.",
+    about: "Maximum bytes in one fetch response.",
   }),
   setting("fetch.purgatory.purge.interval.requests", int32({ default: 1000 }), {
     importance: "medium",

@@ -17,17 +17,18 @@ export const saslSettings = settings(
   setting("authorizer.class.name", string({ default: "" }), {
     importance: "low",
     implemented: true,
-    about: "Which authorizer decides about requests; empty lets everybody do everything.",
+    about: "Which authorizer decides about requests; empty lets every client do everything.",
   }),
   setting("connection.failed.authentication.delay.ms", int32({ default: 100, min: 0 }), {
     importance: "low",
     implemented: true,
-    about: "Delay of the answer to a failed login, against guessing.",
+    about: "Delay of the response to a failed login, which slows down password guessing.",
   }),
   setting("connections.max.reauth.ms", int64({ default: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "After this time a client must log in again on its connection; 0 never asks.",
+    about:
+      "After this time a client must log in again on its connection; 0 disables reauthentication.",
   }),
   setting("delegation.token.expiry.check.interval.ms", int64({ default: 3_600_000, min: 1 }), {
     importance: "low",
@@ -85,12 +86,12 @@ export const saslSettings = settings(
   setting("sasl.kerberos.min.time.before.relogin", int64({ default: 60_000 }), {
     changes: "per-broker",
     importance: "medium",
-    about: "Least time between two Kerberos logins, in milliseconds.",
+    about: "Minimum time between two Kerberos logins, in milliseconds.",
   }),
   setting("sasl.kerberos.principal.to.local.rules", list({ default: ["DEFAULT"] }), {
     changes: "per-broker",
     importance: "medium",
-    about: "How a Kerberos principal becomes a user name; the first rule that fits counts.",
+    about: "How a Kerberos principal becomes a user name; the first rule that matches is used.",
   }),
   setting("sasl.kerberos.service.name", string({ default: null }), {
     changes: "per-broker",
@@ -126,12 +127,12 @@ export const saslSettings = settings(
   setting("sasl.login.refresh.buffer.seconds", int16({ default: 300 }), {
     changes: "per-broker",
     importance: "medium",
-    about: "Least time that must be left of a credential when it is refreshed.",
+    about: "Minimum time that must be left of a credential when it is refreshed.",
   }),
   setting("sasl.login.refresh.min.period.seconds", int16({ default: 60 }), {
     changes: "per-broker",
     importance: "medium",
-    about: "Least time between two refreshes of a credential.",
+    about: "Minimum time between two refreshes of a credential.",
   }),
   setting("sasl.login.refresh.window.factor", double({ default: 0.8 }), {
     changes: "per-broker",
@@ -298,7 +299,7 @@ export const saslSettings = settings(
   setting("sasl.oauthbearer.token.endpoint.url", string({ default: null }), {
     importance: "medium",
     implemented: true,
-    about: "Where the identity provider hands out tokens.",
+    about: "Where the identity provider issues tokens.",
   }),
   setting("sasl.server.callback.handler.class", javaClass({ default: null }), {
     importance: "medium",

@@ -19,7 +19,7 @@ export const shareGroupsSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Least time between two assignments computed for one share group.",
+    about: "Minimum time between two assignments computed for one share group.",
   }),
   setting("group.share.assignor.offload.enable", boolean({ default: true }), {
     changes: "cluster-wide",
@@ -34,7 +34,7 @@ export const shareGroupsSettings = settings(
   setting("group.share.delivery.count.limit", int32({ default: 5, min: 2, max: 10 }), {
     importance: "medium",
     implemented: true,
-    about: "How often a record is handed out before it is given up.",
+    about: "How many times a record is delivered before it is given up.",
   }),
   setting(
     "group.share.dlq.manager.class.name",
@@ -48,7 +48,7 @@ export const shareGroupsSettings = settings(
   setting("group.share.heartbeat.interval.ms", int32({ default: 5000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "How often a member of a share group reports.",
+    about: "How often a member of a share group sends a heartbeat.",
   }),
   setting("group.share.initialize.retry.interval.ms", int32({ default: 30_000, min: 1 }), {
     importance: "low",
@@ -101,7 +101,7 @@ export const shareGroupsSettings = settings(
   setting("group.share.max.size", int32({ default: 200, min: 1, max: 1000 }), {
     importance: "medium",
     implemented: true,
-    about: "Members that one share group may have.",
+    about: "Maximum number of members of a share group.",
   }),
   setting("group.share.min.assignment.interval.ms", int32({ default: 0, min: 0 }), {
     importance: "medium",

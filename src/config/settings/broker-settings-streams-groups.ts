@@ -13,7 +13,7 @@ export const streamsGroupsSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Least time between two assignments computed for one streams group.",
+    about: "Minimum time between two assignments computed for one streams group.",
   }),
   setting("group.streams.assignor.offload.enable", boolean({ default: true }), {
     changes: "cluster-wide",
@@ -28,7 +28,7 @@ export const streamsGroupsSettings = settings(
   setting("group.streams.heartbeat.interval.ms", int32({ default: 5000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "How often a member of a streams group reports.",
+    about: "How often a member of a streams group sends a heartbeat.",
   }),
   setting("group.streams.initial.rebalance.delay.ms", int32({ default: 3000, min: 0 }), {
     importance: "medium",
@@ -53,17 +53,17 @@ export const streamsGroupsSettings = settings(
   setting("group.streams.max.size", int32({ default: INT_MAX, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Members that one streams group may have.",
+    about: "Maximum number of members of a streams group.",
   }),
   setting("group.streams.max.standby.replicas", int32({ default: 2, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Most standby tasks that a streams group may ask for.",
+    about: "Maximum number of standby tasks that a streams group may ask for.",
   }),
   setting("group.streams.max.warmup.replicas", int32({ default: 20, min: 0 }), {
     importance: "medium",
     internal: true,
-    about: "Most warm-up tasks that a streams group may ask for.",
+    about: "Maximum number of warm-up tasks that a streams group may ask for.",
   }),
   setting("group.streams.min.assignment.interval.ms", int32({ default: 0, min: 0 }), {
     importance: "medium",
@@ -110,7 +110,7 @@ export const streamsGroupsSettings = settings(
     importance: "medium",
     implemented: true,
     internal: true,
-    about: "How often members report how far their tasks are.",
+    about: "How often members report the offsets of their tasks.",
   }),
   setting("group.streams.topology.description.plugin.class", javaClass({ default: null }), {
     importance: "medium",

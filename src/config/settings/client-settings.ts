@@ -14,7 +14,7 @@ export const clientMetricsSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Which clients are meant, as name=pattern; none named means all.",
+    about: "Which clients match, as name=pattern; an empty list matches all.",
   }),
   setting("metrics", list({ default: [] }), {
     changes: "cluster-wide",

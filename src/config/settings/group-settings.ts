@@ -9,7 +9,7 @@ export const groupSettings = settings(
     importance: "medium",
     implemented: true,
     inherits: ["group.consumer.assignment.interval.ms"],
-    about: "Least time between two assignments computed for this group.",
+    about: "Minimum time between two assignments computed for this group.",
   }),
   setting("consumer.assignor.offload.enable", boolean({ default: true }), {
     changes: "cluster-wide",
@@ -23,7 +23,7 @@ export const groupSettings = settings(
     importance: "medium",
     implemented: true,
     inherits: ["group.consumer.heartbeat.interval.ms"],
-    about: "How often members report.",
+    about: "How often members send a heartbeat.",
   }),
   setting("consumer.session.timeout.ms", int32({ default: 45_000, min: 1 }), {
     changes: "cluster-wide",
@@ -37,7 +37,7 @@ export const groupSettings = settings(
     importance: "medium",
     implemented: true,
     about:
-      "Copies key and value of a given-up record to the dead letter queue, not its place alone.",
+      "Copies key and value of a failed record to the dead letter queue, not only its position.",
   }),
   setting("errors.deadletterqueue.topic.name", string({ default: "" }), {
     changes: "cluster-wide",
@@ -50,7 +50,7 @@ export const groupSettings = settings(
     importance: "medium",
     implemented: true,
     inherits: ["group.share.assignment.interval.ms"],
-    about: "Least time between two assignments computed for this share group.",
+    about: "Minimum time between two assignments computed for this share group.",
   }),
   setting("share.assignor.offload.enable", boolean({ default: true }), {
     changes: "cluster-wide",
@@ -70,14 +70,14 @@ export const groupSettings = settings(
     importance: "medium",
     implemented: true,
     inherits: ["group.share.delivery.count.limit"],
-    about: "How often a record is handed out before it is given up.",
+    about: "How many times a record is delivered before it is given up.",
   }),
   setting("share.heartbeat.interval.ms", int32({ default: 5000, min: 1 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
     inherits: ["group.share.heartbeat.interval.ms"],
-    about: "How often members of the share group report.",
+    about: "How often members of the share group send a heartbeat.",
   }),
   setting(
     "share.isolation.level",
@@ -86,7 +86,7 @@ export const groupSettings = settings(
       changes: "cluster-wide",
       importance: "medium",
       implemented: true,
-      about: "Whether records of transactions that are open or aborted are handed out.",
+      about: "Whether records of transactions that are open or aborted are delivered.",
     },
   ),
   setting("share.partition.max.record.locks", int32({ default: 2000, min: 100 }), {
@@ -129,7 +129,7 @@ export const groupSettings = settings(
     importance: "medium",
     implemented: true,
     inherits: ["group.streams.assignment.interval.ms"],
-    about: "Least time between two assignments computed for this streams group.",
+    about: "Minimum time between two assignments computed for this streams group.",
   }),
   setting("streams.assignor.name", string({ default: null }), {
     changes: "cluster-wide",
@@ -149,7 +149,7 @@ export const groupSettings = settings(
     importance: "medium",
     implemented: true,
     inherits: ["group.streams.heartbeat.interval.ms"],
-    about: "How often members of the streams group report.",
+    about: "How often members of the streams group send a heartbeat.",
   }),
   setting("streams.initial.rebalance.delay.ms", int32({ default: 3000, min: 0 }), {
     changes: "cluster-wide",
@@ -192,7 +192,7 @@ export const groupSettings = settings(
     implemented: true,
     inherits: ["group.streams.task.offset.interval.ms"],
     internal: true,
-    about: "How often members report how far their tasks are.",
+    about: "How often members report the offsets of their tasks.",
   }),
 );
 

@@ -12,7 +12,7 @@ export const topicSettings = settings(
     importance: "medium",
     inherits: ["log.cleanup.policy"],
     implemented: true,
-    about: "How old records leave the log: deleted by age and size, compacted by key, or both.",
+    about: "How the log removes old records: deleted by age and size, compacted by key, or both.",
   }),
   setting("compression.gzip.level", int32({ default: -1, rule: gzipLevel }), {
     changes: "cluster-wide",
@@ -257,7 +257,7 @@ export const topicSettings = settings(
       { name: "log.retention.hours", multiplyBy: HOUR_MS },
     ],
     implemented: true,
-    about: "Age after which segments are deleted; -1 keeps them for ever.",
+    about: "Age after which segments are deleted; -1 keeps them forever.",
   }),
   setting("segment.bytes", int32({ default: 1_073_741_824, min: 1_048_576 }), {
     changes: "cluster-wide",

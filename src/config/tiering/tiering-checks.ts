@@ -74,7 +74,7 @@ const STORAGE_LIMITS: Readonly<Record<string, Limit>> = {
   "storage.proxy.host": { accepted: [], reason: "Moldau cannot reach a bucket through a proxy" },
   "storage.aws.certificate.check.enabled": {
     accepted: ["true"],
-    reason: "Moldau always checks the certificate; name your own authority in AWS_CA_BUNDLE",
+    reason: "Moldau always checks the certificate; name your own CA certificate in AWS_CA_BUNDLE",
   },
   "storage.aws.credentials.file": {
     accepted: [],

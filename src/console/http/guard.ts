@@ -107,7 +107,7 @@ export const refuseChanges: MiddlewareHandler = async (context, next) => {
   if (!mayChange(context) || SESSION_PATH.test(context.req.path)) return next();
   return problem(context, 403, {
     code: "READ_ONLY",
-    message: "This console only reads.",
+    message: "This console is read-only.",
     remedy: "It was started with --read-only.",
   });
 };

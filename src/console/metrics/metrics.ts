@@ -194,7 +194,7 @@ export const brokerFamilies = {
   authorized: new MetricFamily(
     "moldau_authorization_requests_total",
     "counter",
-    "Answers of the authorizer.",
+    "Decisions of the authorizer.",
     ["result"],
   ),
   quotaLimit: new MetricFamily(
@@ -206,7 +206,7 @@ export const brokerFamilies = {
   quotaRate: new MetricFamily(
     "moldau_quota_rate",
     "gauge",
-    "What its clients use of it, in the unit of the limit.",
+    "Usage of the quota by its clients, in the unit of the limit.",
     quotaLabels,
   ),
   quotaThrottle: new MetricFamily(

@@ -16,7 +16,7 @@ export function connectRoutes(app: Hono, { connectors }: ConsoleState): void {
     if (connectors !== "forbidden") return connectors;
     throw new MoldauError("Connectors are shown to users who may alter the cluster.", {
       code: "CLUSTER_AUTHORIZATION_FAILED",
-      remedy: "Connect does not know the users of the cluster, nor their rights.",
+      remedy: "Connect does not know the users of the cluster, nor their permissions.",
     });
   };
   /** The dry run of an action checks that the connector exists. */
@@ -83,7 +83,7 @@ function connectorIn(body: { readonly name: unknown; readonly config: unknown })
   for (const [key, value] of Object.entries(object(body.config, "The configuration"))) {
     // Connect takes numbers and booleans of JSON too.
     if (typeof value === "object" && value !== null) {
-      throw new BadRequest(`${key} must be text, a number, a boolean or null.`);
+      throw new BadRequest(`${key} must be a string, a number, a boolean or null.`);
     }
     config[key] = value === null ? null : String(value);
   }

@@ -138,7 +138,7 @@ export class ConsoleSchemas {
     if (this.#mayChange) return this.#client;
     throw new MoldauError("Schemas are changed by users who may alter the cluster.", {
       code: "CLUSTER_AUTHORIZATION_FAILED",
-      remedy: "The schema registry does not know the users of the console, nor their rights.",
+      remedy: "The schema registry does not know the users of the console, nor their permissions.",
     });
   }
 

@@ -47,7 +47,7 @@ export async function changeUser(kafka: Kafka, change: UserChange): Promise<Secu
     rows: [
       ...set.map((mechanism) => {
         const isNew = !had.has(mechanism);
-        const what = isNew ? "password" : "new password, the old one ends";
+        const what = isNew ? "password" : "new password, which replaces the old one";
         return {
           action: isNew ? ("create" as const) : ("change" as const),
           text: `${user}, ${mechanism}: ${what}`,

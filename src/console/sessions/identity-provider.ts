@@ -106,7 +106,7 @@ export class IdentityProvider {
     this.#pending.delete(state);
     const { clock } = this.#context;
     if (pending === undefined || clock.monotonicMs() - pending.beganMs > LOGIN_MAX_MS) {
-      throw new MoldauError("This login has ended.", {
+      throw new MoldauError("This login has expired.", {
         code: "LOGIN_FAILED",
         remedy: "Try again.",
       });

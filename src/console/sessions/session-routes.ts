@@ -128,7 +128,7 @@ function logInWithPassword(
 /** @throws MoldauError `HTTPS_REQUIRED` if the request must not carry a password */
 function checkEncryption(context: Context, { requiresHttps, publicUrl }: Sharing): void {
   if (requiresHttps !== true || !isExposed(context.req.raw, exchangeOf(context))) return;
-  throw new MoldauError("The console takes no password over plain HTTP from another machine.", {
+  throw new MoldauError("The console accepts no password over plain HTTP from another machine.", {
     code: "HTTPS_REQUIRED",
     remedy: `Use ${publicUrl ?? "HTTPS"}, or start the console with MOLDAU_CONSOLE_ALLOW_HTTP=true.`,
   });

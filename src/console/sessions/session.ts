@@ -94,7 +94,7 @@ export class Session {
       }
     }
     if (this.#console === undefined) {
-      throw new MoldauError("This login has ended.", {
+      throw new MoldauError("This login has expired.", {
         code: "LOGIN_FAILED",
         remedy: "Log in again.",
       });

@@ -113,7 +113,7 @@ export class Sessions {
     } catch (thrown) {
       if (!isWrongLogin(thrown)) throw thrown;
     }
-    throw new MoldauError("The brokers do not take this token.", { code: "LOGIN_FAILED" });
+    throw new MoldauError("The brokers do not accept this token.", { code: "LOGIN_FAILED" });
   }
 
   async #begin(user: string, access: UserAccess): Promise<Session> {

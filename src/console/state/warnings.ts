@@ -86,7 +86,7 @@ function whyStuck(row: KnownGroup): string {
   const { type, members, isRestarting } = row;
   const records = lagText(row);
   return isRestarting
-    ? `Its members start again and again, and its lag is ${records}.`
+    ? `Its members restart repeatedly, and its lag is ${records}.`
     : `It has ${counted(members, "member")} and a lag of ${records}, but ${type === "share" ? "acknowledges no records" : "commits no offsets"}.`;
 }
 

@@ -122,7 +122,7 @@ function refusedName(
   collisions: TopicNameCollisions,
 ): ApiError | undefined {
   if (name === METADATA_TOPIC) {
-    return apiError("INVALID_REQUEST", `Topic ${name} is the cluster's own.`);
+    return apiError("INVALID_REQUEST", `Topic ${name} is reserved for the cluster.`);
   }
   const reason = invalidTopicName(name);
   if (reason !== undefined) return apiError("INVALID_TOPIC_EXCEPTION", reason);

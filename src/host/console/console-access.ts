@@ -61,7 +61,7 @@ export function consoleAccess(source: AccessSource, consoleHost: string): Access
     );
     if (withTokens === undefined) {
       return {
-        refusal: "no listener takes the tokens of its identity provider",
+        refusal: "no listener accepts the tokens of its identity provider",
         remedy: "Set sasl.enabled.mechanisms=OAUTHBEARER for a listener with SASL.",
       };
     }
@@ -83,7 +83,7 @@ export function consoleAccess(source: AccessSource, consoleHost: string): Access
   if (mayBeOpen && !isLocalHost(open.host)) return { access: openAccess(source, open) };
   if (open === undefined) {
     return {
-      refusal: "no listener lets it in",
+      refusal: "no listener accepts its connections",
       remedy: "It needs one with PLAINTEXT, or with SASL and PLAIN or SCRAM.",
     };
   }

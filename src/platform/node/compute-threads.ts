@@ -35,7 +35,7 @@ export const nodeComputeThreads: ComputeThreads = {
     // After a lost message each result would be taken for that of another job.
     worker.on("messageerror", end);
     worker.on("error", end);
-    worker.on("exit", (code) => end(new Error(`the thread has ended with the code ${code}`)));
+    worker.on("exit", (code) => end(new Error(`the thread has exited with code ${code}`)));
     return { post: (job) => worker.postMessage(job, []), stop };
   },
 };

@@ -7,11 +7,11 @@ import { nodeCodeOf } from "./network-error.ts";
 /** By the codes of Node and OpenSSL. The first match counts. */
 const REASONS: readonly (readonly [code: RegExp, reason: string])[] = [
   [/ALERT_.*(?:CERTIFICATE|UNKNOWN_CA)/, "the client refuses the certificate of this node"],
-  [/^CERT_HAS_EXPIRED/, "the client's certificate, or that of its authority, has expired"],
+  [/^CERT_HAS_EXPIRED/, "the client's certificate, or that of its CA, has expired"],
   [/^CERT_NOT_YET_VALID/, "the client's certificate is not valid yet"],
   [
     /^UNABLE_TO_(?:GET_ISSUER|VERIFY)|SELF_SIGNED|^CERT_SIGNATURE/,
-    "no authority in the truststore has signed the client's certificate",
+    "no CA in the truststore has signed the client's certificate",
   ],
   [/^INVALID_PURPOSE/, "the client's certificate is not meant for client authentication"],
   [

@@ -44,7 +44,7 @@ export const nodeThreads: Threads = {
     worker.on("error", (error: NodeJS.ErrnoException) =>
       end(error.code === "ERR_WORKER_OUT_OF_MEMORY" ? "out-of-memory" : error),
     );
-    worker.on("exit", (code) => end(new Error(`the thread has ended with the code ${code}`)));
+    worker.on("exit", (code) => end(new Error(`the thread has exited with code ${code}`)));
     return {
       post(message) {
         watch?.cancel();

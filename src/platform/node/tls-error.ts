@@ -11,14 +11,14 @@ interface Explanation {
 
 const unknownAuthority: Explanation = {
   code: "TLS_UNKNOWN_CA",
-  says: "has a certificate that no trusted authority has signed",
-  remedy: "Set tls.ca to the certificate of the authority that signed it (PEM).",
+  says: "has a certificate that no trusted CA has signed",
+  remedy: "Set tls.ca to the certificate of the CA that signed it (PEM).",
 };
 
 const refused: Explanation = {
   code: "TLS_CERTIFICATE_REFUSED",
   says: "refuses the certificate of this client, or requires one",
-  remedy: "Set tls.cert and tls.key, signed by an authority that the broker trusts.",
+  remedy: "Set tls.cert and tls.key, signed by a CA that the broker trusts.",
 };
 
 const nothingInCommon: Explanation = {

@@ -112,7 +112,7 @@ test("a batch is decoded with its place, epoch, time and size", () => {
 });
 
 function failed(message: string) {
-  const remedy = /^Look after the disk of metadata\.log\.dir/;
+  const remedy = /^Check the disk of metadata\.log\.dir/;
   return { name: "MetadataLogError", code: "METADATA_LOG_FAILED", message, remedy };
 }
 

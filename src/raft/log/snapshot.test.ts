@@ -155,7 +155,7 @@ const flipped = batchAt(1, 3, ["a"]);
 flipped[flipped.length - 2]! ^= 1;
 for (const [batches, reason] of [
   [[batchAt(1, 3, ["a"]), foot], "it has no header"],
-  [[head, batchAt(1, 3, ["a"])], "it is cut short"],
+  [[head, batchAt(1, 3, ["a"])], "it is truncated"],
   [[head, batchAt(1, 3, [null]), foot], "a record without value"],
   [[head, flipped, foot], `the checksum at byte ${head.length} is wrong`],
 ] as const) {

@@ -158,7 +158,7 @@ export function readSnapshot(bytes: Buffer, id: OffsetAndEpoch, path: string): S
   const header = control.find((record) => record.kind === "snapshot-header");
   if (header === undefined) throw damaged(path, "it has no header");
   if (control.at(-1)?.kind !== "snapshot-footer" || consumed !== bytes.length) {
-    throw damaged(path, "it is cut short");
+    throw damaged(path, "it is truncated");
   }
   return {
     id,

@@ -98,7 +98,7 @@ for (const [request, expected] of exchanges) {
     );
     assert.match(
       lines.join("\n"),
-      /^warn the controller at controller-2:9093 belongs to another cluster[^\n]*$/,
+      /^warn the controller at controller-2:9093 belongs to a cluster other than [^\n]*$/,
     );
   });
 }

@@ -181,7 +181,7 @@ export class Peers {
     else if (!this.#ofOtherClusters.has(address)) {
       this.#ofOtherClusters.add(address);
       logger.warn(
-        `the controller at ${address} belongs to another cluster than ${clusterId}, the one of this node`,
+        `the controller at ${address} belongs to a cluster other than ${clusterId}, the one of this node`,
       );
     }
     return response;

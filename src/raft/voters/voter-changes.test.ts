@@ -178,7 +178,7 @@ const additions: [string, Voter, KraftVersionRange | undefined, object][] = [
   ["does not answer", voter(4, { endpoints: twoListeners }), undefined, timedOut(`controller ${nameOf(4)} does not answer at controller-4:9093, other:1`)],
   ["has never fetched", voter(5), { min: 0, max: 1 }, lagging(5)],
   ["has no directory id", voter(4, withoutDirectory(4)), { min: 0, max: 1 }, invalid("controller 4 has no directory id")],
-  ["has the id of a voter", voter(2, onNewDisk(2)), undefined, { error: "DUPLICATE_VOTER", message: `${nameOf(2)} is a voter already` }],
+  ["has the id of a voter", voter(2, onNewDisk(2)), undefined, { error: "DUPLICATE_VOTER", message: `${nameOf(2)} is already a voter` }],
 ];
 for (const [what, added, range, expected] of additions) {
   test(`a controller that ${what} is ${expected === DONE ? "added" : "not added"}`, async () => {

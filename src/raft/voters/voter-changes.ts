@@ -250,7 +250,7 @@ export class VoterChanges {
   #duplicate({ id }: ReplicaKey): VoterChangeResult | undefined {
     const known = this.#options.raft.voters.voters.voter(id);
     if (known === undefined) return undefined;
-    return { error: "DUPLICATE_VOTER", message: `${nameOf(known)} is a voter already` };
+    return { error: "DUPLICATE_VOTER", message: `${nameOf(known)} is already a voter` };
   }
 
   async #ask(voter: Pick<Voter, "endpoints">): Promise<KraftVersionRange | undefined> {

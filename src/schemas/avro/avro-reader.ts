@@ -196,7 +196,7 @@ export class AvroReader {
 
   #length(): number {
     const length = Number(this.#long());
-    if (length < 0) throw unfit(`it has a text or bytes of the length ${length}`);
+    if (length < 0) throw unfit(`it has a string or bytes of length ${length}`);
     return length;
   }
 

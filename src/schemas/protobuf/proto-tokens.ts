@@ -108,7 +108,7 @@ export class ProtoTokens {
     if (first === '"' || first === "'") {
       this.#end = stringEnd(this.#source, at);
       if (this.#end > this.#source.length)
-        this.fail("a text has no end", { kind: "sign", text: first, at });
+        this.fail("a string is not terminated", { kind: "sign", text: first, at });
       return { kind: "text", text: unescaped(this.#source.slice(at + 1, this.#end - 1)), at };
     }
     TOKEN.lastIndex = at;
@@ -140,7 +140,7 @@ export class ProtoTokens {
     if (this.#source.startsWith("//", at)) return this.#match(LINE).replace(/^\/+/, "");
     if (!this.#source.startsWith("/*", at)) return undefined;
     const end = this.#source.indexOf("*/", at + 2);
-    if (end < 0) this.fail("a comment has no end", { kind: "sign", text: "/*", at });
+    if (end < 0) this.fail("a comment is not terminated", { kind: "sign", text: "/*", at });
     this.#end = end + 2;
     return this.#source.slice(at + 2, end).replace(/^[ \t]*\*+/gm, "");
   }

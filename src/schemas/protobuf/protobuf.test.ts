@@ -271,9 +271,9 @@ test("what no message needs is checked in new schemas, and not in stored ones", 
 test("long white space, names and nested options are refused like any other mistake", async () => {
   for (const [text, reason] of [
     [`${" ".repeat(100_000)}#`, /unexpected character/],
-    ["/* ".repeat(100_000), /a comment has no end/],
+    ["/* ".repeat(100_000), /a comment is not terminated/],
     [`message M { extensions ${"1, ".repeat(10)}1 [a = 1]; }`, /more than 10 ranges share/],
-    ['option a = "b', /a text has no end/],
+    ['option a = "b', /a string is not terminated/],
     [`package ${"a.".repeat(1000)}a;`, /a full name has more than 1000 characters/],
     [`option a = ${"< b ".repeat(200)}`, /an option is nested deeper than 100 levels/],
   ] as const) {

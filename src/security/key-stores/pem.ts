@@ -55,7 +55,7 @@ export async function pemKey(text: string, password: string, pacer: Pacer): Prom
     if (block.cipher !== undefined || /bad decrypt/.test(String(thrown)))
       throw wrongKeyPassword("");
     if (block.label !== "ENCRYPTED PRIVATE KEY") {
-      throw new StoreFault("content", `its ${block.label} is damaged, or is no key for TLS`);
+      throw new StoreFault("content", `its ${block.label} is damaged, or is not a key for TLS`);
     }
   }
   const { decryptKey, secretsOf } = await import("./decryption.ts");

@@ -75,7 +75,7 @@ async function bagsOf(file: Der, password: string | undefined, pacer: Pacer): Pr
   if (file.at(0).tag !== DerTag.integer || file.at(0).count !== VERSION) {
     throw new StoreFault(
       "content",
-      "it is a DER file but no PKCS12 store; convert a certificate or key to PEM",
+      "it is a DER file but not a PKCS12 store; convert a certificate or key to PEM",
     );
   }
   const { content } = file.at(1, 1, 0);

@@ -53,7 +53,7 @@ test("other content is called what it is", async () => {
   await assert.rejects(open(Buffer.alloc(STORE_BYTES_MAX + 1)), /larger than the limit/);
   await assert.rejects(
     open(new X509Certificate(fixture("ec.crt")).raw),
-    /a DER file but no PKCS12/,
+    /a DER file but not a PKCS12/,
   );
   for (const name of ["usual.jks", "usual.jceks", "usual.p12", "ec.pem"]) {
     await assert.rejects(open(Buffer.from(fixture(name).toString("base64"))), /it is Base64/);

@@ -44,7 +44,7 @@ export class OAuthBearerServer implements SaslServer {
       const reason =
         `Authentication failed: Client requested an authorization id (${authorizationId}) that is ` +
         `different from the token's principal name (${user})`;
-      throw new SaslRefusal(`${user} asks for the rights of another user`, reason);
+      throw new SaslRefusal(`${user} asks for the permissions of another user`, reason);
     }
     return { challenge: NOTHING, user, expiresMs };
   }

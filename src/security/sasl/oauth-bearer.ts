@@ -17,10 +17,10 @@ export function oauthBearerMessage({ value, extensions = {} }: OAuthToken): Buff
   const parts = ["n,,", `auth=Bearer ${value}`];
   for (const [name, text] of Object.entries(extensions)) {
     if (!/^[A-Za-z]+$/.test(name) || name === RESERVED_EXTENSION) {
-      throw badExtension(`"${name}" is no name of one: letters only, and not auth`);
+      throw badExtension(`"${name}" is not a valid name: letters only, and not auth`);
     }
     if (!/^[\x21-\x7e \t\r\n]+$/.test(text))
-      throw badExtension(`the text of ${name} is not printable`);
+      throw badExtension(`the value of ${name} is not printable`);
     parts.push(`${name}=${text}`);
   }
   return Buffer.from(`${parts.join(SEPARATOR)}${SEPARATOR}${SEPARATOR}`, "utf8");

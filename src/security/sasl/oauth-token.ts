@@ -91,15 +91,15 @@ export class CachedToken {
 
 function checkToken(token: unknown): asserts token is OAuthToken {
   if (typeof token !== "object" || token === null || !("value" in token)) {
-    throw unusable("it is no object with a value");
+    throw unusable("it is not an object with a value");
   }
   const { value } = token;
   // Characters of a bearer token (RFC 6750). No message contains the token itself.
   if (typeof value !== "string" || !/^[A-Za-z0-9\-._~+/]+=*$/.test(value)) {
-    throw unusable("its value is no token: letters, digits and -._~+/ are allowed");
+    throw unusable("its value is not a token: letters, digits and -._~+/ are allowed");
   }
   if (value.length > TOKEN_BYTES_MAX) {
-    throw unusable(`its value has ${value.length} bytes, and brokers take ${TOKEN_BYTES_MAX}`);
+    throw unusable(`its value has ${value.length} bytes, and brokers accept ${TOKEN_BYTES_MAX}`);
   }
   const lifetimeMs = "lifetimeMs" in token ? token.lifetimeMs : undefined;
   if (lifetimeMs === undefined) return;

@@ -38,7 +38,7 @@ export class PlainServer implements SaslServer {
     if (authorizationId !== "" && authorizationId !== user) {
       const reason =
         "Authentication failed: Client requested an authorization id that is different from username";
-      throw new SaslRefusal(`${user} asks for the rights of another user`, reason);
+      throw new SaslRefusal(`${user} asks for the permissions of another user`, reason);
     }
     return { challenge: NOTHING, user };
   }

@@ -59,7 +59,7 @@ export function checkSaslOptions(options: SaslOptions): void {
 }
 
 function checkText(name: "username" | "password", text: unknown): void {
-  const remedy = `Set sasl.${name} to a text; it may come from an environment variable that is empty.`;
+  const remedy = `Set sasl.${name} to a string; it may come from an environment variable that is empty.`;
   if (typeof text !== "string" || text === "") {
     throw new SaslError("SASL_OPTIONS", `sasl.${name} is missing or empty`, { remedy });
   }

@@ -66,7 +66,7 @@ export class ScramServer implements SaslServer {
     const credential = isToken ? token : this.#credentials.ofUser(user);
     if (credential === undefined) throw new SaslRefusal(`there is no such user: ${user}`);
     if (wanted !== undefined && wanted !== "" && nameOf(wanted) !== user) {
-      throw new SaslRefusal(`${user} asks for the rights of another user`);
+      throw new SaslRefusal(`${user} asks for the permissions of another user`);
     }
     const nonce = `${clientNonce}${this.#random.bytes(NONCE_BYTES).toString("base64url")}`;
     const salt = credential.salt.toString("base64");

@@ -89,7 +89,7 @@ function loginOf(
 
 function cannotLogIn(listener: string, mechanism: string, remedy: string): MoldauError {
   return new MoldauError(
-    `this node cannot log in at others on the listener ${listener} with ${mechanism}`,
+    `this node cannot log in to other nodes on the listener ${listener} with ${mechanism}`,
     { code: "INTER_BROKER_LOGIN", remedy },
   );
 }

@@ -71,7 +71,7 @@ for (const [name, { size, magic, cutTo }] of damages) {
     if (cutTo !== undefined) file.truncate(SECOND_AT + cutTo);
     await assert.rejects(windowsOf(setting), {
       name: "DamagedFileError",
-      message: /no sound batch at 20000/,
+      message: /no valid batch at 20000/,
     });
   });
 }

@@ -30,7 +30,7 @@ export async function* batchWindows(segment: LogSegment): AsyncGenerator<Buffer,
     const needed = length >= BATCH_PREFIX_BYTES ? batchSizeAt(window, 0) : 0;
     const isCut = completeBatchSizeAt(window, 0, length) === BATCH_CUT;
     if (!isCut || length < wanted || needed <= length || needed > sizeBytes - position) {
-      throw new DamagedFileError(file.path, `no sound batch at ${position}`);
+      throw new DamagedFileError(file.path, `no valid batch at ${position}`);
     }
     window = Buffer.allocUnsafe(needed);
   }

@@ -282,7 +282,7 @@ test("a log with damaged records is reported once and not compacted, and the oth
   assert.equal(errorsOf(setting).length, 1);
   assert.match(
     errorsOf(setting)[0]!,
-    /^error: accounts-0 is not compacted until the next start: .*a batch has another checksum than it says/,
+    /^error: accounts-0 is not compacted until the next start: .*a batch does not match its checksum/,
   );
   assert.deepEqual([setting.log.segments[0]!.sizeBytes, setting.log.isOffline], [sizeBytes, false]);
 });

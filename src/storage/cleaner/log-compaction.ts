@@ -238,10 +238,7 @@ export class LogCompaction {
       pace.moved(window.length);
       for (let at = 0; at < window.length; at += batchSizeAt(window, at)) {
         if (!verifyChecksumAt(window, at)) {
-          throw new DamagedFileError(
-            segment.file.path,
-            "a batch has another checksum than it says",
-          );
+          throw new DamagedFileError(segment.file.path, "a batch does not match its checksum");
         }
         yield [window, at];
         if (pace.isTurnOver) await pace.nextTurn();

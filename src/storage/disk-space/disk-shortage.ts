@@ -104,7 +104,7 @@ export class DiskShortage {
         const megabytes = Math.ceil(neededBytes(directory.space().totalBytes) / 2 ** 20);
         this.#logger.warn(
           `log directory ${path} counts as full until ${megabytes} MB are free; ` +
-            "its partitions go on without it where other replicas are in sync",
+            "its partitions continue without it where other replicas are in sync",
         );
       }
     } catch (error) {

@@ -30,8 +30,8 @@ function changed(at: number, byte: number, { hasChecksum = false } = {}): Buffer
 }
 
 for (const [name, bytes, message] of [
-  ["no bytes", Buffer.alloc(0), /is cut to 0 bytes/],
-  ["a part of its checksum", sound.subarray(0, 5), /is cut to 5 bytes/],
+  ["no bytes", Buffer.alloc(0), /is truncated to 0 bytes/],
+  ["a part of its checksum", sound.subarray(0, 5), /is truncated to 5 bytes/],
   ["nothing after its checksum", sound.subarray(0, 6), /its checksum is wrong/],
   ["an unknown version", changed(1, 2), /unknown version 2/],
   ["a changed byte", changed(20, 0xff), /its checksum is wrong/],

@@ -29,7 +29,8 @@ export function encodeProducerSnapshot(entries: readonly SnapshotEntry[]): Buffe
 
 /** Decodes a snapshot file. Throws {@link DamagedFileError}. */
 export function decodeProducerSnapshot(bytes: Buffer, path: string): readonly SnapshotEntry[] {
-  if (bytes.length < CRC_END) throw new DamagedFileError(path, `is cut to ${bytes.length} bytes`);
+  if (bytes.length < CRC_END)
+    throw new DamagedFileError(path, `is truncated to ${bytes.length} bytes`);
   if (int16At(bytes, 0) !== VERSION) {
     throw new DamagedFileError(path, `unknown version ${int16At(bytes, 0)}`);
   }

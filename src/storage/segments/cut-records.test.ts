@@ -59,7 +59,7 @@ class Replica {
 }
 
 const file = (...offsets: number[]) => [offsets[0], Buffer.concat(offsets.map(stored))];
-const KEPT = "They are cut from the log and kept in /data/orders-0.ID-stray";
+const KEPT = "They are removed from the log and kept in /data/orders-0.ID-stray";
 
 // prettier-ignore
 for (const [behaviour, { start, highWatermark }, offset, files] of [

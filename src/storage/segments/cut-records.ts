@@ -59,7 +59,7 @@ export class CutRecords {
       throw error;
     }
     if (folder === undefined) return false;
-    const kept = `They are cut from the log and kept in ${folder}`;
+    const kept = `They are removed from the log and kept in ${folder}`;
     if (from >= highWatermark)
       logger.warn(`${cut}, which may never have been acknowledged. ${kept}`);
     else logger.error(`${cut}, and those below ${highWatermark} were committed. ${kept}`);

@@ -78,7 +78,7 @@ test("a group in a crash loop is stuck in the list, and has a warning of its own
     await consumer[Symbol.asyncIterator]().next();
   });
   await open("#/");
-  await hurry(page.getByText("Its members start again and again").waitFor());
+  await hurry(page.getByText("Its members restart repeatedly").waitFor());
   await page.getByText("Group fraud makes no progress").waitFor();
   await open("#/groups");
   await page.getByRole("row", { name: /fraud/ }).getByText("stuck").waitFor();

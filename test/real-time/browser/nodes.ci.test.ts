@@ -39,7 +39,7 @@ test("a new node gets its share of the replicas, and gives them back", async () 
   const dialog = page.getByRole("dialog");
   const start = dialog.getByRole("button", { name: "Start" });
   assert.equal(await start.isDisabled(), true, "it needs a preview first");
-  await dialog.getByLabel(/^Limit/).fill("10");
+  await dialog.getByLabel(/^Copy rate limit/).fill("10");
   await dialog.getByRole("button", { name: "Preview" }).click();
   await dialog.getByText("4 partitions", { exact: true }).waitFor();
   await start.click();

@@ -126,7 +126,7 @@ test("users come back from the provider to their page, each with the own rights"
 
 test("a login that began in another browser, or with a wrong code, is refused", async () => {
   await page.goto(`${host.url}/?code=stolen&state=of-another-browser`);
-  await page.getByRole("alert").getByText("This login has ended.").waitFor();
+  await page.getByRole("alert").getByText("This login has expired.").waitFor();
   assert.deepEqual(await violationsIn(page), []);
   const cookies: string[] = [];
   const send = async (method: string, body: object) => {

@@ -82,7 +82,7 @@ test("a version is registered with the keyboard, once the registry has no reason
     await page.keyboard.press("Tab");
   }
   await page.keyboard.press("Enter");
-  await dialog.getByText("The registry does not take this schema").waitFor();
+  await dialog.getByText("The registry does not accept this schema").waitFor();
   const schema = dialog.getByLabel("Schema", { exact: true });
   assert.equal(await schema.getAttribute("aria-invalid"), "true");
   assert.deepEqual(await violationsIn(page), []);
@@ -117,7 +117,7 @@ test("a new subject may refer to another one", async () => {
   await dialog.getByLabel("Subject of the reference").fill("orders-value");
   await dialog.getByLabel("Version", { exact: true }).fill("3");
   await dialog.getByRole("button", { name: "Check" }).click();
-  await dialog.getByText("The registry takes this schema.").waitFor();
+  await dialog.getByText("The registry accepts this schema.").waitFor();
   await dialog.getByRole("button", { name: "Register", exact: true }).click();
   await page.getByRole("link", { name: "Order (version 3)" }).click();
   await page.getByRole("heading", { level: 1, name: "orders-value" }).waitFor();
@@ -170,9 +170,9 @@ test("versions and subjects are deleted softly, then for good, after a confirmat
   await page.getByLabel("Version", { exact: true }).selectOption("1");
   await page.getByRole("button", { name: "Delete version 1" }).click();
   await confirm("orders-value");
-  await page.getByRole("button", { name: "Delete version 1 for good" }).waitFor();
+  await page.getByRole("button", { name: "Delete version 1 permanently" }).waitFor();
   assert.deepEqual(await versions(), [1, 2, 3]);
-  await page.getByRole("button", { name: "Delete version 1 for good" }).click();
+  await page.getByRole("button", { name: "Delete version 1 permanently" }).click();
   await confirm("orders-value");
   await dialog.waitFor({ state: "detached" });
   assert.deepEqual(await versions(), [2, 3]);
@@ -181,7 +181,7 @@ test("versions and subjects are deleted softly, then for good, after a confirmat
   await page.getByRole("button", { name: "Delete", exact: true }).click();
   await confirm("baskets/value");
   await page.getByText("1 subject; messages").click();
-  await page.getByRole("button", { name: "Delete baskets/value for good" }).click();
+  await page.getByRole("button", { name: "Delete baskets/value permanently" }).click();
   await confirm("baskets/value");
   await page.getByText("1 subject; messages").waitFor({ state: "detached" });
   const [, left] = await registry.call("GET", "/subjects?deleted=true");

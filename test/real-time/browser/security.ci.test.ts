@@ -96,7 +96,7 @@ test("users get passwords, and lose them", async () => {
   await dialog().getByLabel("SCRAM-SHA-256").press("Space");
   await dialog().getByLabel("New password").fill("hidden");
   await previewAndSave(
-    "ada, SCRAM-SHA-512: new password, the old one ends",
+    "ada, SCRAM-SHA-512: new password, which replaces the old one",
     "ada, SCRAM-SHA-256: password",
   );
   await page.getByText("SCRAM-SHA-256, SCRAM-SHA-512").waitFor();
@@ -104,7 +104,7 @@ test("users get passwords, and lose them", async () => {
   await dialog().getByLabel("SCRAM-SHA-512").press("Space");
   await dialog().getByLabel("New password").fill("other");
   await previewAndSave(
-    "ada, SCRAM-SHA-256: new password, the old one ends",
+    "ada, SCRAM-SHA-256: new password, which replaces the old one",
     "ada, SCRAM-SHA-512: no login any more",
   );
   await press(/^Change/);

@@ -465,7 +465,7 @@ test("code of the pages and dialogs of schemas runs", async () => {
   await runBoth(await shown(dialog.first()));
   await page.keyboard.press("Escape");
   await page.getByRole("button", { name: "Delete", exact: true }).click();
-  await dialog.getByLabel("Delete for good").check();
+  await dialog.getByLabel("Delete permanently").check();
   const deletion = await shown(dialog.first());
   await runCommands(deletion.cli);
   await runCommands(register.cli);

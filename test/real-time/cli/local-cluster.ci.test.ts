@@ -57,7 +57,7 @@ test("three brokers start and stop with one command, and one that is killed come
   );
   assert.deepEqual([nodesNow()[0], nodesNow()[2]], [nodes[0], nodes[2]]);
   const messages = await stop(cluster);
-  assert.ok(messages.includes("node 2 was ended by SIGKILL; it starts again"));
+  assert.ok(messages.includes("node 2 was killed by SIGKILL; it starts again"));
 });
 
 test("all nodes have the listeners of the settings, with TLS and logins", async () => {

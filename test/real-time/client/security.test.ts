@@ -298,7 +298,7 @@ test("a broker without a trusted certificate gets no request", async () => {
     { sasl, tls: true },
     {
       code: "TLS_UNKNOWN_CA",
-      message: /no trusted authority/,
+      message: /no trusted CA/,
       remedy: /tls\.ca/,
     },
   );
@@ -308,7 +308,7 @@ test("a broker without a trusted certificate gets no request", async () => {
     { sasl, tls: { ca: target.clients.untrusted.cert } },
     {
       code: "TLS_UNKNOWN_CA",
-      message: /no trusted authority/,
+      message: /no trusted CA/,
       remedy: /tls\.ca/,
     },
   );

@@ -132,8 +132,8 @@ test("a failed handshake is reported with the client and the reason, and the lis
   const subject = Buffer.from("300d310b300906035504033002047f", "hex");
   const cases: readonly (readonly [TlsOptions, RegExp])[] = [
     [{}, /the client has no certificate/],
-    [stranger, /no authority in the truststore/],
-    [{ ...stranger, maxVersion: "TLSv1.2" }, /no authority in the truststore/],
+    [stranger, /no CA in the truststore/],
+    [{ ...stranger, maxVersion: "TLSv1.2" }, /no CA in the truststore/],
     [expired, /has expired/],
     [{ maxVersion: "TLSv1.2", ciphers: "AES128-SHA" }, /no cipher suite/],
     [authority.issue({ commonName: "ada", subject }), /certificate cannot be read/],

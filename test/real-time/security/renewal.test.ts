@@ -96,7 +96,7 @@ test("a node logs why it refuses the certificate of a peer", async (t) => {
   );
   assert.match(
     lines.join(),
-    /handshake failed: 127.0.0.1:\d+ has a certificate that no trusted authority .*NODES/,
+    /handshake failed: 127.0.0.1:\d+ has a certificate that no trusted CA .*NODES/,
   );
 });
 

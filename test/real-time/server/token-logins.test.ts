@@ -164,7 +164,7 @@ test("every other token is refused with the same words", async () => {
   assert.ok(provider.asked <= 2, "unknown keys made it ask each time");
 });
 
-test("a message that is none, and a wish for the rights of another user, end the login", async () => {
+test("a message that is none, and a wish for the permissions of another user, end the login", async () => {
   const token = await tokenOf({});
   for (const message of [
     `n,,\x01auth=Basic ${token}\x01\x01`,

@@ -69,7 +69,7 @@ export function run(
         ? damageError(
             to,
             outcome,
-            "The copy has no sound version either; see docs/operate/backup-verification.md#repair.",
+            "The copy has no intact version either; see docs/operate/backup-verification.md#repair.",
           )
         : damageError(
             from,

@@ -24,7 +24,7 @@ export function runHold(
   if (options.for === 0 || holdMs > HOLD_MS_MAX)
     throw usageProblem(
       "--for must be above 0 and at most 100 years",
-      "leave it out for a hold without an end",
+      "leave it out for a hold that never expires",
     );
   return withCluster(terminal, options, async (cluster) => {
     const point = named ?? (await newestCompletePoint(cluster));

@@ -37,7 +37,7 @@ export function runAdd(
     return carryOut(terminal, options, {
       changes: movesOf(await planMoves(cluster, { kind: "add", brokers })),
       apply: (moves) => moveReplicas(terminal, options, cluster, moves),
-      empty: "The replicas are shared equally already.",
+      empty: "The replicas are already evenly distributed.",
     });
   });
 }

@@ -42,7 +42,7 @@ export async function run(
   return exitCode;
 }
 
-const NEXT_STEPS = `Start this node, then the brokers that are no controllers.
+const NEXT_STEPS = `Start this node, then the brokers that are not controllers.
 Start new controllers with controller.quorum.bootstrap.servers, and make them voters with: moldau quorum add
 `;
 

@@ -89,7 +89,7 @@ export function programText(
   const { bold } = paintFor(terminal, terminal.stdout);
   const advice =
     state === "resetting"
-      ? `; it starts again after moldau streams reset ${name} has run to its end`
+      ? `; it starts again after moldau streams reset ${name} has completed`
       : "";
   return [
     `\n${bold("Program of moldau/streams")}  ${state}${advice}\n`,

@@ -46,7 +46,7 @@ export async function printPlan(
     );
   for (const topic of plan.forgottenTopics)
     lines.push(
-      `The topic ${topic} does not return, because it was erased from this point. If a later point has it, run afterwards: moldau topic restore ${topic} --groups`,
+      `The topic ${topic} is not restored, because it was erased from this point. If a later point has it, run afterwards: moldau topic restore ${topic} --groups`,
     );
   if (plan.laterSegments > 0)
     lines.push(

@@ -102,7 +102,7 @@ function wantedPoint({ point, at }: RestoreFlags, nowMs: number): WantedPoint | 
 }
 
 async function confirmTakeover(terminal: Terminal, url: string): Promise<void> {
-  const question = `Restore, and give ${url} to the new cluster? The old cluster then takes no more records.`;
+  const question = `Restore, and give ${url} to the new cluster? The old cluster then accepts no more records.`;
   if (await confirm(terminal, question)) return;
   throw restoreRefused(
     "the restore was cancelled, and nothing has changed",

@@ -75,7 +75,7 @@ export async function secureMachines(
   }
   await makeMachines(terminal.platform, folder, machines, all, issued);
   const lines = [
-    `${bold(shown)} has an authority, clients, and a folder for each machine.`,
+    `${bold(shown)} has a CA, clients, and a folder for each machine.`,
     ...all.flatMap(clientFileNames).map(([file, about]) => `  ${file}  ${dim(about)}`),
     "",
     "Next, copy these folders:",

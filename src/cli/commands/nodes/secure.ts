@@ -101,7 +101,7 @@ function summary(
   const others = added.filter((user) => user !== ADMIN);
   const lines = [
     isNew
-      ? `${bold(shown)} has an authority, a certificate and settings for TLS and logins.`
+      ? `${bold(shown)} has a CA, a certificate and settings for TLS and logins.`
       : `Certificates in ${bold(shown)} are renewed. A running node uses them within ten seconds.`,
     ...(hosts.length > 0 && !isNew
       ? [
@@ -118,7 +118,7 @@ function summary(
     `  ${cyan(`${command} topic list ${asAdmin}`)}`,
     ...others.flatMap((user) => [
       "",
-      `${user} needs rights, for example:`,
+      `${user} needs permissions, for example:`,
       ...RIGHTS.map(
         ([rights, why]) =>
           `  ${cyan(`${command} acl create ${user} ${rights.replace("GROUP", user)} ${asAdmin}`)}  ${dim(`# ${why}`)}`,

@@ -47,7 +47,7 @@ function move(
     return carryOut(terminal, options, {
       changes: movesOf(await planMoves(cluster, requestOf(names))),
       apply: (moves) => moveReplicas(terminal, options, cluster, moves),
-      empty: "All replicas are there already.",
+      empty: "All replicas are already there.",
     });
   });
 }

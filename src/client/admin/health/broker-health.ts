@@ -125,7 +125,7 @@ function directoryProblem(
   return {
     severity: isFull ? "error" : "warning",
     title: `The disk of broker ${id} is ${isFull ? "full" : "nearly full"}`,
-    why: `${path} has ${bytesText(usableBytes)} of ${bytesText(totalBytes)} free. Replicas on a full disk take no records.`,
+    why: `${path} has ${bytesText(usableBytes)} of ${bytesText(totalBytes)} free. Replicas on a full disk accept no records.`,
     remedy: "Free some space, or shorten the retention of topics (retention.ms, retention.bytes).",
   };
 }

@@ -147,7 +147,7 @@ function failing(reports: readonly Report[], task: keyof typeof FAILURE_TITLES):
     severity: task === "produce" ? "error" : "warning",
     title: `${FAILURE_TITLES[task]} on ${brokersText(found.map((one) => one.id))}`,
     why: `Broker ${id} reports: ${message.replace(/\.$/, "")}.`,
-    remedy: remedy === "" ? "The broker tries again by itself." : remedy,
+    remedy: remedy === "" ? "The broker retries automatically." : remedy,
   }));
 }
 

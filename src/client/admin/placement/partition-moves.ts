@@ -177,7 +177,9 @@ function tooManyReplicas(message: string, topic: string, most: number): KafkaErr
     code: "INVALID_REPLICATION_FACTOR",
     ...(most === 0
       ? {}
-      : { remedy: `Lower them first: moldau topic alter ${topic} --replicas ${most}` }),
+      : {
+          remedy: `Lower the replication factor first: moldau topic alter ${topic} --replicas ${most}`,
+        }),
   });
 }
 

@@ -121,7 +121,7 @@ async function refuseRunning(cluster: Cluster, planned: FoundProgram): Promise<v
   const topicsOf = (program?: FoundProgram): string =>
     JSON.stringify([program?.sources, program?.internalTopics]);
   if (members.length === 0 && topicsOf(now) === topicsOf(planned)) return;
-  throw kafkaError(`${name} ${members.length > 0 ? "is running" : "has changed meanwhile"}`, {
+  throw kafkaError(`${name} ${members.length > 0 ? "is running" : "has changed in the meantime"}`, {
     code: "NON_EMPTY_GROUP",
     remedy: "Stop all its instances, and try again.",
   });

@@ -473,7 +473,7 @@ function outOfRange({
     code: "OFFSET_OUT_OF_RANGE",
     errorCode: ErrorCode.OFFSET_OUT_OF_RANGE,
     context: { topic, partition, offset },
-    remedy: "Seek to an offset that is, or consume with `onOutOfRange`.",
+    remedy: "Seek to an offset in the log, or consume with `onOutOfRange`.",
   });
 }
 

@@ -79,7 +79,7 @@ for (const [replies, mayDoWithout, outcome] of [
     assert.equal(current === undefined ? failure : "identity", outcome);
     assert.equal(identity.unwritableReason, fatal);
     if (fatal instanceof KafkaError) assert.equal(fatal.context.api, "InitProducerId");
-    const warning = "the broker knows no idempotent producers: retries may write twice";
+    const warning = "the broker does not support idempotent producers: retries may write twice";
     assert.equal(coordinator.warnings.includes(warning), !isIdempotent);
     coordinator.takeAsked();
     identity.want();

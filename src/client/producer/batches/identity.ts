@@ -176,7 +176,7 @@ export class IdempotentIdentity implements IdentitySource {
     this.#isAsking = false;
     if (this.#mayDoWithout && isNotServed(thrown)) {
       this.#cluster.logger.warn(
-        "the broker knows no idempotent producers: retries may write twice",
+        "the broker does not support idempotent producers: retries may write twice",
       );
       this.isIdempotent = false;
     } else {

@@ -531,7 +531,7 @@ function checkTimestamp(timestamp: number): void {
   if (Number.isSafeInteger(timestamp) && timestamp >= 0) return;
   throw invalidOption(
     `${timestamp} is not a record timestamp`,
-    "Give whole milliseconds since 1970, or leave it out for now.",
+    "Give whole milliseconds since 1970, or leave it out to use the current time.",
   );
 }
 

@@ -143,7 +143,7 @@ function Overview({ info, onElected }: { info: NodesInfo; onElected: () => void 
         <div class="notice warning">
           <strong>
             {format.plural(awayFromPreferred, "partition")}{" "}
-            {awayFromPreferred === 1 ? "has" : "have"} another leader than the preferred one.
+            {awayFromPreferred === 1 ? "has" : "have"} a leader other than the preferred one.
           </strong>
           <span>
             {waiting.length === 0

@@ -166,10 +166,10 @@ function DeletedSubjects({
                   type="button"
                   data-changes
                   class="button small"
-                  aria-label={`Delete ${name} for good`}
+                  aria-label={`Delete ${name} permanently`}
                   onClick={() => setDoomed(name)}
                 >
-                  Delete for good
+                  Delete permanently
                 </button>
               ) : null}
             </li>
@@ -325,7 +325,7 @@ export function Subject({ name }: { name: string }): JSX.Element {
                     disabled={!value.mayChange}
                     onClick={() => setDialog({ kind: "delete", version: number, isDeleted: true })}
                   >
-                    Delete version {number} for good
+                    Delete version {number} permanently
                   </button>
                 ))}
               </div>

@@ -121,7 +121,7 @@ const quotas: List<QuotaInfo> = {
   noun: "quota",
   path: "api/quotas",
   about:
-    "Limits for each broker. The most specific one counts: user and client id, user, client id.",
+    "Limits for each broker. The most specific one applies: user and client id, user, client id.",
   add: "Set quotas",
   nothing: "There are no quotas.",
   keyOf: ({ entity }) => JSON.stringify(entity),

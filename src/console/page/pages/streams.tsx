@@ -24,8 +24,9 @@ const REFRESH_MS = 2000;
 const notices: Partial<Record<StreamProgram["state"], string>> = {
   stopped: "No instance is running. The page of the group shows how many records wait.",
   rebalancing:
-    "Tasks are moving between instances. The figures return when each task has an owner.",
-  resetting: "A reset has begun and not ended. If it was interrupted, repeat moldau streams reset.",
+    "Tasks are moving between instances. The metrics return when each task has an owner.",
+  resetting:
+    "A reset has begun but has not finished. If it was interrupted, repeat moldau streams reset.",
   unknown:
     "An instance does not report. It may have just started or been killed, or it may not write to the status topic.",
 };

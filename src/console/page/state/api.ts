@@ -39,7 +39,7 @@ export async function call<T>(
       {
         code: "UNREACHABLE",
         message: "The console's server does not answer.",
-        remedy: "Check that the broker is running. The console runs in its process.",
+        remedy: "Check that the broker is running. The console stops with the broker.",
       },
       0,
     );

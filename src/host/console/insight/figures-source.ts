@@ -29,7 +29,7 @@ export class FiguresSource {
       return (await this.#answers).answer(about, question);
     } catch (error) {
       // The node works without its figures.
-      this.#logger.error("the figures for the console cannot be read", { about, error });
+      this.#logger.error("the metrics for the console cannot be read", { about, error });
       return undefined;
     }
   }

@@ -28,7 +28,7 @@ export const trafficFamilies = {
   ),
   failedProduces: counter(
     "kafka_server_brokertopicmetrics_failedproducerequests_total",
-    "Refused appends, except for a wrong leader or a missing right.",
+    "Refused appends, except for a wrong leader or a missing permission.",
     TOPIC,
   ),
   fetches: counter(
@@ -38,7 +38,7 @@ export const trafficFamilies = {
   ),
   failedFetches: counter(
     "kafka_server_brokertopicmetrics_failedfetchrequests_total",
-    "Failed reads, except for a wrong leader, a wrong offset or a missing right.",
+    "Failed reads, except for a wrong leader, a wrong offset or a missing permission.",
     TOPIC,
   ),
 } as const;

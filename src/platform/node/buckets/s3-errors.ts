@@ -89,7 +89,7 @@ export function connectionError(what: string, url: URL, cause: unknown): ObjectS
   // A name with several addresses fails with one error for each, and no message of its own.
   const reason = messageOf(cause instanceof AggregateError ? cause.errors[0] : cause).trim();
   const remedy = /certificate/i.test(reason)
-    ? "Check the host name of the endpoint. If the store has its own authority, name that certificate in AWS_CA_BUNDLE."
+    ? "Check the host name of the endpoint. If the store has its own CA, name that certificate in AWS_CA_BUNDLE."
     : `Check that the store runs and that this machine can reach it. ${CHECK_ENDPOINT}`;
   return new ObjectStoreError(
     "unavailable",

@@ -35,8 +35,8 @@ export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps)
       {started === undefined ? (
         <form class="page" onSubmit={(event) => void submit(event)}>
           <p>
-            The topic returns with {format.plural(topic.partitions, "partition")}, as it was at{" "}
-            {format.dateAndTime(topic.timeMs)}. Later records do not return.
+            The topic is restored with {format.plural(topic.partitions, "partition")}, as it was at{" "}
+            {format.dateAndTime(topic.timeMs)}. Later records are not restored.
           </p>
           <label class="field">
             <span>Name of the restored topic</span>

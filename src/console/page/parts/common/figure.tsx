@@ -42,7 +42,7 @@ export function Unknown({
   return (
     <span
       class="unknown"
-      title={isNotAllowed ? "Your user may not see this." : "The brokers have not told it."}
+      title={isNotAllowed ? "Your user may not see this." : "The brokers have not reported it."}
     >
       {isNotAllowed ? "not allowed" : "unknown"}
     </span>

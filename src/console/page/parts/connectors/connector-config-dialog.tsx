@@ -91,7 +91,7 @@ export function ConnectorConfigDialog({
   };
   const onlyCheck = async (): Promise<void> => {
     try {
-      if ((await checked()) !== undefined) showToast("Kafka Connect takes these settings");
+      if ((await checked()) !== undefined) showToast("Kafka Connect accepts these settings");
     } catch (thrown) {
       showProblem(thrown);
     }

@@ -146,7 +146,7 @@ function WaitingNotice(): JSX.Element | null {
         .
       </strong>
       <span>
-        {overview.value === undefined ? "" : "The figures below are the last known ones. "}
+        {overview.value === undefined ? "" : "The values below are the last known ones. "}
         The page reconnects automatically.
       </span>
       <span class="muted small">{why}</span>

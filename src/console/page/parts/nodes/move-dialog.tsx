@@ -21,7 +21,7 @@ const words: Readonly<
   add: {
     title: (node) => `Add replicas to node ${node}`,
     about: "The node gets its equal share of all replicas.",
-    none: "The replicas are shared equally already.",
+    none: "The replicas are already evenly distributed.",
   },
   remove: {
     title: (node) => `Remove node ${node}`,
@@ -32,7 +32,7 @@ const words: Readonly<
   move: {
     title: () => "Move partitions",
     about: "All replicas of the topics move to the chosen nodes.",
-    none: "All replicas are there already.",
+    none: "All replicas are already there.",
   },
 };
 
@@ -113,7 +113,7 @@ export function MoveDialog({
           </label>
         ) : null}
         <label class="field">
-          <span>Limit of the copying in MiB/s</span>
+          <span>Copy rate limit in MiB/s</span>
           <input
             class="input"
             type="number"

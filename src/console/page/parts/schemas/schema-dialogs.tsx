@@ -138,7 +138,7 @@ export function DeleteSchemaDialog({
         <p>
           This deletes {what} of <strong style={{ overflowWrap: "anywhere" }}>{subject}</strong>
           {isPermanent
-            ? " for good. Messages with its schemas can no longer be decoded."
+            ? " permanently. Messages with its schemas can no longer be decoded."
             : ". Messages with its schemas can still be decoded."}
         </p>
         {isDeleted ? null : (
@@ -148,7 +148,7 @@ export function DeleteSchemaDialog({
               checked={isPermanent}
               onInput={(event) => setPermanent(event.currentTarget.checked)}
             />
-            Delete for good
+            Delete permanently
           </label>
         )}
         <label class="field">

@@ -134,7 +134,7 @@ function Result({ of, subject }: { of: SchemaResult; subject: string }): JSX.Ele
   if (of.problems.length > 0) {
     return (
       <div class="notice error">
-        <strong>The registry does not take this schema:</strong>
+        <strong>The registry does not accept this schema:</strong>
         <ul class="reasons">
           {of.problems.map((reason) => (
             <li key={reason}>
@@ -149,7 +149,7 @@ function Result({ of, subject }: { of: SchemaResult; subject: string }): JSX.Ele
     <div class="notice">
       {of.wasKnown
         ? `${subject} has this schema already: version ${of.version}.`
-        : "The registry takes this schema."}
+        : "The registry accepts this schema."}
     </div>
   );
 }

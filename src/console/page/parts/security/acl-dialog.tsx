@@ -122,7 +122,7 @@ export function AclDialog({
       ) : null}
       <div class="fields">
         <label class="field">
-          <span>User (* for everybody)</span>
+          <span>User (* for all users)</span>
           <input
             class="input"
             required
@@ -153,7 +153,7 @@ export function AclDialog({
                 onInput={(event) => set({ permission: event.currentTarget.value })}
               >
                 <option value="allow">allow</option>
-                <option value="deny">deny (counts before every allow)</option>
+                <option value="deny">deny (overrides every allow)</option>
               </select>
             </label>
             <label class="field">
