@@ -1,13 +1,13 @@
 /** The process that measures one simulated cluster. It takes the numbers of brokers and partitions, maybe `bucket`, and prints JSON. */
 import assert from "node:assert/strict";
 import { NO_LEADER } from "../../src/metadata/partition-image.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import {
   createTopicsRequest,
   createTopicsResponse,
 } from "../../src/protocol/messages/create-topics.ts";
 import { metadataRequest, metadataResponse } from "../../src/protocol/messages/metadata.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { valueText } from "../report.ts";
 import { threadCpuMs, type Figures } from "./figures.ts";
 import { CLIENT_HOST, MeteredCluster, TOPIC_PREFIX } from "./metered-cluster.ts";
@@ -30,7 +30,7 @@ const { meter, world } = cluster;
 const victim = cluster.brokers.at(-1)!;
 
 async function costsOf(change: string): Promise<Figures> {
-  await pause(world.clock, SETTLE_MS);
+  await sleep(world.clock, SETTLE_MS);
   return {
     [`${change}: CPU of the active controller, ms`]: cluster.ofController("cpuMs"),
     [`${change}: CPU of a broker, ms`]: cluster.ofBroker("cpuMs"),
@@ -70,7 +70,7 @@ function size(): Figures {
 }
 
 async function idle(): Promise<Figures> {
-  await pause(world.clock, IDLE_SECONDS * 1000);
+  await sleep(world.clock, IDLE_SECONDS * 1000);
   return {
     "idle: requests to a broker, per second": cluster.ofBroker("requests") / IDLE_SECONDS,
     "idle: requests to the active controller, per second":
@@ -120,7 +120,7 @@ async function killController(): Promise<Figures> {
   const { epoch } = cluster.image.provenance;
   cluster.kill(cluster.activeController);
   await cluster.until("another controller is active", ({ provenance }) => provenance.epoch > epoch);
-  await pause(world.clock, SETTLE_MS);
+  await sleep(world.clock, SETTLE_MS);
   return { "kill the active controller: CPU of the next one, ms": cluster.ofController("cpuMs") };
 }
 
@@ -153,7 +153,7 @@ async function measure(): Promise<Figures> {
     : [createTopics, idle, size, askForMetadata, killBroker, replaceBroker, killController];
   for (const step of steps) {
     // In an event of its own, a step does not count for the node that has ended the previous one.
-    await pause(world.clock, 0);
+    await sleep(world.clock, 0);
     meter.reset();
     const measured = await step();
     Object.assign(figures, measured);

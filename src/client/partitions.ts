@@ -2,18 +2,6 @@ import type { TopicPartition } from "../core/topic-partition.ts";
 import type { Cluster } from "./cluster/cluster.ts";
 import type { Deadline } from "./cluster/deadline.ts";
 
-/** Groups items by key, in order of first appearance. */
-export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
-}
-
 /** Groups partitions by the node id of their leader. Throws a retriable error if one has no leader. */
 export async function groupByLeader<T extends TopicPartition>(
   cluster: Cluster,
@@ -25,5 +13,5 @@ export async function groupByLeader<T extends TopicPartition>(
   for (const partition of partitions) {
     leaders.set(partition, await cluster.leaderOf(partition, options));
   }
-  return groupBy(partitions, (partition) => leaders.get(partition) ?? -1);
+  return Map.groupBy(partitions, (partition) => leaders.get(partition) ?? -1);
 }

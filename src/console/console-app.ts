@@ -2,6 +2,7 @@ import { Hono } from "hono";
 import { messageOf } from "../core/errors.ts";
 import type { Disk } from "../platform/disk.ts";
 import type { Logger } from "../logging/logger.ts";
+import { sleep } from "../platform/waiting.ts";
 import { backupRoutes } from "./routes/backup-routes.ts";
 import type { ConsoleState } from "./state/console-state.ts";
 import { TextStream } from "./http/event-stream.ts";
@@ -174,7 +175,7 @@ async function sendMetrics(state: ConsoleState, out: TextStream): Promise<void> 
       await out.write(text);
       text = "";
       if (out.signal.aborted) return;
-      await new Promise<void>((resolve) => clock.setTimer(0, resolve));
+      await sleep(clock, 0);
     }
     await out.write(text);
   } finally {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { silentLogger } from "../logging/logger.ts";
-import { pause } from "../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
+import { sleep } from "../platform/waiting.ts";
 import { WireError } from "../wire/wire-error.ts";
 import { BrokerTrials } from "./broker-trials.ts";
 import { stateWith } from "./cluster-state.fixture.ts";
@@ -22,7 +22,7 @@ class Run {
     logger: { ...silentLogger, warn: (line) => void this.warnings.push(line) },
     tryBroker: async (_broker, topics) => {
       this.tried.push(topics);
-      await pause(this.clock, 1500);
+      await sleep(this.clock, 1500);
       if (this.failure !== undefined) throw this.failure;
     },
   });
@@ -32,7 +32,7 @@ class Run {
     this.failure = failure;
     for (let second = 0; second < seconds; second++) {
       this.trials.heard(this.image.brokers.get(2)!, this.image);
-      await this.clock.wait(pause(this.clock, 1000));
+      await this.clock.wait(sleep(this.clock, 1000));
     }
     return this.trials.failures(this.image).map(({ message }) => message);
   }

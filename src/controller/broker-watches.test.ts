@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
+import { sleep } from "../platform/waiting.ts";
 import { ProcessWatch } from "../wire/process-watch.ts";
 import { BrokerWatches, DOUBT_MS_MAX, JUST_ENDED_MS } from "./broker-watches.ts";
 import { Machine } from "./machine.fixture.ts";
@@ -46,16 +46,16 @@ for (const hasEnded of [true, false]) {
         onEnded: () => undefined,
       });
       watches.publish(Machine.withBrokers(2).image);
-      await pause(clock, 2000);
+      await sleep(clock, 2000);
       assert.equal(watches.settled(), undefined);
       if (hasEnded) world.host("broker-2").kill();
       else accepted[0]!.destroy();
-      while (watches.settled() === undefined) await pause(clock, 0.01);
+      while (watches.settled() === undefined) await sleep(clock, 0.01);
       const startMs = clock.monotonicMs();
       await watches.settled();
       assert.ok(clock.monotonicMs() - startMs <= (hasEnded ? 10 : DOUBT_MS_MAX));
       assert.equal(watches.hasJustEnded(2), hasEnded);
-      await pause(clock, JUST_ENDED_MS + 1);
+      await sleep(clock, JUST_ENDED_MS + 1);
       assert.equal(watches.hasJustEnded(2), false);
       watches.close();
     };

@@ -6,6 +6,7 @@ import type { MetadataState } from "../metadata/metadata-state.ts";
 import { NO_LEADER } from "../metadata/partition-image.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Random } from "../platform/random.ts";
+import { yieldToEventLoop } from "../platform/waiting.ts";
 import type { ControllerRegistrationRequest } from "../protocol/messages/controller-registration.ts";
 import type { RecoveryReport } from "../protocol/recovery-report.ts";
 import { NotLeaderError } from "../raft/errors.ts";
@@ -375,7 +376,7 @@ export class Controller implements DecidingController, QuorumListener {
     try {
       let decision: Decision<R> | undefined;
       while (decision === undefined) {
-        await new Promise<void>((resolve) => clock.defer(resolve));
+        await yieldToEventLoop(clock);
         if (!proposer.isLeader || state.head !== head) {
           throw new NotLeaderError("another controller became active during a decision");
         }
@@ -407,7 +408,7 @@ export class Controller implements DecidingController, QuorumListener {
     try {
       proposer.propose([beginTransaction]);
       for (let from = 0; from < records.length; from += RECORDS_PER_STEP_MAX) {
-        await new Promise<void>((resolve) => clock.defer(resolve));
+        await yieldToEventLoop(clock);
         proposer.propose(records.slice(from, from + RECORDS_PER_STEP_MAX));
       }
       proposer.propose([endTransaction]);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
+import { sleep } from "../platform/waiting.ts";
 import { stateWith } from "./cluster-state.fixture.ts";
 import { CONFIRMATION_MS, DISTRUST_MS, EarlyFencing, LAST_HEARTBEAT_MS } from "./early-fencing.ts";
 
@@ -59,7 +59,7 @@ for (const [behaviour, steps, expected, count = 3] of rows) {
     const connections: { id: number; close: () => void }[] = [];
     for (const step of steps) {
       if (typeof step === "number") {
-        await clock.wait(pause(clock, step));
+        await clock.wait(sleep(clock, step));
         continue;
       }
       const [event, text] = step.split(" ");

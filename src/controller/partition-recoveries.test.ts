@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DIRECTORY_LOST } from "../core/uuid.ts";
-import { pause } from "../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
 import { silentLogger } from "../logging/logger.ts";
+import { sleep } from "../platform/waiting.ts";
 import { WAITING_REMEDY, type ReportedLog } from "../protocol/recovery-report.ts";
 import { WireError } from "../wire/wire-error.ts";
 import { describeRecord, ORDERS_ID, stateWith, type Cluster } from "./cluster-state.fixture.ts";
@@ -42,7 +42,7 @@ class Run {
     ownBroker: { id: 4, leaderlessLogs: () => [reported] },
     askBroker: async ({ id }, partitions) => {
       this.asked.push(id);
-      await pause(this.clock, 10);
+      await sleep(this.clock, 10);
       const endOffset = this.ends[id];
       if (endOffset === undefined) throw new WireError("CONNECTION_FAILED", "refused");
       return new Map(partitions.map((asked) => [asked, { ...reported, endOffset }]));
@@ -63,7 +63,7 @@ class Run {
 
   look(durationMs: number): Promise<void> {
     this.recoveries.lookSoon();
-    return this.clock.wait(pause(this.clock, durationMs));
+    return this.clock.wait(sleep(this.clock, durationMs));
   }
 }
 
@@ -112,7 +112,7 @@ test("a broker that cannot be reached is asked again, at least once a second", a
   await run.look(10_000);
   assert.deepEqual([run.records, run.asked.length], [[], 17]);
   run.ends = { 3: 30 };
-  await run.clock.wait(pause(run.clock, 1020));
+  await run.clock.wait(sleep(run.clock, 1020));
   assert.deepEqual(run.records, [elected(3)]);
 });
 
@@ -170,7 +170,7 @@ for (const [behaviour, log, process, expected] of [
     run.recoveries.takeLogs({ ...run.state.image.brokers.get(3)!, ...process }, [
       { ...reported, ...log },
     ]);
-    await run.clock.wait(pause(run.clock, 1));
+    await run.clock.wait(sleep(run.clock, 1));
     assert.deepEqual(run.records, expected);
   });
 }

@@ -3,6 +3,7 @@ import type { BrokerImage, MetadataImage, TopicImage } from "../metadata/image.t
 import { NO_LEADER } from "../metadata/partition-image.ts";
 import type { Clock, Timer } from "../platform/clock.ts";
 import type { Logger } from "../logging/logger.ts";
+import { sleep } from "../platform/waiting.ts";
 import {
   WAITING_REMEDY,
   type RecoveryReport,
@@ -122,7 +123,7 @@ export class PartitionRecoveries {
     const untilMs = clock.monotonicMs() + FORCED_WAIT_MS;
     const isAsking: Decide<boolean> = (state) => ({ records: [], reply: this.#ask(state) });
     while ((await submit(isAsking)) && clock.monotonicMs() < untilMs) {
-      await new Promise<void>((resolve) => void clock.setTimer(PAUSE_MS_MIN, resolve));
+      await sleep(clock, PAUSE_MS_MIN);
     }
     return ({ image }) =>
       (topic, partitionId) =>

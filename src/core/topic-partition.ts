@@ -8,3 +8,8 @@ export interface TopicPartition {
 export function topicPartitionName(topic: string, partition: number): string {
   return `${topic}-${partition}`;
 }
+
+/** A key for maps. `topic` is a name or an id; different partitions never have the same key. */
+export function partitionKey(topic: string, partition: number): string {
+  return `${topic}:${partition}`;
+}

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import type { Clock } from "./clock.ts";
-import { sleep } from "./waiting.ts";
+import { sleep, untilAborted } from "./waiting.ts";
 
 /** A clock whose timers fire only when the test calls them. */
 function manualClock(): Pick<Clock, "setTimer"> & { readonly timers: Map<() => void, number> } {
@@ -35,4 +35,29 @@ test("a sleep ends when its signal is aborted, before or during it, and leaves n
   await sleep(clock, 1000, stop.signal);
   assert.equal(clock.timers.size, 0);
   assert.equal(getEventListeners(stop.signal, "abort").length, 0);
+});
+
+test("work that has finished before the abort keeps its result", async () => {
+  const stop = new AbortController();
+  const work = Promise.withResolvers<string>();
+  const result = untilAborted(work.promise, stop.signal);
+  work.resolve("written");
+  stop.abort();
+  assert.equal(await result, "written");
+  assert.equal(getEventListeners(stop.signal, "abort").length, 0);
+});
+
+test("an abort ends the wait for work, and a later failure of the work is not unhandled", async () => {
+  const stop = new AbortController();
+  const [early, late] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const during = untilAborted(early.promise, stop.signal);
+  stop.abort(new Error("stopped"));
+  await assert.rejects(during, /stopped/);
+  const own = new Error("cancelled");
+  await assert.rejects(
+    untilAborted(late.promise, stop.signal, () => own),
+    own,
+  );
+  early.reject(new Error("too late"));
+  late.reject(new Error("too late"));
 });

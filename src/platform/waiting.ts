@@ -26,3 +26,26 @@ export function sleep(
 export function yieldToEventLoop(clock: Pick<Clock, "defer">): Promise<void> {
   return new Promise((resolve) => clock.defer(resolve));
 }
+
+/**
+ * Settles as `work` does, or rejects as soon as the signal is aborted, while the work continues. The error is the
+ * reason of the signal, unless `errorOf` makes another one.
+ */
+export async function untilAborted<T>(
+  work: Promise<T>,
+  signal: AbortSignal,
+  errorOf: (signal: AbortSignal) => unknown = ({ reason }) => reason,
+): Promise<T> {
+  if (signal.aborted) {
+    work.catch(() => undefined);
+    throw errorOf(signal);
+  }
+  const aborted = Promise.withResolvers<never>();
+  const onAbort = (): void => aborted.reject(errorOf(signal));
+  signal.addEventListener("abort", onAbort);
+  try {
+    return await Promise.race([work, aborted.promise]);
+  } finally {
+    signal.removeEventListener("abort", onAbort);
+  }
+}

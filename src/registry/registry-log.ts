@@ -5,6 +5,7 @@ import type { Kafka } from "../client/kafka.ts";
 import { WRITE_LARGE_RECORDS } from "../client/options/topic-limits.ts";
 import type { TransactionalProducer } from "../client/producer/transactional-producer.ts";
 import type { Logger } from "../logging/logger.ts";
+import { sleep } from "../platform/waiting.ts";
 import type { IdGuard } from "./id-guard.ts";
 import { notPermitted, RegistryError } from "./registry-error.ts";
 import {
@@ -153,7 +154,7 @@ export class RegistryLog {
         await writer.close().catch(() => undefined);
         if (!isOvertaken(thrown) || attempt >= ATTEMPTS_MAX) throw thrown;
         const pauseMs = random.below(PAUSE_MS * attempt);
-        await new Promise<void>((resolve) => clock.setTimer(pauseMs, resolve));
+        await sleep(clock, pauseMs);
       }
     }
   }
@@ -210,7 +211,7 @@ export class RegistryLog {
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
       const topic = await describeOrCreate(this.#kafka.admin);
       if (topic !== undefined) return topic;
-      await new Promise<void>((resolve) => clock.setTimer(PAUSE_MS * attempt, resolve));
+      await sleep(clock, PAUSE_MS * attempt);
     }
     throw new RegistryError(500, 50002, `The brokers do not know the topic ${SCHEMAS_TOPIC} yet`);
   }

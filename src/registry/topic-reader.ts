@@ -1,5 +1,6 @@
 import type { Kafka } from "../client/kafka.ts";
 import { READ_LARGE_BATCHES } from "../client/options/topic-limits.ts";
+import { yieldToEventLoop } from "../platform/waiting.ts";
 import { RegistryError } from "./registry-error.ts";
 import { decodeRecord, SCHEMAS_TOPIC, type RegistryRecord } from "./registry-records.ts";
 
@@ -73,9 +74,9 @@ export class TopicReader {
       bytes += value?.length ?? 0;
       if (bytes < SLICE_BYTES) continue;
       bytes = 0;
-      await new Promise<void>((resolve) => clock.defer(resolve));
+      await yieldToEventLoop(clock);
     }
     this.#position = Math.max(this.#position, position);
-    if (records.length > 1) await new Promise<void>((resolve) => clock.defer(resolve));
+    if (records.length > 1) await yieldToEventLoop(clock);
   }
 }

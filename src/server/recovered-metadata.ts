@@ -1,14 +1,14 @@
 /** The metadata with which a recovered quorum begins. The survivor's copy may be older than what the cluster has acted on. */
+import {
+  SKIPPED_LEADER_EPOCHS,
+  SKIPPED_PRODUCER_IDS,
+} from "../controller/rules/skipped-numbers.ts";
 import { topicPartitionName } from "../core/topic-partition.ts";
 import { metadataVersionOf } from "../controller/rules/decision.ts";
-import { SKIPPED_LEADER_EPOCHS } from "../controller/rules/unclean-recovery.ts";
 import type { ClusterRecord } from "../metadata/cluster-record.ts";
 import { partitionRecord, recordsOfImage } from "../metadata/image-writer.ts";
 import type { MetadataImage, PartitionImage } from "../metadata/image.ts";
 import { NO_LEADER, partitionOfRecord } from "../metadata/partition-image.ts";
-
-/** A producer with the id of an earlier one would have its batches dropped as duplicates. */
-const SKIPPED_PRODUCER_IDS = 1_000_000_000;
 
 /** The names of the partitions, by the replicas that remain. */
 export interface PartitionFates {

@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import type { Route } from "../broker/handlers/route.ts";
 import { loadNodeConfig } from "../config/node-config.ts";
 import type { Network } from "../platform/network.ts";
+import { sleep } from "../platform/waiting.ts";
 import { errorName } from "../protocol/error-code.ts";
 import { apiOf } from "../protocol/apis.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../protocol/schema.ts";
 import { createTopicsRequest, createTopicsResponse } from "../protocol/messages/create-topics.ts";
-import { eventually, pause } from "../platform/simulated/eventually.fixture.ts";
+import { eventually } from "../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
 import { silentLogger, type Logger } from "../logging/logger.ts";
 import { RawClient } from "../server/raw-client.fixture.ts";
@@ -191,6 +192,6 @@ export class SimulatedCluster {
 
   /** Resolves after so much of the simulated time. */
   pause(durationMs: number): Promise<void> {
-    return pause(this.world.clock, durationMs);
+    return sleep(this.world.clock, durationMs);
   }
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { pause } from "../platform/simulated/eventually.fixture.ts";
 import type { Platform } from "../platform/platform.ts";
 import { SimWorld, type SimHost } from "../platform/simulated/platform.ts";
+import { sleep } from "../platform/waiting.ts";
 import type { LogManager } from "./log-manager.ts";
 import type { Log } from "./log.ts";
 import { batchOf, logConfig, openManager, TOPIC_ID } from "./storage.fixture.ts";
@@ -90,7 +90,7 @@ for (const complete of [false, true]) {
     };
     append();
     const flushed = log.flush({ complete });
-    await clock.wait(pause(clock, 50));
+    await clock.wait(sleep(clock, 50));
     append();
     log.advanceHighWatermark(20);
     log.advanceLogStartOffset(19);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../config/log-config.ts";
+import { sleep } from "../platform/waiting.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { stampBatch } from "../records/record-batch.ts";
-import { pause } from "../platform/simulated/eventually.fixture.ts";
 import { idempotent } from "./producers/producer-batches.fixture.ts";
 import { SimWorld, type SimHost } from "../platform/simulated/platform.ts";
 import { SimTrace } from "../platform/simulated/trace.ts";
@@ -161,7 +161,7 @@ test("a transaction that was aborted while its index could not be written stays 
     },
     "checkpoint and crash": async (node) => {
       await node.log.flush({ complete: true });
-      await new Promise<void>((go) => void node.world.clock.setTimer(10_000, go));
+      await sleep(node.world.clock, 10_000);
       await node.manager.close({ clean: false });
     },
   };
@@ -507,7 +507,7 @@ test("a directory counts as full until it has enough space, and longer each time
   const { disk } = node.host;
   const { capacityBytes } = disk;
   const { directory } = node.log;
-  const wait = (durationMs: number): Promise<void> => clock.wait(pause(clock, durationMs));
+  const wait = (durationMs: number): Promise<void> => clock.wait(sleep(clock, durationMs));
   const fill = async (): Promise<void> => {
     disk.capacityBytes = disk.usedBytes;
     assert.equal(node.append(8), ErrorCode.KAFKA_STORAGE_ERROR);

@@ -2,6 +2,7 @@ import { MoldauError } from "../core/errors.ts";
 import type { Timer } from "../platform/clock.ts";
 import { nodeClock } from "../platform/node/clock.ts";
 import { promisesSettled, TIMER } from "../platform/simulated/clock.ts";
+import { sleep } from "../platform/waiting.ts";
 import type { TestTime } from "./test-time.ts";
 
 /** Turns of the event loop without new work after which everything is settled. */
@@ -72,7 +73,7 @@ export class RealTime implements TestTime {
   async settle(): Promise<void> {
     for (let quiet = 0, looks = 0; quiet < QUIET_TURNS && !this.#isClosed; looks++) {
       if (looks < LOOKS_WITHOUT_PAUSE) await promisesSettled();
-      else await new Promise<void>((resolve) => nodeClock.setTimer(LOOK_MS, resolve));
+      else await sleep(nodeClock, LOOK_MS);
       quiet = this.#underWay === 0 ? quiet + 1 : 0;
     }
   }

@@ -2,6 +2,7 @@ import process from "node:process";
 import type { Timer } from "../platform/clock.ts";
 import { nodeClock } from "../platform/node/clock.ts";
 import { promisesSettled, SimClock, TIMER } from "../platform/simulated/clock.ts";
+import { sleep } from "../platform/waiting.ts";
 import type { TestTime } from "./test-time.ts";
 
 /** Node's names of pending calls to files and name servers. */
@@ -223,7 +224,7 @@ export class VirtualTime implements TestTime {
 
   async #passSlowly(nextMs: number): Promise<void> {
     const beganMs = nodeClock.monotonicMs();
-    await new Promise<void>((resolve) => nodeClock.setTimer(LOOK_MS, resolve));
+    await sleep(nodeClock, LOOK_MS);
     const lookMs = Math.min(nodeClock.monotonicMs() - beganMs, LOOK_MS_MAX);
     this.#clock.passTo(Math.min(nextMs, this.#clock.monotonicMs() + lookMs * PACE_AT_WORK));
   }
@@ -254,6 +255,6 @@ function throwAlone(thrown: unknown): void {
 async function machineIsIdle(isClosed: () => boolean): Promise<void> {
   for (let waitedMs = 0; waitedMs < MACHINE_WAIT_MS_MAX && !isClosed(); waitedMs += LOOK_MS) {
     if (!process.getActiveResourcesInfo().some((name) => MACHINE_CALL.test(name))) return;
-    await new Promise<void>((resolve) => nodeClock.setTimer(LOOK_MS, resolve));
+    await sleep(nodeClock, LOOK_MS);
   }
 }

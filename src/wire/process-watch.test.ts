@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Connection } from "../platform/network.ts";
 import { SimWorld } from "../platform/simulated/platform.ts";
+import { sleep } from "../platform/waiting.ts";
 import { ProcessWatch } from "./process-watch.ts";
 
 const PORT = 9092;
@@ -32,19 +33,15 @@ function run(work: (of: Awaited<ReturnType<typeof scene>>) => Promise<void>): Pr
   return scene().then((of) => of.world.clock.wait(work(of)));
 }
 
-function pause(world: SimWorld, durationMs: number): Promise<void> {
-  return new Promise((resolve) => void world.clock.setTimer(durationMs, resolve));
-}
-
 test("the end of a process is reported at once, and once", () =>
   run(async ({ world, found, listen, watch }) => {
     await listen();
     watch();
-    await pause(world, 5000);
+    await sleep(world.clock, 5000);
     world.host("watched").kill();
-    await pause(world, 50);
+    await sleep(world.clock, 50);
     assert.equal(found.ended, 1);
-    await pause(world, 5000);
+    await sleep(world.clock, 5000);
     assert.equal(found.ended, 1);
   }));
 
@@ -52,28 +49,28 @@ test("the end is noticed where the system accepts one more connection before the
   run(async ({ world, accepted, found, listen, watch }) => {
     const listener = await listen();
     watch();
-    await pause(world, 5000);
+    await sleep(world.clock, 5000);
     accepted[0]!.destroy();
-    await pause(world, 10);
+    await sleep(world.clock, 10);
     assert.equal(accepted.length, 2);
     await listener.close();
     accepted[1]!.destroy();
-    await pause(world, 50);
+    await sleep(world.clock, 50);
     assert.equal(found.ended, 1);
   }));
 
 test("neither silence, a lost connection nor an address that was never reached is the end of a process", () =>
   run(async ({ world, accepted, found, listen, watch }) => {
     watch();
-    await pause(world, 3000);
+    await sleep(world.clock, 3000);
     await listen();
-    await pause(world, 3000);
+    await sleep(world.clock, 3000);
     assert.equal(accepted.length, 1);
     accepted[0]!.destroy();
-    await pause(world, 50);
+    await sleep(world.clock, 50);
     assert.equal(accepted.length, 2);
     world.host("watched").losePower();
-    await pause(world, 20_000);
+    await sleep(world.clock, 20_000);
     assert.equal(found.ended, 0);
   }));
 
@@ -81,12 +78,12 @@ test("a reset and a refusal, as of a firewall, are not the end of a process, eve
   run(async ({ world, accepted, found, listen, watch }) => {
     const listener = await listen();
     watch();
-    await pause(world, 3000);
+    await sleep(world.clock, 3000);
     accepted[0]!.destroy();
-    await pause(world, 3000);
+    await sleep(world.clock, 3000);
     await listener.close();
     world.network.reset(world.network.connections()[0]!);
-    await pause(world, 5000);
+    await sleep(world.clock, 5000);
     assert.equal(found.ended, 0);
   }));
 
@@ -95,9 +92,9 @@ test("the watch goes on after a report, which may have been about a proxy", () =
     watch();
     for (const reports of [1, 2]) {
       await listen();
-      await pause(world, 5000);
+      await sleep(world.clock, 5000);
       world.host("watched").kill();
-      await pause(world, 50);
+      await sleep(world.clock, 50);
       assert.equal(found.ended, reports);
     }
   }));
@@ -106,10 +103,10 @@ test("a closed watch reports nothing and leaves no connection", () =>
   run(async ({ world, found, listen, watch }) => {
     await listen();
     const watched = watch();
-    await pause(world, 1000);
+    await sleep(world.clock, 1000);
     watched.close();
     world.host("watched").kill();
-    await pause(world, 5000);
+    await sleep(world.clock, 5000);
     assert.equal(found.ended, 0);
     assert.deepEqual(world.network.connections(), []);
   }));

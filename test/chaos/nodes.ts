@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { nodeClock } from "../../src/platform/node/clock.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import type { Product } from "../interop/broker.ts";
 import { javaClassPath } from "../interop/cache.ts";
 import { MixedNodes } from "../interop/mixed-nodes.ts";
@@ -87,7 +87,7 @@ export class Nodes {
   async pause(id: number, durationMs: number): Promise<void> {
     const { pid } = this.#nodes.process(id);
     process.kill(pid, "SIGSTOP");
-    await pause(nodeClock, durationMs);
+    await sleep(nodeClock, durationMs);
     process.kill(pid, "SIGCONT");
   }
 }

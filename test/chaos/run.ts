@@ -11,8 +11,9 @@ import { printResult, refuseUsage } from "../../scripts/lib.ts";
 import { connect } from "../../src/client/index.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { nodeClock } from "../../src/platform/node/clock.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { SimRandom } from "../../src/platform/simulated/random.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { clientKinds, prepareClients, startClient, type Client } from "./clients.ts";
 import { Ledger, type LoggedRecord } from "./ledger.ts";
 import { Nodes, SEGMENT_BYTES } from "./nodes.ts";
@@ -150,7 +151,7 @@ class Chaos {
   }
 
   async #cycle(cycle: number): Promise<void> {
-    await pause(nodeClock, this.#random.between(...LIFE_MS));
+    await sleep(nodeClock, this.#random.between(...LIFE_MS));
     this.#checkAlive();
     const id = this.#random.pick(this.#nodes.ids);
     if (this.#recoveriesMs.length < Math.floor(cycle * this.#options.crashShare + ROUNDING)) {
@@ -176,7 +177,7 @@ class Chaos {
     nodes.loseDisk(emptied);
     const starts: Promise<void>[] = [];
     for (const left = [...nodes.ids]; left.length > 0;) {
-      await pause(nodeClock, random.fraction() * random.pick(GAPS_MS_MAX));
+      await sleep(nodeClock, random.fraction() * random.pick(GAPS_MS_MAX));
       starts.push(nodes.start(left.splice(random.below(left.length), 1)[0]!));
     }
     const startedMs = performance.now();

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { loadNodeConfig } from "../../src/config/node-config.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
 import type { Platform } from "../../src/platform/platform.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { startNode, type NodeOptions, type RunningNode } from "../../src/server/node.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { SimProcessClock } from "../../src/platform/simulated/clock.ts";
 import { SimDisk } from "../../src/platform/simulated/disk.ts";
 import { simHostPlatform } from "../../src/platform/simulated/host-platform.ts";
@@ -160,7 +161,7 @@ export class Machines implements Disposable {
   }
 
   pause(durationMs: number): Promise<void> {
-    return pause(this.time, durationMs);
+    return sleep(this.time, durationMs);
   }
 
   [Symbol.dispose](): void {

@@ -7,7 +7,8 @@ import type { Consumer } from "../../src/client/consumer/consumer.ts";
 import type { Rebalance } from "../../src/client/consumer/group/rebalance-events.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import { silentLogger, type LogFields, type Logger } from "../../src/logging/logger.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { ConsumerScene, take, textOf, values } from "./consumer-scene.fixture.ts";
 import { uniqueName } from "./target.fixture.ts";
 
@@ -169,7 +170,7 @@ test("a partition is revoked after its current record is processed and committed
   const second = kafka.consume(topic, { ...options, instanceId: "a" });
   const taken: string[] = [];
   const readingToo = readInto(second, taken);
-  await pause(scene.clock, 200);
+  await sleep(scene.clock, 200);
   assert.deepEqual([seen.length, taken.length], [3, 0]);
   release();
   await eventually(scene.clock, "the other goes on", () => seen.length + taken.length >= 10);

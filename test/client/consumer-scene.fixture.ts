@@ -4,6 +4,7 @@ import type { ConsumerRecord } from "../../src/client/reading/consumer-record.ts
 import type { Consumer } from "../../src/client/consumer/consumer.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
 import type { Clock } from "../../src/platform/clock.ts";
+import { yieldToEventLoop } from "../../src/platform/waiting.ts";
 import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
 /** Timestamp of record 0; each later record is one second newer. */
@@ -33,7 +34,7 @@ export class ConsumerScene {
 
   /** Lets everything else run that is ready now. No virtual time passes meanwhile. */
   turn(): Promise<void> {
-    return new Promise((resolve) => this.clock.defer(resolve));
+    return yieldToEventLoop(this.clock);
   }
 
   /** Checks a duration of virtual time. At a real broker a duration tells only how busy the machine is. */

@@ -5,7 +5,8 @@ import {
   fetchOffsets,
   OffsetCommitError,
 } from "../../src/client/group/group-offsets.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { GroupScene, partitionsOf } from "./group-scene.fixture.ts";
 import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
@@ -130,7 +131,7 @@ for (const protocol of protocols) {
           .catch((thrown: Error) => {
             if (first.numbers.includes(kept.partition)) failures.push(thrown.message);
           });
-        await pause(scene.clock, 5);
+        await sleep(scene.clock, 5);
       }
     })();
     for (let i = 0; i < 3; i++) {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { topicPartitionName, type TopicPartition } from "../../src/core/topic-partition.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { apiCall } from "../../src/wire/api-call.ts";
 import type { Cluster } from "../../src/client/cluster/cluster.ts";
 import { brokerError, type KafkaError } from "../../src/client/errors.ts";
@@ -25,7 +26,7 @@ import {
   incrementalAlterConfigsResponse,
 } from "../../src/protocol/messages/incremental-alter-configs.ts";
 import type { Clock } from "../../src/platform/clock.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { createServedTopic } from "./served-topic.fixture.ts";
 import { uniqueName, type Target } from "./target.fixture.ts";
 
@@ -319,7 +320,7 @@ export class SceneMember {
     if (this.isKilled) return;
     this.calls.push(`revoked ${partitions.length} (${reason})`);
     const { revocationMs = 0 } = this.#options;
-    if (revocationMs > 0 && reason !== "lost") await pause(this.#scene.clock, revocationMs);
+    if (revocationMs > 0 && reason !== "lost") await sleep(this.#scene.clock, revocationMs);
     for (const { topic, partition } of partitions) {
       const name = topicPartitionName(topic, partition);
       if (this.#scene.owners.get(name) === this) this.#scene.owners.delete(name);

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { Cluster } from "../../src/client/cluster/cluster.ts";
 import { ModelCoordinator } from "../../src/client/group/epoch/model-coordinator.fixture.ts";
 import type { MembershipOptions } from "../../src/client/group/membership.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { SimulatedCluster } from "../../src/simulator/simulated-cluster.fixture.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../src/platform/simulated/platform.ts";
 import { partitionsOf } from "./group-scene.fixture.ts";
 import { BROKER, BROKER_PORT, GroupWorld, type WorldMember } from "./group-world.fixture.ts";
@@ -88,7 +88,7 @@ async function scenario(
   for (let step = 0; step < STEPS; step++) {
     assert.deepEqual(group.violations, [], `seed ${world.seed}`);
     await act(group, broker, joining);
-    await pause(group.world.clock, random.below(4_000));
+    await sleep(group.world.clock, random.below(4_000));
   }
   if (group.present.length === 0) await joining();
   await group.allOwned(all, 120_000);
@@ -118,7 +118,7 @@ async function act(
   } else {
     group.note("the broker is killed");
     broker.kill();
-    await pause(group.world.clock, random.below(3_000));
+    await sleep(group.world.clock, random.below(3_000));
     await broker.start();
   }
 }
@@ -128,7 +128,7 @@ async function cut(group: GroupWorld, host: string, forMs: number): Promise<void
   group.note(`${host} is cut off for ${forMs} ms`);
   network.block(host, BROKER);
   network.block(BROKER, host);
-  await pause(group.world.clock, forMs);
+  await sleep(group.world.clock, forMs);
   network.unblock(host, BROKER);
   network.unblock(BROKER, host);
 }

@@ -6,10 +6,11 @@ import type {
   MembershipOptions,
   RevocationReason,
 } from "../../src/client/group/membership.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { SimHost, SimWorld } from "../../src/platform/simulated/platform.ts";
 import { SimRandom } from "../../src/platform/simulated/random.ts";
 import { silentLogger, type LogFields, type Logger } from "../../src/logging/logger.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 
 /** The host of the first node of a `SimulatedCluster`. */
 export const BROKER = "node-1";
@@ -141,7 +142,7 @@ export class WorldMember {
           logger: this.#logger(),
         });
       } catch {
-        await pause(this.#world.world.clock, 500);
+        await sleep(this.#world.world.clock, 500);
       }
     }
   }
@@ -214,6 +215,6 @@ export class WorldMember {
 
   async #work(): Promise<void> {
     const delayMs = this.#world.random.below(this.#options.listenerMs + 1);
-    if (delayMs > 0) await pause(this.#world.world.clock, delayMs);
+    if (delayMs > 0) await sleep(this.#world.world.clock, delayMs);
   }
 }

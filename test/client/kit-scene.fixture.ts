@@ -1,11 +1,8 @@
 import { connect, type ConnectOptions } from "../../src/client/connect.ts";
 import type { Kafka } from "../../src/client/kafka.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { testBroker, type TestBroker, type TestBrokerOptions } from "../../src/testing/index.ts";
-import {
-  eventually,
-  pause,
-  type WaitClock,
-} from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually, type WaitClock } from "../../src/platform/simulated/eventually.fixture.ts";
 import { configureShareGroup } from "./share-group.fixture.ts";
 
 /** The numbers from 0 up to `count`, without it. */
@@ -67,7 +64,7 @@ export class KitScene implements AsyncDisposable {
   }
 
   pause(durationMs: number): Promise<void> {
-    return pause(this.clock, durationMs);
+    return sleep(this.clock, durationMs);
   }
 
   until<T>(what: string, ask: () => T | Promise<T>): Promise<NonNullable<T>> {

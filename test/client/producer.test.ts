@@ -16,7 +16,8 @@ import type { RawRecord } from "../../src/client/producer/records/producer-recor
 import { Producer } from "../../src/client/producer/producer.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic } from "../../src/client/topics/topic.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { createServedTopic } from "./served-topic.fixture.ts";
 import { startTarget, uniqueName, type Target } from "./target.fixture.ts";
 
@@ -126,7 +127,7 @@ test("records with an asynchronous schema keep their order", async () => {
         validate: (value: unknown) => {
           if (value === "quick") return { value };
           const result = value === "wrong" ? { issues: [{ message: "it is wrong" }] } : { value };
-          return pause(target.clock, 20).then(() => result);
+          return sleep(target.clock, 20).then(() => result);
         },
       },
     }),
@@ -271,7 +272,7 @@ test("a batch waits for its linger time, or for a flush", async () => {
   const name = await makeTopic("linger");
   const producer = new Producer(cluster, { lingerMs: 60_000 });
   const sent = producer.sendAll(name, [{ value: "a" }, { value: "b" }]);
-  const requests = await countRequests(() => pause(target.clock, 100));
+  const requests = await countRequests(() => sleep(target.clock, 100));
   assert.equal(requests, 0);
   await producer.flush();
   assert.equal((await sent).length, 2);

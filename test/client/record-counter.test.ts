@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { countLogs } from "../../src/client/admin/counting/count-logs.ts";
 import { RecordCounter } from "../../src/client/admin/counting/record-counter.ts";
 import { countRecords, UNCOUNTED } from "../../src/client/admin/counting/record-counts.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { Features, jobs } from "../console/pairs/features.fixture.ts";
 
 const PLACE = { topic: "orders", partition: 0 };
@@ -23,7 +23,7 @@ test("a large partition is counted from its end, as fast as the budget allows", 
     countRecords((await countLogs(cluster, counter, [PLACE])).get("orders-0")!, position);
   assert.deepEqual(await count(2000), { records: 513, isUpperBound: false });
   assert.equal((await count(0)).isUpperBound, true);
-  await pause(features.cluster.clock, 6000);
+  await sleep(features.cluster.clock, 6000);
   assert.deepEqual(await count(0), { records: 2500, isUpperBound: false });
 });
 

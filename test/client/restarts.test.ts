@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsumeOptions } from "../../src/client/consumer/consumer-options.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { textOf, values } from "./consumer-scene.fixture.ts";
 import { startRestarting, type RestartingBroker } from "./restarting-broker.fixture.ts";
 
@@ -34,10 +35,10 @@ for (const [how, end] of Object.entries(ends)) {
           for (let i = 0; i < PER_TICK; i++) {
             sends.push(producer.send("t", { value: String(count++) }));
           }
-          await pause(clock, TICK_MS);
+          await sleep(clock, TICK_MS);
           // While the broker is away the producer gets only enough records to show whether it keeps them.
           while (producer.bufferedBytes > 100_000 && !isOver) {
-            await pause(clock, TICK_MS);
+            await sleep(clock, TICK_MS);
           }
         }
       })();

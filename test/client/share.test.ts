@@ -7,7 +7,8 @@ import type { ShareConsumer } from "../../src/client/share/share-consumer.ts";
 import { ShareRecord } from "../../src/client/share/share-record.ts";
 import { json } from "../../src/client/topics/codec.ts";
 import { topic as declare } from "../../src/client/topics/topic.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { ConsumerScene, textOf, values } from "./consumer-scene.fixture.ts";
 import { configureShareGroup } from "./share-group.fixture.ts";
 import { uniqueName } from "./target.fixture.ts";
@@ -285,7 +286,7 @@ test("a job may take longer than its lock, and one that fails is tried again and
   const working = share.forEach(async (record) => {
     runs.push(`${textOf(record)} ${record.deliveryCount}`);
     if (textOf(record) === "v0") throw new Error("no");
-    if (textOf(record) === "v1") await pause(scene.clock, 6 * lockMs);
+    if (textOf(record) === "v1") await sleep(scene.clock, 6 * lockMs);
   });
   await eventually(scene.clock, "all have run", () => runs.length >= 5);
   await eventually(scene.clock, "the group is done", async () => (await lagOf(group)) === 0);

@@ -19,8 +19,8 @@ import "../../src/host/console/open-console.ts";
 import type { Clock } from "../../src/platform/clock.ts";
 import type { HostPlatform } from "../../src/platform/host-platform.ts";
 import { nodeDisk } from "../../src/platform/node/disk.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { simHostPlatform } from "../../src/platform/simulated/host-platform.ts";
 import { silentLogger, type Logger } from "../../src/logging/logger.ts";
 import {
@@ -157,7 +157,7 @@ export class ConsoleCluster implements AsyncDisposable {
     const repeating = (async () => {
       while (!stop.signal.aborted) {
         await work();
-        await pause(this.clock, pauseMs);
+        await sleep(this.clock, pauseMs);
       }
     })();
     // A failure is reported when the result is disposed.

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterInfo } from "../../src/console/shared/api.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { StandardAuthorizer } from "../../src/security/authorizer/standard-authorizer.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { jsonRequest } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 import { AS_ADA, loginAccessOf, WITH_LOGINS } from "./logins.fixture.ts";
@@ -31,9 +31,9 @@ test("a session does not keep asking for what its user is denied, but notices a 
     cookie = headers.get("set-cookie")?.split(";")[0] ?? "";
     await api.events("/api/live", "overview", () => true, { headers: { cookie } });
   }
-  await pause(cluster.clock, 5000);
+  await sleep(cluster.clock, 5000);
   const authorize = t.mock.method(StandardAuthorizer.prototype, "authorize");
-  await pause(cluster.clock, 50_000);
+  await sleep(cluster.clock, 50_000);
   assert.ok(authorize.mock.callCount() > 0);
   const logged = authorize.mock.calls.flatMap(({ arguments: [client, action], result }) =>
     result === false && action.logIfDenied !== false
@@ -45,7 +45,7 @@ test("a session does not keep asking for what its user is denied, but notices a 
   await admin.createAcls([
     { resourceType: "topic", resourceName: "news", principal: "User:bob", operation: "all" },
   ]);
-  await pause(cluster.clock, 50_000);
+  await sleep(cluster.clock, 50_000);
   const rows = await api.events("/api/live", "topics", () => true, { headers: { cookie } });
   assert.match(JSON.stringify(rows), /604800000/, "the retention must be known now");
   await admin.createAcls([
@@ -58,7 +58,7 @@ test("a session does not keep asking for what its user is denied, but notices a 
   ]);
   const reload = async () => (await api.fetch("/api/cluster", { headers: { cookie } })).text();
   assert.match(await reload(), /"isLimited":true/);
-  await pause(cluster.clock, 30_000);
+  await sleep(cluster.clock, 30_000);
   const { product, isLimited } = JSON.parse(await reload()) as ClusterInfo;
   assert.deepEqual([product, isLimited], ["moldau", undefined]);
 });

@@ -8,8 +8,8 @@ import { ConnectClient } from "../../src/console/connect/connect-client.ts";
 import type { AuditEntry } from "../../src/console/shared/audit-api.ts";
 import type { ConsoleAccess } from "../../src/host/console/console-access.ts";
 import type { ConsoleHostOptions } from "../../src/host/console/console-options.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { RegistryClient } from "../../src/schemas/registry-client.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { type ConsoleClient, jsonRequest } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 import { AS_ADA, loginAccessOf, WITH_LOGINS } from "./logins.fixture.ts";
@@ -217,7 +217,7 @@ test("wrong passwords lock the user for a short time", async () => {
   await logIn("ada", "secret");
   const right = { method: "POST", body: { user: "eve", password: "hidden" } };
   assert.equal((await api("/api/session", right)).status, 429);
-  await pause(cluster.clock, 30_000);
+  await sleep(cluster.clock, 30_000);
   await logIn("eve", "hidden");
 });
 

@@ -7,7 +7,7 @@ import { valuesOf } from "../../src/client/admin/outcome.ts";
 import type { TopicRows } from "../../src/console/shared/api.ts";
 import type { FlowSample } from "../../src/console/shared/flow-api.ts";
 import { hostRegistry } from "../../src/host/registry-host.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { ConsoleClient, jsonRequest } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 import { AS_ADA, loginAccessOf, WITH_LOGINS } from "./logins.fixture.ts";
@@ -107,7 +107,7 @@ for (const [name, change] of [
     await using cluster = await startCluster();
     const { admin, statuses, openStreams } = await kimAt(cluster);
     valuesOf(await admin.alterUserScramCredentials([change]));
-    await pause(cluster.clock, MINUTE_MS);
+    await sleep(cluster.clock, MINUTE_MS);
     assert.deepEqual([...openStreams], []);
     assert.deepEqual(await statuses(), all(401));
   });
@@ -118,10 +118,10 @@ test("a session and the registry follow ACLs that are deleted and created, also 
   const { admin, statuses } = await kimAt(cluster);
   const acls = [may("alter"), may("read", "_schemas")];
   valuesOf(await admin.deleteAcls(acls));
-  await pause(cluster.clock, MINUTE_MS);
+  await sleep(cluster.clock, MINUTE_MS);
   assert.deepEqual(await statuses(), { ...all(403), metrics: 200 });
   valuesOf(await admin.createAcls(acls));
-  await pause(cluster.clock, MINUTE_MS);
+  await sleep(cluster.clock, MINUTE_MS);
   assert.deepEqual(await statuses(), all(200));
 });
 
@@ -140,7 +140,7 @@ test("a topic and its producers leave an open page with the ACL, and the page st
   };
   assert.deepEqual(await isShown(), [true, true]);
   valuesOf(await admin.deleteAcls([may("read", "orders")]));
-  await pause(cluster.clock, MINUTE_MS);
+  await sleep(cluster.clock, MINUTE_MS);
   assert.deepEqual(await isShown(), [false, false]);
   assert.deepEqual([...openStreams], ["/api/live", "/api/flow"]);
   assert.deepEqual(await statuses(), all(200));
@@ -150,7 +150,7 @@ test("a login that no broker can confirm gets nothing, and works again after the
   await using cluster = await startCluster();
   const { statuses, openStreams } = await kimAt(cluster);
   await cluster.broker.faults.stop();
-  await pause(cluster.clock, MINUTE_MS);
+  await sleep(cluster.clock, MINUTE_MS);
   assert.deepEqual([...openStreams], []);
   assert.deepEqual(await statuses(), { ...all(503), schema: 500 });
   await cluster.broker.faults.start();

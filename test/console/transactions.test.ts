@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { GroupDetail, TopicDetail } from "../../src/console/shared/api.ts";
 import type { FlowSample } from "../../src/console/shared/flow-api.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { Features, groupRow, jobs, metric } from "./pairs/features.fixture.ts";
 
 const at = (offset: number) => [{ topic: "orders", partition: 0, offset, leaderEpoch: -1 }];
@@ -23,9 +23,9 @@ test("offsets and records of a slow transaction are shown as soon as it ends", a
   ] as const) {
     const transaction = await features.begin(["one more"], `import-${offset}`);
     await transaction.commitOffsets({ metadata: member.groupMetadata(), offsets: at(offset) });
-    await pause(clock, 2500);
+    await sleep(clock, 2500);
     await transaction[end]();
-    await pause(clock, 800);
+    await sleep(clock, 800);
     const lag = (await groupRow(client, "mail"))?.lag;
     const { partitionRows } = await client.get<GroupDetail>("/api/groups/mail");
     shown.push([lag, partitionRows[0]?.lastCommitMs !== undefined]);
@@ -48,7 +48,7 @@ test("the rates of topics, partitions and groups leave out markers", async () =>
     );
     await kafka.admin.alterGroupOffsets("mail", at(offset + 1));
   });
-  await pause(cluster.clock, 6000);
+  await sleep(cluster.clock, 6000);
   const [flow] = await client.events<FlowSample>("/api/flow", "flow", () => true);
   const topic = await client.get<TopicDetail>("/api/topics/orders");
   const read = flow?.edges.find(({ to }) => to === "group:mail");
@@ -70,10 +70,10 @@ test("the wait of a group begins with its next record, not with an old marker", 
   await member.poll(1000);
   const client = await features.console();
   await client.text("/metrics");
-  await pause(clock, 70_000);
+  await sleep(clock, 70_000);
   await features.write(jobs(1));
   await using _page = await client.watch();
-  await pause(clock, 3000);
+  await sleep(clock, 3000);
   assert.partialDeepStrictEqual(await client.get<GroupDetail>("/api/groups/mail"), {
     lag: 1,
     isStuck: false,
@@ -111,6 +111,6 @@ test("a script gets true figures from a console in which no page was ever open",
   await kafka.consume("orders", { group: "mail", commit: "manual" }).poll(1000);
   const client = await features.cluster.startConsole();
   assert.equal((await client.get<GroupDetail>("/api/groups/mail")).isStuck, false);
-  await pause(clock, 25_000);
+  await sleep(clock, 25_000);
   assert.equal((await client.get<GroupDetail>("/api/groups/mail")).isStuck, true);
 });

@@ -8,7 +8,7 @@ import type {
   TopicRows,
 } from "../../src/console/shared/api.ts";
 import { isUpperBound } from "../../src/console/shared/upper-bounds.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { jsonLines } from "../cli/moldau.fixture.ts";
 import { commandsOf } from "../cli/pairs/commands.fixture.ts";
 import type { ConsoleClient } from "./console-client.fixture.ts";
@@ -28,7 +28,7 @@ before(async () => {
   consoles.set("moldau console", await cluster.startConsole({ insight: undefined }));
   for (const client of consoles.values()) await client.text("/metrics");
   // This is long enough for a group with lag to be called stuck.
-  await pause(cluster.clock, 30_000);
+  await sleep(cluster.clock, 30_000);
 });
 after(() => cluster.close());
 

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { GroupDetail, GroupPartition, Verdict } from "../../src/console/shared/api.ts";
-import { eventually, pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import type { ConsoleClient } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";
 
@@ -91,7 +92,7 @@ test("verdicts for no member and for members that pause, never commit, seek back
       for await (const record of seeker) {
         if (record.offset !== POISON) continue;
         seeker.seek({ topic: TOPIC, partition: 0 }, POISON);
-        await pause(cluster.clock, 100);
+        await sleep(cluster.clock, 100);
       }
     })(),
   );
@@ -134,7 +135,7 @@ test("verdicts for no member and for members that pause, never commit, seek back
     const response = await console_.fetch("/api/groups/reborn");
     const { partitionRows } = (await response.json()) as GroupDetail;
     assert.equal(partitionRows[0]?.verdict.kind, "same-offset", partitionRows[0]?.verdict.text);
-    await pause(cluster.clock, 70);
+    await sleep(cluster.clock, 70);
   }
   const quiet = await verdictOf("silent", "never-commits");
   assert.match(quiet.verdict.text, /has read up to offset 50 but does not commit/);

@@ -12,8 +12,8 @@ import { ConsoleState } from "../../src/console/state/console-state.ts";
 import { silentLogger } from "../../src/logging/logger.ts";
 import type { Clock } from "../../src/platform/clock.ts";
 import type { HttpAnswer, HttpCall } from "../../src/platform/http.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { DYNAMIC, Machines } from "../cli/machines.fixture.ts";
 import { scratchFolder } from "../cli/moldau.fixture.ts";
 import { commandsOf } from "../cli/pairs/commands.fixture.ts";
@@ -103,7 +103,7 @@ test("the dry run of a route changes nothing, and only the real run is in the au
   for (const step of ROUTES) {
     if (typeof step === "function") {
       await step(features);
-      await pause(clock, REST_MS);
+      await sleep(clock, REST_MS);
       continue;
     }
     const [route, body] = step;
@@ -143,7 +143,7 @@ async function walk<Cluster>(
   for (const step of steps) {
     if (typeof step === "function") {
       await step(cluster);
-      await pause(observed.clock, REST_MS);
+      await sleep(observed.clock, REST_MS);
       continue;
     }
     const real = step.includes("--reset-offsets") ? `${step} --execute` : step;

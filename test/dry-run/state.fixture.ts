@@ -4,8 +4,8 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { recordsOfImage } from "../../src/metadata/image-writer.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import type { RunningNode } from "../../src/server/node.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { Clock } from "../../src/platform/clock.ts";
 
 /** The virtual time in which a change reaches all nodes. */
@@ -49,12 +49,12 @@ export async function checkDryRun(
 ): Promise<void> {
   const before = await state();
   await run(true);
-  await pause(clock, SETTLE_MS);
+  await sleep(clock, SETTLE_MS);
   const after = await state();
   const changes = [...onlyIn(before, after), ...onlyIn(after, before)].join("\n");
   assert.equal(changes, "", `the dry run of "${name}" must change nothing:\n${changes}`);
   await run(false);
-  await pause(clock, SETTLE_MS);
+  await sleep(clock, SETTLE_MS);
   assert.notDeepEqual(await state(), before, `the real run of "${name}" must change something`);
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { BOTH, MonitoredCluster } from "./monitored-cluster.fixture.ts";
 
 test("before there is a quorum, nodes of every role are alive, have metrics and say why they are not ready", () =>
@@ -21,9 +21,9 @@ test("before there is a quorum, nodes of every role are alive, have metrics and 
 test("a node stays ready without a quorum, even if no probe asked before, and leaves out what it cannot know", () =>
   MonitoredCluster.run([BOTH, BOTH, BOTH], async (cluster) => {
     const nodes = await Promise.all([1, 2, 3].map((id) => cluster.start(id)));
-    await pause(cluster.world.clock, 1000);
+    await sleep(cluster.world.clock, 1000);
     for (const { nodeId, quorum } of nodes) if (!quorum.isLeader) cluster.kill(nodeId);
-    await pause(cluster.world.clock, 15_000);
+    await sleep(cluster.world.clock, 15_000);
     await cluster.untilSums({
       moldau_node_ready: 1,
       moldau_node_has_controller: 0,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { MonitoredCluster } from "./monitored-cluster.fixture.ts";
 
 test("behind a firewall the metrics warn, name the awaited broker, and the complete log is elected", () =>
@@ -9,7 +9,7 @@ test("behind a firewall the metrics warn, name the awaited broker, and the compl
     const kafka = await cluster.startAll();
     await kafka.admin.createTopic({ name: "orders", assignments: [[2, 3]] });
     await kafka.producer().send("orders", { value: "a" });
-    await pause(cluster.world.clock, 55_000);
+    await sleep(cluster.world.clock, 55_000);
     await cluster.untilSums({
       moldau_controller_cannot_ask_broker: 2,
       moldau_broker_awaited_partitions: 0,
@@ -18,7 +18,7 @@ test("behind a firewall the metrics warn, name the awaited broker, and the compl
     // Broker 3 leaves the ISR first, and the last leader then loses its record.
     for (const id of [3, 2]) {
       cluster.kill(id);
-      await pause(cluster.world.clock, 12_000);
+      await sleep(cluster.world.clock, 12_000);
     }
     const segment = cluster.host(2).disk.open("/data/orders-0/00000000000000000000.log", "write");
     segment.truncate(0);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { backupFamilies } from "../../src/host/monitor/metrics/backup-metrics.ts";
 import { tieringFamilies } from "../../src/host/monitor/metrics/tiering-metrics.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../src/platform/waiting.ts";
 import { BOTH, MonitoredCluster } from "./monitored-cluster.fixture.ts";
 
 const REMOTE = "kafka_server_brokertopicmetrics_remote";
@@ -52,7 +52,7 @@ test("failing uploads and reads show until the bucket works again, and each segm
       [`${REMOTE}copylagbytes orders`]: bytes,
       [`${REMOTE}logsizebytes orders`]: 0,
     });
-    await pause(clock, 2 * INTERVAL_SECONDS * 1000);
+    await sleep(clock, 2 * INTERVAL_SECONDS * 1000);
     const failing = await cluster.scrape([2]);
     for (const name of [AGE, "moldau_tiering_copy_wait_seconds"]) {
       const seconds = failing.sum(name) ?? 0;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { pbkdf2Sync } from "node:crypto";
+import { sleep } from "../../src/platform/waiting.ts";
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import * as p from "../../src/protocol/index.ts";
 import { RawClient } from "../../src/server/raw-client.fixture.ts";
-import { pause } from "../../src/platform/simulated/eventually.fixture.ts";
 import { MetadataBarrier } from "../recordings/metadata-barrier.fixture.ts";
 import { HOST, type Surroundings } from "../recordings/surroundings.fixture.ts";
 import { Wire } from "../recordings/wire.fixture.ts";
@@ -40,7 +40,7 @@ export async function prepareUsers(
     assert.equal(expired?.errorCode, ErrorCode.NONE);
     await barrier.pass();
     assert.equal(await ada.finish(), "served");
-    const wait = (durationMs: number): Promise<void> => pause(surroundings.clock, durationMs);
+    const wait = (durationMs: number): Promise<void> => sleep(surroundings.clock, durationMs);
     return { surroundings, wait, target, tokens };
   } finally {
     barrier.close();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writeFileAtomically } from "../../platform/disk.ts";
 import { randomUuid } from "../../platform/random.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { newestClaims, readHeartbeats } from "../format/claims.ts";
 import type { BucketClaim } from "./bucket-claim.ts";
 import { BUCKET, ClaimWorld, HEARTBEAT_MS, OWNER, TestCluster } from "./claims.fixture.ts";
@@ -39,7 +39,7 @@ withOwner(
     const { put } = counts;
     await owner.check();
     assert.equal(counts.put, put);
-    await pause(world.clock, HEARTBEAT_MS);
+    await sleep(world.clock, HEARTBEAT_MS);
     await Promise.all([owner.check(), owner.check()]);
     assert.equal(counts.put, put + 1);
     await owner.stop();
@@ -245,7 +245,7 @@ test("of clusters that claim a failing bucket at the same time, exactly one ever
         for (let round = 0; round < 12; round++) {
           const [{ status }] = await Promise.allSettled([claim.check()]);
           if (status === "fulfilled") winners.add(on);
-          await pause(world.clock, world.random.below(30_000));
+          await sleep(world.clock, world.random.below(30_000));
         }
       };
       await Promise.all(["a", "b", "c"].map(compete));

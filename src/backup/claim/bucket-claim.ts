@@ -1,6 +1,6 @@
 import type { MoldauError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/uuid.ts";
-import { checkRunning, sleep } from "../../tiering/tasks/sleep.ts";
+import { checkRunning, sleepInTask } from "../../tiering/tasks/sleep.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { readHeartbeats } from "../format/claims.ts";
 import { encodeObject, readObject, unlessLost } from "../format/framing.ts";
@@ -186,7 +186,7 @@ export class BucketClaim {
         tenure.validUntilMs = validUntilMs;
         return claim;
       }
-      await sleep(clock, pauseMs, signal);
+      await sleepInTask(clock, pauseMs, signal);
       this.#watch.paused(pauseMs);
       pauseMs = Math.min(2 * pauseMs, Math.ceil(heartbeatMs / WATCH_READS_PER_INTERVAL));
     }

@@ -3,8 +3,8 @@ import type { Uuid } from "../../core/uuid.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
 import { randomUuid } from "../../platform/random.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { writeClaim } from "../format/claims.ts";
 import type { Claim } from "../format/schemas.ts";
 import type { Binding } from "./binding.ts";
@@ -88,7 +88,7 @@ export class ClaimWorld extends SimWorld {
 
   async beat(claim: BucketClaim, heartbeats: number): Promise<void> {
     for (let left = heartbeats; left > 0; left--) {
-      await pause(this.clock, HEARTBEAT_MS);
+      await sleep(this.clock, HEARTBEAT_MS);
       await claim.renew();
     }
   }

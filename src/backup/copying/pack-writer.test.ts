@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { BucketScene } from "../points/bucket-scene.fixture.ts";
 import { PACK_BYTES, PackWriter } from "./pack-writer.ts";
 
@@ -40,7 +40,7 @@ test("a writer waits while three uploads are under way, and remembers a failed o
     const bytes = Buffer.alloc(PACK_BYTES);
     for (let count = 0; count < 3; count++) await writer.add(bytes);
     const fourth = writer.add(bytes);
-    await pause(clock, 1000);
+    await sleep(clock, 1000);
     for (const upload of uploads) upload.fail();
     await assert.rejects(fourth, /the test failed the call/);
     assert.equal(writer.hasFailed, true);

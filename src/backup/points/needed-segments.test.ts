@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ORDERS, segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { BucketScene, keyOf } from "./bucket-scene.fixture.ts";
 import { NeededSegments } from "./needed-segments.ts";
@@ -53,7 +53,7 @@ test("a broker without backups deletes at once without points, and otherwise onl
     const guard = new PassiveGuard(context, 2000);
     const unnamed = segmentOf(1, [0]);
     const askAfter = async (pauseMs: number): Promise<boolean[]> => {
-      await pause(context.clock, pauseMs);
+      await sleep(context.clock, pauseMs);
       return [await guard.keeps(segment), await guard.keeps(unnamed)];
     };
     assert.deepEqual([await askAfter(0), scene.warnings], [[false, false], []]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { BucketScene, keyOf } from "./bucket-scene.fixture.ts";
 import { PassiveGuard } from "./passive-guard.ts";
@@ -15,7 +15,7 @@ test("a bucket without points keeps no segment, and is listed once in an interva
       [500, 1],
       [500, 2],
     ] as const) {
-      await pause(context.clock, pauseMs);
+      await sleep(context.clock, pauseMs);
       assert.deepEqual([await guard.keeps(named), scene.bucket.counts.list], [false, listings]);
     }
     assert.deepEqual(scene.warnings, []);
@@ -25,7 +25,7 @@ test("a segment of no point is released after some intervals, unless the newest 
   BucketScene.run(async (scene, context) => {
     const guard = new PassiveGuard(context, 10_000);
     const keptAfter = async (pauseMs: number): Promise<boolean[]> => {
-      await pause(context.clock, pauseMs);
+      await sleep(context.clock, pauseMs);
       return [await guard.keeps(named), await guard.keeps(unnamed)];
     };
     scene.addPoint(1, { tiered: [named] });

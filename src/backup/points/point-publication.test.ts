@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { ObjectStoreError, type ObjectStore } from "../../platform/object-store.ts";
-import { sleep } from "../../tiering/tasks/sleep.ts";
+import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import { encodeObject } from "../format/framing.ts";
 import { draftKey } from "../format/keys.ts";
 import { readPoint } from "../format/points.ts";
@@ -29,7 +29,7 @@ test("attempts that overlap, or whose uploads fail and arrive late, agree on one
       const put: ObjectStore["put"] = async (key, bytes) => {
         assert.ok(!arrivals.has(key), "no key may be uploaded twice");
         const { delayMs, isLate } = uploads[arrivals.size]!;
-        const arrival = sleep(context.clock, delayMs, scene.signal).then(() =>
+        const arrival = sleepInTask(context.clock, delayMs, scene.signal).then(() =>
           context.store.put(key, bytes),
         );
         arrivals.set(key, arrival);

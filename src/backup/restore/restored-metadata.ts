@@ -1,6 +1,10 @@
 /** A restored cluster begins like one whose brokers have all stopped cleanly. */
 import { BINDING_SETTING } from "../../config/tiering/plugin-settings.ts";
 import { metadataVersionOf } from "../../controller/rules/decision.ts";
+import {
+  SKIPPED_LEADER_EPOCHS,
+  SKIPPED_PRODUCER_IDS,
+} from "../../controller/rules/skipped-numbers.ts";
 import { DIRECTORY_MIGRATING, type Uuid } from "../../core/uuid.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { partitionRecord, recordsOfImage, registerBroker } from "../../metadata/image-writer.ts";
@@ -21,8 +25,6 @@ export const RESTORED_BROKER_EPOCH = 1;
  * Leader epochs and producer ids to skip per generation. The lost cluster may have used later ones than its
  * last point shows.
  */
-const SKIPPED_LEADER_EPOCHS = 100_000;
-const SKIPPED_PRODUCER_IDS = 1_000_000_000;
 const THROTTLE_SETTING = /^(leader|follower)\.replication\.throttled\.(replicas|rate)$/;
 
 export interface NewCluster {

@@ -6,6 +6,7 @@ import { largest } from "../../core/lists.ts";
 import { uuidFromRandom, type Uuid } from "../../core/uuid.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { ObjectStore } from "../../platform/object-store.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { QUIET_INTERVALS } from "../claim/admission.ts";
 import { newestClaims, readClaim, readHeartbeats, writeClaim } from "../format/claims.ts";
 import { unlessLost } from "../format/framing.ts";
@@ -37,7 +38,7 @@ export async function watchOwner(
   if (waitMs > 0) onWait?.(waitMs);
   let heartbeats = before;
   for (let waitedMs = 0; waitedMs < waitMs && !hasNew(heartbeats, before); waitedMs += CHECK_MS) {
-    await new Promise<void>((resolve) => clock.setTimer(CHECK_MS, resolve));
+    await sleep(clock, CHECK_MS);
     // The heartbeats no longer count once the restore of another machine has claimed the bucket.
     heartbeats = await heartbeatsOfOwners(store);
   }

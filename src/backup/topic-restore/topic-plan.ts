@@ -23,7 +23,7 @@ import { readSavedOffsets } from "./saved-offsets.ts";
 import { readImage, savedBytes, SavedPoint, type BucketReader } from "./saved-point.ts";
 
 /** Running clients may have seen later leader epochs than the point has, and ignore lower ones. */
-const SKIPPED_LEADER_EPOCHS = 10_000;
+const TOPIC_EPOCH_GAP = 10_000;
 
 export interface PlanContext extends BucketReader {
   readonly config: BrokerConfig;
@@ -48,7 +48,7 @@ export async function planTopicRestore(
       largest(
         topic.partitions.map(({ leaderEpoch }) => leaderEpoch),
         0,
-      ) + SKIPPED_LEADER_EPOCHS,
+      ) + TOPIC_EPOCH_GAP,
     sizeBytes: partitions.reduce((sum, partition) => sum + savedBytes(partition), 0),
     withGroups: choice.withGroups,
   };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BucketScene } from "../../backup/points/bucket-scene.fixture.ts";
 import { MoldauError } from "../../core/errors.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { runBestEffort } from "./best-effort.ts";
 
 test("a step that is slow or fails is logged and stopped, but a bug is not hidden", () =>
@@ -11,7 +11,7 @@ test("a step that is slow or fails is logged and stopped, but a bug is not hidde
     for (const durationMs of [99, 101])
       await runBestEffort(context, `waiting ${durationMs} ms`, 100, (signal) => {
         signals.push(signal);
-        return pause(context.clock, durationMs);
+        return sleep(context.clock, durationMs);
       });
     await runBestEffort(context, "writing", 100, () =>
       Promise.reject(new MoldauError("denied", { code: "BUCKET_DENIED" })),

@@ -5,7 +5,7 @@ import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
 import { PAYMENTS, topicRecords } from "../../backup/points/saved-topics.fixture.ts";
 import { Machine } from "../../controller/machine.fixture.ts";
 import { recordsOfImage } from "../../metadata/image-writer.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ORDERS, segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import type { BucketPolicy } from "../../tiering/tasks/bucket-policy.ts";
 import { appendRecords } from "../partition/replica-host.fixture.ts";
@@ -49,7 +49,7 @@ test("an empty cluster leaves the bucket alone, even when it stops", () =>
   RestoreScene.run(async (scene, { clock }) => {
     const { backup } = arrange(scene);
     backup.start();
-    await pause(clock, 5000);
+    await sleep(clock, 5000);
     await backup.finish();
     await backup.warnOfUnsaved();
     assert.partialDeepStrictEqual(backup.figures(), {
@@ -67,7 +67,7 @@ test("points are made, verified and removed as soon as the cluster has an owner 
     scene.setMetadata(topicRecords());
     creation.failure = "too few brokers";
     backup.start();
-    await pause(clock, 1000);
+    await sleep(clock, 1000);
     assert.equal(backup.figures().failure?.code, "BUCKET_NOT_CLAIMED");
     assert.match(
       scene.bucket.warnings.join(),
@@ -75,7 +75,7 @@ test("points are made, verified and removed as soon as the cluster has an owner 
     );
     assert.equal(await tiering.policy.keeps(segmentOf(0, [0])), true);
     creation.failure = undefined;
-    await pause(clock, 20_000);
+    await sleep(clock, 20_000);
     assert.partialDeepStrictEqual(backup.figures(), {
       isActive: true,
       failure: undefined,
@@ -84,7 +84,7 @@ test("points are made, verified and removed as soon as the cluster has an owner 
       verification: { damagedObjects: 0 },
     });
     backup.close();
-    await pause(clock, 20_000);
+    await sleep(clock, 20_000);
     assert.deepEqual(
       scene.bucket.keys(".point").map((key) => Number(key.split("-")[1])),
       [3, 4, 5],
@@ -102,7 +102,7 @@ test("a stop makes one last point, even before the first regular one", () =>
     backup.start();
     await backup.finish();
     await backup.warnOfUnsaved();
-    await pause(clock, 10_000);
+    await sleep(clock, 10_000);
     assert.deepEqual(
       [
         scene.bucket.keys(".point").length,

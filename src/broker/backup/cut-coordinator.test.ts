@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatEvent } from "../../backup/history/events.ts";
 import { MoldauError } from "../../core/errors.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { CoordinatorScene, PERIOD_MS } from "./coordinator-scene.fixture.ts";
 import { Step, StepStatus, type StepResult } from "./step-messages.ts";
 
@@ -65,11 +65,11 @@ test("a slow broker is asked again and named once, while the others are kept wai
     const { clock } = scene.context;
     scene.answer = async (id, { step }) => {
       if (id === 1 || step !== Step.OPEN || clock.monotonicMs() > 11_000) return undefined;
-      await pause(clock, 1000);
+      await sleep(clock, 1000);
       return { status: StepStatus.RUNNING };
     };
     await scene.make();
-    await pause(clock, PERIOD_MS);
+    await sleep(clock, PERIOD_MS);
     assert.equal(scene.steps.join(" "), "1 2 10 10 10 10 10 3 4 5 6 7 8 9");
     assert.deepEqual(
       scene.bucket.warnings.map((line) => line.split(", ")[1]),

@@ -5,7 +5,7 @@ import { findNewestPoint } from "../../backup/points/kept-points.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
 import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
-import { sleep } from "../../tiering/tasks/sleep.ts";
+import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import { TRANSACTION_STATE_TOPIC } from "../metadata/internal-topics.ts";
 import {
   backedUpPartitions,
@@ -46,7 +46,7 @@ export class LastPoint {
     const { clock } = this.#context;
     const before = this.#steps.lastAttempt;
     for (let failed = 0; ; failed++) {
-      while (this.#steps.isBusy) await sleep(clock, CHECK_MS, signal);
+      while (this.#steps.isBusy) await sleepInTask(clock, CHECK_MS, signal);
       if (this.#steps.lastAttempt !== before && (await this.#hasLastAttemptSucceeded(signal)))
         break;
       const allowsStale = failed >= COMPLETE_ATTEMPTS;
@@ -58,7 +58,7 @@ export class LastPoint {
         break;
       } catch (error) {
         if (!(error instanceof BackupInterruptedError)) throw error;
-        await sleep(clock, (takeoverRank(this.#context) + 1) * TURN_MS, signal);
+        await sleepInTask(clock, (takeoverRank(this.#context) + 1) * TURN_MS, signal);
       }
     }
     this.#pending = [];

@@ -16,7 +16,7 @@ import { MoldauError } from "../../core/errors.ts";
 import type { Log } from "../../storage/log.ts";
 import { partitionKey } from "../../tiering/catalogue/remote-segment.ts";
 import { readManifest } from "../../tiering/objects/segment-objects.ts";
-import { checkRunning, sleep } from "../../tiering/tasks/sleep.ts";
+import { checkRunning, sleepInTask } from "../../tiering/tasks/sleep.ts";
 import { totalBytes } from "../../tiering/tasks/untiered-segments.ts";
 import {
   GROUP_METADATA_TOPIC,
@@ -272,7 +272,8 @@ export class LeaderAttempt {
 
   async #waitFor(holds: () => boolean, untilMs: number): Promise<void> {
     const { clock } = this.#context;
-    while (!holds() && clock.monotonicMs() < untilMs) await sleep(clock, CHECK_MS, this.#signal);
+    while (!holds() && clock.monotonicMs() < untilMs)
+      await sleepInTask(clock, CHECK_MS, this.#signal);
   }
 
   async #backUp(sample: Sample, cut: LogCut, target: CopyTarget): Promise<PartitionBackup> {

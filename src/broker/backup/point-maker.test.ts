@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { holdPoint } from "../../backup/history/holds.ts";
 import { ID, keyOf } from "../../backup/points/bucket-scene.fixture.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { CoordinatorScene } from "./coordinator-scene.fixture.ts";
 import { StepStatus } from "./step-messages.ts";
@@ -55,7 +55,7 @@ test("a requested point waits for another coordinator, but not for a bucket that
     scene.isBusy = true;
     scene.answer = () => (scene.isBusy ? { status: StepStatus.BUSY } : undefined);
     const making = scene.maker.makeComplete({ signal });
-    await pause(scene.context.clock, 20_000);
+    await sleep(scene.context.clock, 20_000);
     scene.isBusy = false;
     assert.equal((await making).point.sequence, 1);
     bucket.plan({ kind: "denied" });

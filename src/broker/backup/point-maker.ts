@@ -13,7 +13,7 @@ import { NeededSegments } from "../../backup/points/needed-segments.ts";
 import { PointRemoval } from "../../backup/points/point-removal.ts";
 import { writePoint, type PointPlan } from "../../backup/points/point-writer.ts";
 import { MoldauError } from "../../core/errors.ts";
-import { sleep } from "../../tiering/tasks/sleep.ts";
+import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import type { BackupContext } from "./backup-context.ts";
 import { CutCoordinator, type CutOptions, type SendStep } from "./cut-coordinator.ts";
 import type { CutVerdict } from "./cut-verdict.ts";
@@ -124,7 +124,7 @@ export class PointMaker {
           throw new BackupInterruptedError(
             `no complete recovery point can be made: ${error.message}`,
           );
-        do await sleep(clock, pauseMs, options.signal);
+        do await sleepInTask(clock, pauseMs, options.signal);
         while (this.#options.isBusy());
       }
     }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { CoordinatorScene } from "./coordinator-scene.fixture.ts";
 import { PointSchedule } from "./point-schedule.ts";
 import { Step, StepStatus } from "./step-messages.ts";
@@ -13,7 +13,7 @@ async function secondsOfPoints(scene: CoordinatorScene): Promise<number[]> {
   while (context.clock.monotonicMs() < 19_000) {
     const waitMs = await schedule.run(bucket.signal);
     if (waitMs === 0) seconds.push(2 * Math.floor(context.clock.monotonicMs() / 2000));
-    await pause(context.clock, waitMs);
+    await sleep(context.clock, waitMs);
   }
   return seconds;
 }
@@ -29,7 +29,7 @@ function failSteps(scene: CoordinatorScene, brokerId = 1): void {
 
 function uploadSlowly(scene: CoordinatorScene): void {
   scene.answer = (_id, { step }) =>
-    pause(scene.context.clock, step === Step.UPLOAD ? 10_000 : 0).then(() => undefined);
+    sleep(scene.context.clock, step === Step.UPLOAD ? 10_000 : 0).then(() => undefined);
 }
 
 const cases: [string, (scene: CoordinatorScene) => unknown, number[]][] = [
@@ -63,7 +63,7 @@ test("the pauses between attempts grow to a limit, and start over after another 
     for (const sequence of [1, 2]) {
       bucket.addPoint(sequence);
       assert.equal(await schedule.run(bucket.signal), 2000);
-      await pause(context.clock, 4000);
+      await sleep(context.clock, 4000);
       for (const leastMs of [100, 300, 500, 500])
         assert.equal(Math.floor((await schedule.run(bucket.signal)) / leastMs), 1);
     }
@@ -76,7 +76,7 @@ test("three attempts come before an incomplete point, however long they take", (
     failSteps(scene);
     await schedule.run(bucket.signal);
     for (const points of [0, 0, 0, 1]) {
-      await pause(context.clock, 5000);
+      await sleep(context.clock, 5000);
       await schedule.run(bucket.signal);
       assert.equal(bucket.keys(".point").length, points);
     }

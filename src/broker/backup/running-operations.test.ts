@@ -3,15 +3,18 @@ import { test } from "node:test";
 import { MoldauError } from "../../core/errors.ts";
 import { BackupStatus } from "../../protocol/backup-request.ts";
 import { SimClock } from "../../platform/simulated/clock.ts";
-import { sleep } from "../../tiering/tasks/sleep.ts";
+import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import { RunningOperations } from "./running-operations.ts";
 
 function setUp() {
   const clock = new SimClock();
   const operations = new RunningOperations(clock);
   const ask = async (id: unknown) =>
-    (await operations.answer(String(id), (signal) => sleep(clock, 1500, signal).then(() => ({}))))
-      .status;
+    (
+      await operations.answer(String(id), (signal) =>
+        sleepInTask(clock, 1500, signal).then(() => ({})),
+      )
+    ).status;
   return { clock, operations, ask };
 }
 

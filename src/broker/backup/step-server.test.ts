@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { CoordinatorScene } from "./coordinator-scene.fixture.ts";
 import { Step, StepStatus, type StepRequest } from "./step-messages.ts";
 import { SILENCE_MS_MAX, StepServer } from "./step-server.ts";
@@ -52,7 +52,7 @@ test("an attempt ends when its coordinator is silent or the broker stops", () =>
     await server.serve(first);
     for (const silenceMs of [SILENCE_MS_MAX - 1, SILENCE_MS_MAX - 1, SILENCE_MS_MAX + 1]) {
       await server.serve(keepAlive);
-      await pause(context.clock, silenceMs);
+      await sleep(context.clock, silenceMs);
       assert.equal(server.isBusy, silenceMs < SILENCE_MS_MAX);
     }
     await server.serve(first);
@@ -86,7 +86,7 @@ test("the timer of a replaced attempt does not end the next one, and a bug is no
     const server = new StepServer(context, () => true);
     for (const attemptId of ["a", "b"]) {
       await server.serve({ ...first, attemptId });
-      await pause(context.clock, SILENCE_MS_MAX - 1000);
+      await sleep(context.clock, SILENCE_MS_MAX - 1000);
     }
     assert.equal(server.isBusy, true);
     Object.assign(context.policy, { checkWritable: () => Promise.reject(new TypeError("a bug")) });

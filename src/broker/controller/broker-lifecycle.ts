@@ -11,6 +11,7 @@ import { supportedFeatures, supports, type Ability } from "../../metadata/featur
 import type { EndpointImage, MetadataImage } from "../../metadata/image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import { randomUuid, type Random } from "../../platform/random.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import type {
@@ -307,7 +308,7 @@ export class BrokerLifecycle {
       heartbeats !== undefined,
       "a broker that waits for its controller must be one that sends heartbeats",
     );
-    await new Promise<void>((resolve) => void heartbeats.clock.setTimer(RETRY_MS, resolve));
+    await sleep(heartbeats.clock, RETRY_MS);
     if (this.#isStopped) {
       throw new MoldauError("the broker stopped before it joined", { code: "START_ABORTED" });
     }
@@ -339,7 +340,7 @@ export class BrokerLifecycle {
       if (!isPending || isLast || clock === undefined || clock.monotonicMs() >= untilMs) {
         return this.#reportStop(response);
       }
-      await new Promise<void>((resolve) => void clock.setTimer(RETRY_MS, resolve));
+      await sleep(clock, RETRY_MS);
     }
   }
 
@@ -355,7 +356,7 @@ export class BrokerLifecycle {
     const fenced = this.#heartbeat({ wantFence: true }).then((answer) => this.#reportStop(answer));
     const clock = this.#options.heartbeats?.clock;
     if (clock === undefined) return fenced;
-    const timeout = new Promise<void>((resolve) => void clock.setTimer(FENCE_MS_MAX, resolve));
+    const timeout = sleep(clock, FENCE_MS_MAX);
     await Promise.race([fenced, timeout]);
   }
 

@@ -3,6 +3,7 @@ import type { ControllerApi } from "../../controller/rules/controller-api.ts";
 import { apiError, type ApiError } from "../../controller/rules/decision.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { envelopeRequest, envelopeResponse } from "../../protocol/messages/envelope.ts";
@@ -69,7 +70,7 @@ export class QuorumChannel implements ControllerChannel {
       if (this.#isClosed || clock.monotonicMs() >= untilMs) {
         return api.refuse(request, attempt.refusal);
       }
-      await new Promise<void>((resolve) => void clock.setTimer(RETRY_MS, resolve));
+      await sleep(clock, RETRY_MS);
     }
   }
 

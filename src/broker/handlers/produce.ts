@@ -1,5 +1,6 @@
 import { assert } from "../../core/assert.ts";
 import { UnsafeIntegerError } from "../../core/bytes.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { AclOperation } from "../../protocol/constants.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -189,7 +190,7 @@ class Appends {
     }
     if (delayMs === 0) return undefined;
     const { clock } = this.#broker;
-    this.#admitted = new Promise((resolve) => void clock.setTimer(delayMs, resolve));
+    this.#admitted = sleep(clock, delayMs);
     return this.withThreads() ?? this.steps();
   }
 

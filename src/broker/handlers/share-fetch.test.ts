@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
+import { sleep } from "../../platform/waiting.ts";
 import { errorName } from "../../protocol/error-code.ts";
 import {
   shareFetchRequest,
   shareFetchResponse,
   type ShareFetchRequestInput,
 } from "../../protocol/messages/share-fetch.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimulatedNode } from "../../simulator/simulated-node.fixture.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import {
@@ -61,7 +61,7 @@ node.test("a fetch waits for its least number of bytes, but no longer than its l
   assert.equal(await fetch({ minBytes: 1000, maxWaitMs: 500 }), "0");
   assert.ok(clock.monotonicMs() - startMs >= 500);
   const waiting = fetch({ minBytes: 1000, maxWaitMs: 60_000 });
-  await pause(clock, 1000);
+  await sleep(clock, 1000);
   const options = { origin: "client", nowMs: clock.nowMs(), acks: 1 } as const;
   node.broker.replicas.partitionOf("waiting", 0)!.appendAsLeader(batchOf(100), options);
   assert.equal(await waiting, "1");
@@ -137,7 +137,7 @@ node.test(
       .map((topicId) => ({ topicId, partitions: [{ partitionIndex: 0 }] }));
     const request = { groupId, memberId: "member", maxBytes: 1_000_000, maxRecords: 10, topics };
     const response = node.send(shareFetchRequest, shareFetchResponse, 2, request);
-    await pause(node.world.clock, 1000);
+    await sleep(node.world.clock, 1000);
     assert.equal(loaded.hasRecords, true);
     state.resolve();
     assert.equal((await response).responses.length, 2);

@@ -1,3 +1,5 @@
+import { partitionKey } from "../../core/topic-partition.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   shareFetchRequest,
@@ -22,7 +24,6 @@ import {
 import {
   FINAL_EPOCH,
   INITIAL_EPOCH,
-  partitionKey,
   type SessionPartition,
   type ShareSession,
 } from "../share/share-sessions.ts";
@@ -72,7 +73,7 @@ async function handle(
     // each time, one member that cannot process them would use up their deliveries, and they would be given up.
     await Promise.all([acknowledged, fetchAll(request, session, finder, broker, answers)]);
     // Members that have been waiting come first.
-    if (!answers.hasRecords) await new Promise<void>((resolve) => broker.clock.defer(resolve));
+    if (!answers.hasRecords) await yieldToEventLoop(broker.clock);
   } else await acknowledged;
   if (!wantsRecords || answers.hasRecords) return respond(broker, context, member, answers);
   const startMs = broker.clock.monotonicMs();
@@ -93,7 +94,7 @@ async function handle(
     const sources = [...sourcesOf(shared), ...bucket.waitFor];
     // Records may have come to one partition while the state of another was read.
     if (idle.some(({ hasRecords }) => hasRecords)) {
-      await new Promise<void>((resolve) => broker.clock.defer(resolve));
+      await yieldToEventLoop(broker.clock);
     } else if (!(await grown(sources, { untilMs: deadlineMs, bytes: 1 }, context, broker))) break;
   }
   return respond(broker, context, member, answers);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogConfig } from "../../config/log-config.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import type { AllowedBatches } from "../../records/batch-rules.ts";
 import type { BatchOptions } from "../../records/build.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { batchOf } from "../../storage/storage.fixture.ts";
 import type { LeaderAppend, Partition, PartitionState } from "./partition.ts";
 import { alone, appendRecords, leading, NODE, ReplicaHost } from "./replica-host.fixture.ts";
@@ -60,7 +60,7 @@ test("a record that is acknowledged can be read at once, whatever flush.messages
         acknowledged++;
         assert.ok(partition.highWatermark > offset, `flush.messages=${flushMessages}: ${offset}`);
         const pauseMs = (producer * 7 + i * 3) % 5;
-        await pause(world.clock, pauseMs);
+        await sleep(world.clock, pauseMs);
       }
     });
     await world.clock.wait(Promise.all(producers));

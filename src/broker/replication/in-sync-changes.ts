@@ -3,6 +3,7 @@ import type { Uuid } from "../../core/uuid.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { SummedLines } from "../../logging/summed-lines.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type {
   AlterPartitionRequest,
@@ -122,7 +123,7 @@ export class InSyncChanges {
         this.#take(partition, change, answer);
       }
       if (this.#waiting.size > 0) {
-        await new Promise<void>((resolve) => void clock.setTimer(RETRY_MS, resolve));
+        await sleep(clock, RETRY_MS);
       }
     }
     this.#isSending = false;

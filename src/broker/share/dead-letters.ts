@@ -9,6 +9,7 @@ import type { Uuid } from "../../core/uuid.ts";
 import { SHARE_VERSION } from "../../metadata/features.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import type { Clock } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { produceRequest, produceResponse } from "../../protocol/messages/produce.ts";
@@ -120,7 +121,7 @@ export class DeadLetters {
         return;
       }
       const waitMs = RETRY_MS * 2 ** (failures - 1);
-      await new Promise<void>((resolve) => clock.setTimer(waitMs, resolve));
+      await sleep(clock, waitMs);
     }
   }
 

@@ -1,9 +1,10 @@
+import { partitionKey } from "../../core/topic-partition.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { PendingRead, Wakeup } from "../../tiering/reading/pending-read.ts";
 import type { ShareGroups } from "./share-groups.ts";
 import type { SharePartition } from "./share-partition.ts";
 import type { ShareMember } from "./share-requests.ts";
-import { partitionKey, type SessionPartition } from "./share-sessions.ts";
+import type { SessionPartition } from "./share-sessions.ts";
 
 type Found = SharePartition | ErrorCode | PendingRead;
 

@@ -1,6 +1,7 @@
 import { groupValue, type GroupOverrides } from "../../config/group-config.ts";
 import type { ShareCoordinator } from "../../coordinator/share/share-coordinator.ts";
 import { batchesWithin } from "../../coordinator/share/state-batches.ts";
+import { partitionKey } from "../../core/topic-partition.ts";
 import { ConfigResourceType, type MetadataImage } from "../../metadata/image.ts";
 import type { Timer } from "../../platform/clock.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -11,12 +12,7 @@ import type { ReplicaManager } from "../partition/replica-manager.ts";
 import { DeadLetters, type DeadLettersOptions } from "./dead-letters.ts";
 import { SharePartition, type ShareSettings } from "./share-partition.ts";
 import { ShareRecords } from "./share-records.ts";
-import {
-  partitionKey,
-  ShareSessions,
-  type SessionPartition,
-  type ShareSession,
-} from "./share-sessions.ts";
+import { ShareSessions, type SessionPartition, type ShareSession } from "./share-sessions.ts";
 import type { ShareStateClient } from "./share-state-client.ts";
 
 export interface ShareGroupsOptions extends DeadLettersOptions {

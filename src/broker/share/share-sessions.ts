@@ -22,10 +22,6 @@ export interface ShareSession {
   readonly partitions: Map<string, SessionPartition>;
 }
 
-export function partitionKey(topicId: Uuid, partition: number): string {
-  return `${topicId}:${partition}`;
-}
-
 /** The share sessions of this broker. A member has one. */
 export class ShareSessions {
   readonly #sessions = new Map<string, ShareSession>();

@@ -13,7 +13,7 @@ import { TieredReader } from "../../tiering/reading/tiered-reader.ts";
 import type { BucketPolicy } from "../../tiering/tasks/bucket-policy.ts";
 import { CopyQuota } from "../../tiering/tasks/copy-quota.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
-import { sleep } from "../../tiering/tasks/sleep.ts";
+import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import type { TaskContext } from "../../tiering/tasks/task-context.ts";
 import { TaskGroup } from "../../tiering/tasks/task-group.ts";
 import { TaskPool } from "../../tiering/tasks/task-pool.ts";
@@ -301,11 +301,11 @@ export class BrokerTiering implements TieredSegments {
     const { clock, hasMetadataOf, replicas } = this.#options;
     const sinceMs = clock.monotonicMs();
     for (let pauseMs = CONFIRM_MS_MIN; !hasMetadataOf(sinceMs); pauseMs *= 2) {
-      await sleep(clock, Math.min(pauseMs, CONFIRM_MS_MAX), signal);
+      await sleepInTask(clock, Math.min(pauseMs, CONFIRM_MS_MAX), signal);
     }
     // Changed defaults are applied to the logs over several turns of the event loop.
     await replicas.settled();
-    await sleep(clock, 0, signal);
+    await sleepInTask(clock, 0, signal);
   }
 
   #hasTopic(topicId: string): boolean {

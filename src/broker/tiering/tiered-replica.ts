@@ -4,7 +4,7 @@ import { CatalogueRepair } from "../../tiering/tasks/catalogue-repair.ts";
 import type { RepeatedTask } from "../../tiering/tasks/repeated-task.ts";
 import { SegmentCopier } from "../../tiering/tasks/segment-copier.ts";
 import { SegmentExpiry } from "../../tiering/tasks/segment-expiry.ts";
-import { sleep } from "../../tiering/tasks/sleep.ts";
+import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import {
   EVENT_WRITE_MS_MAX,
   writeState,
@@ -177,7 +177,7 @@ export class TieredReplica {
     const context = this.#context;
     const catalogue = context.journal.catalogueOf(this.partition);
     if (catalogue === undefined) return;
-    if (catalogue.finished.length > 0) await sleep(context.clock, EVENT_WRITE_MS_MAX, signal);
+    if (catalogue.finished.length > 0) await sleepInTask(context.clock, EVENT_WRITE_MS_MAX, signal);
     await writeState(context, catalogue.finished.slice(-1), SegmentState.COPY_FINISHED, signal);
     this.#isResuming = false;
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
 import { savePack, savePoint } from "../../backup/points/saved-topics.fixture.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ORDERS } from "../../tiering/catalogue/segments.fixture.ts";
 import { TaskGroup } from "../../tiering/tasks/task-group.ts";
 import { Partition, type PartitionState } from "../partition/partition.ts";
@@ -125,12 +125,12 @@ test("a refilled leader reports its recovery until it is accepted, and its loss 
   RestoreScene.run(async (scene, { clock }) => {
     const { fills, partition, calls } = beginFill(scene);
     assert.deepEqual(fills.refills(), [{ topic: "orders", partition: 0, offset: -1 }]);
-    await pause(clock, 1000);
+    await sleep(clock, 1000);
     fills.update(partition);
-    await pause(clock, 1000);
+    await sleep(clock, 1000);
     partition.update({ ...clean, partitionEpoch: 11 });
     fills.update(partition);
-    await pause(clock, 7 * 86_400_000 - 5000);
+    await sleep(clock, 7 * 86_400_000 - 5000);
     assert.deepEqual(calls, ["filled", "recovered", "recovered"]);
     assert.deepEqual(
       [partition.folderState, partition.lossPoint, partition.log.highWatermark],
@@ -138,7 +138,7 @@ test("a refilled leader reports its recovery until it is accepted, and its loss 
     );
     assert.match(scene.bucket.warnings.join(), /empty disk, and continues at offset 1/);
     assert.deepEqual(fills.refills(), [{ topic: "orders", partition: 0, offset: 1 }]);
-    await pause(clock, 5000);
+    await sleep(clock, 5000);
     assert.deepEqual(fills.refills(), []);
   }));
 
@@ -150,7 +150,7 @@ for (const [name, arrange, endOffset] of [
     RestoreScene.run(async (scene, { clock }) => {
       arrange(scene);
       const { fills, partition } = beginFill(scene);
-      await pause(clock, 1000);
+      await sleep(clock, 1000);
       assert.deepEqual(
         [partition.log.logEndOffset, fills.refills(), scene.bucket.warnings],
         [endOffset, [], []],
@@ -164,7 +164,7 @@ test("the restore of an erased topic stalls until the partition is removed", () 
     scene.setMetadata(restoringRecords());
     const { fills, partition, calls } = beginFill(scene);
     savePoint(scene.bucket, 1, { forgottenTopicIds: [ORDERS.topicId] });
-    await pause(clock, 1000);
+    await sleep(clock, 1000);
     const failure = fills.failureOf(partition);
     assert.match(
       `${failure?.message}. ${failure?.remedy}`,

@@ -6,7 +6,7 @@ import { ID, keyOf } from "../../backup/points/bucket-scene.fixture.ts";
 import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
 import { savePack, savePoint, saveSegmentKeys } from "../../backup/points/saved-topics.fixture.ts";
 import type { LogConfig } from "../../config/log-config.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ORDERS, segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { Partition } from "../partition/partition.ts";
 import { alone, appendRecords, storedBatches } from "../partition/replica-host.fixture.ts";
@@ -112,7 +112,7 @@ test("an empty leader waits for its bucket without a time limit, and then gets i
   RestoreScene.run(async (scene, { clock }) => {
     const { log, refill, isMarked } = arrange(scene);
     scene.bucket.isWritable = false;
-    await pause(clock, 300_000);
+    await sleep(clock, 300_000);
     await assert.rejects(refill(), {
       code: "BUCKET_CLAIMED",
       message: /unavailable until it can read its backup: claimed$/,
@@ -126,16 +126,16 @@ test("an empty leader waits for its bucket without a time limit, and then gets i
 
 test("with unclean elections an empty leader waits a minute, and a half-filled one keeps waiting", () =>
   RestoreScene.run(async (scene, { clock }) => {
-    await pause(clock, 100_000);
+    await sleep(clock, 100_000);
     const { log, refill, isMarked } = arrange(
       scene,
       { copyStartOffset: 2 },
       { uncleanLeaderElectionEnable: true },
     );
     scene.bucket.isWritable = false;
-    await pause(clock, 59_000);
+    await sleep(clock, 59_000);
     await assert.rejects(refill(), { code: "BUCKET_CLAIMED" });
-    await pause(clock, 1000);
+    await sleep(clock, 1000);
     await refill();
     assert.deepEqual([log.logEndOffset, isMarked()], [0, false]);
     assert.deepEqual(scene.bucket.warnings, [

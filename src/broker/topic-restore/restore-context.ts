@@ -4,7 +4,7 @@ import type { GroupCoordinator } from "../../coordinator/group/group-coordinator
 import { MoldauError } from "../../core/errors.ts";
 import type { Disk } from "../../platform/disk.ts";
 import type { SegmentCatalogue } from "../../tiering/catalogue/segment-catalogue.ts";
-import { sleep } from "../../tiering/tasks/sleep.ts";
+import { sleepInTask } from "../../tiering/tasks/sleep.ts";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { TopicCreator } from "../controller/topic-creator.ts";
 import type { MetadataView } from "../metadata/metadata-view.ts";
@@ -41,7 +41,7 @@ export async function loadCatalogue(
   for (let checks = 0; checks < CATALOGUE_CHECKS_MAX; checks++) {
     const catalogue = journal.catalogueOf(partition);
     if (catalogue !== undefined) return catalogue;
-    await sleep(clock, CATALOGUE_CHECK_MS, signal);
+    await sleepInTask(clock, CATALOGUE_CHECK_MS, signal);
   }
   throw restoreStalled(
     "the list of tiered segments is not loaded",

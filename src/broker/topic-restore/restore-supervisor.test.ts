@@ -4,8 +4,8 @@ import { listHolds } from "../../backup/history/holds.ts";
 import { ConfigOperation } from "../../controller/rules/config-change.ts";
 import { ConfigResourceType } from "../../metadata/image.ts";
 import { RESTORE_SETTING } from "../../metadata/restore-order.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { ORDER, RestoreScene, restoringRecords } from "./restore-scene.fixture.ts";
 import { RestoreSupervisor } from "./restore-supervisor.ts";
 
@@ -56,7 +56,7 @@ test("the hold lasts a day, is renewed each minute, and fits the longest topic n
       [1001, 2],
       [0, 2],
     ] as const) {
-      await pause(clock, pauseMs);
+      await sleep(clock, pauseMs);
       await supervisor.run(signal);
       assert.equal(scene.bucket.bucket.counts.put, uploads);
     }

@@ -4,8 +4,8 @@ import { keyOf } from "../../backup/points/bucket-scene.fixture.ts";
 import { emptyLog } from "../../backup/points/empty-log.fixture.ts";
 import { settingRecord, topicRecords } from "../../backup/points/saved-topics.fixture.ts";
 import { RESTORE_SETTING } from "../../metadata/restore-order.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SegmentState } from "../../tiering/catalogue/remote-segment.ts";
 import { eventOf, ORDERS, segmentOf } from "../../tiering/catalogue/segments.fixture.ts";
 import { Partition } from "../partition/partition.ts";
@@ -107,9 +107,9 @@ for (const [name, end, keepsHold] of endings) {
       const { restores, partition } = arrange(scene);
       restores.update(partition);
       restores.update(partition);
-      await pause(clock, 2000);
+      await sleep(clock, 2000);
       end({ restores, partition }, scene);
-      await pause(clock, 70_000);
+      await sleep(clock, 70_000);
       assert.deepEqual(await scene.holdNames(), keepsHold ? ["topic-restore-orders"] : []);
       assert.deepEqual([scene.bucket.bucket.counts.put, scene.controllerRequests], [1, []]);
     }));
@@ -123,7 +123,7 @@ test("the leader of another partition than 0 only reports its local and tiered b
       scene.catalogue.apply(eventOf(segment, state));
     appendRecords(partition.log, [1]);
     restores.update(partition);
-    await pause(clock, 2000);
+    await sleep(clock, 2000);
     const running = [
       {
         topic: "orders",
@@ -153,7 +153,7 @@ test("the report names the cause of a stalled restore, and the points with lost 
       errorMessage: "x".repeat(3000),
     };
     restores.update(partition);
-    await pause(clock, 1000);
+    await sleep(clock, 1000);
     const { failure, remedy } = restores.report(undefined).running[0]!;
     assert.equal(failure.length, 2000);
     assert.match(remedy, /a controller is active/);

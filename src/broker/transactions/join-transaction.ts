@@ -2,6 +2,7 @@ import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { TransactionalWriter } from "../../coordinator/transaction/add-partitions.ts";
 import type { TransactionPartition } from "../../coordinator/transaction/transaction-metadata.ts";
 import type { Clock } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import type { TransactionPeers } from "./transaction-peers.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 
@@ -33,7 +34,7 @@ export async function joinTransaction(
     );
     if (error !== ErrorCode.CONCURRENT_TRANSACTIONS) return error;
     if (clock.monotonicMs() + pauseMs > untilMs) return error;
-    await new Promise<void>((resolve) => void clock.setTimer(pauseMs, resolve));
+    await sleep(clock, pauseMs);
   }
 }
 

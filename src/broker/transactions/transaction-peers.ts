@@ -4,6 +4,7 @@ import type { TransactionCoordinator } from "../../coordinator/transaction/trans
 import type { TransactionPartition } from "../../coordinator/transaction/transaction-metadata.ts";
 import { partitionOfKey } from "../../coordinator/runtime/partition-of-key.ts";
 import type { Clock } from "../../platform/clock.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -144,7 +145,7 @@ export class TransactionPeers {
     const open = this.#batches.get(leader);
     if (open !== undefined) return open;
     const markers: Batch["markers"] = new Map();
-    const answer = new Promise<void>((resolve) => this.#options.clock.defer(resolve)).then(() => {
+    const answer = yieldToEventLoop(this.#options.clock).then(() => {
       this.#batches.delete(leader);
       return this.#send(leader, markers);
     });

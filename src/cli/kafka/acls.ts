@@ -7,7 +7,6 @@ import {
   type NewAcl,
 } from "../../client/admin/acls.ts";
 import { valueOf } from "../../client/admin/outcome.ts";
-import { groupBy } from "../../client/partitions.ts";
 import { pushAll } from "../../core/lists.ts";
 import { aclOperation, type AclOperationWord, type AclResourceWord } from "../resources/acls.ts";
 import { confirm } from "../terminal/prompt.ts";
@@ -200,7 +199,7 @@ function constant(word: string): string {
 }
 
 function aclsText(title: string, acls: readonly AclBinding[]): string {
-  const byResource = groupBy(
+  const byResource = Map.groupBy(
     acls,
     ({ resourceType, resourceName, patternType }) =>
       `ResourcePattern(resourceType=${constant(resourceType)}, name=${resourceName}, patternType=${constant(patternType)})`,

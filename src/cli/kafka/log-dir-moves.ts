@@ -6,6 +6,7 @@ import {
 } from "../../client/admin/log-dirs.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";
 
 const RETRY_MS = 100;
@@ -43,7 +44,7 @@ export async function moveLogDirs(
       return false;
     }
     if (pending.length > 0) {
-      await new Promise<void>((resolve) => void clock.setTimer(RETRY_MS, resolve));
+      await sleep(clock, RETRY_MS);
     }
   }
   return true;

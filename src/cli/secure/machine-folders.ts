@@ -2,6 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { formatStorage } from "../../controller/format.ts";
 import { parseScramArgument } from "../../controller/scram-argument.ts";
+import { NEW_USER_ITERATIONS } from "../../core/scram-iterations.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { randomUuid } from "../../platform/random.ts";
 import { issueCertificate, type Credential } from "../../security/certificates.ts";
@@ -10,7 +11,6 @@ import { MECHANISM, passwordOf } from "./client-files.ts";
 import { SecureFolder } from "./secure-folder.ts";
 import { machineSettings, NODE_NAME, type Machines } from "./settings-text.ts";
 
-const ITERATIONS = 8192;
 const LOCAL_NAMES = ["localhost", "127.0.0.1", "::1"];
 const DATA = "data";
 
@@ -55,7 +55,7 @@ export async function makeMachines(
 ): Promise<void> {
   const clusterId = randomUuid(platform.random);
   const scramRecords = users.map((user) => {
-    const credential = `name=${user},iterations=${ITERATIONS},password=${passwordOf(folder, user)}`;
+    const credential = `name=${user},iterations=${NEW_USER_ITERATIONS},password=${passwordOf(folder, user)}`;
     return parseScramArgument(`${MECHANISM}=[${credential}]`, platform.random);
   });
   for (const [index, host] of machines.hosts.entries()) {

@@ -4,7 +4,9 @@ import type { ScramAlteration } from "../../client/admin/scram-users.ts";
 import { Cluster } from "../../client/cluster/cluster.ts";
 import { nodeListeners, quorumVotersOf } from "../../config/listeners.ts";
 import { tieringConfigOf } from "../../config/tiering/tiering-config.ts";
+import { NEW_USER_ITERATIONS } from "../../core/scram-iterations.ts";
 import { scramKey } from "../../metadata/image.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { scramMechanisms } from "../../security/sasl/scram-mechanisms.ts";
 import type { RunningNode } from "../../server/node.ts";
 import type { Platform } from "../../platform/platform.ts";
@@ -12,7 +14,6 @@ import { alterCredentials } from "../resources/scram-credentials.ts";
 import { MECHANISM, passwordOf } from "./client-files.ts";
 import type { SecureFolder } from "./secure-folder.ts";
 
-const ITERATIONS = 8192;
 const TIMEOUT_MS = 60_000;
 /** How long a node waits for the one that stores the users, which may be down. */
 const WAIT_MS_MAX = 10_000;
@@ -37,7 +38,7 @@ export function prepareUsers(
     const credentials = wanted.flatMap((user) => {
       const password = passwordOf(folder, user);
       if (password === undefined) return [];
-      return [{ user, mechanism: MECHANISM, iterations: ITERATIONS, password } as const];
+      return [{ user, mechanism: MECHANISM, iterations: NEW_USER_ITERATIONS, password } as const];
     });
     if (first.id === node.nodeId && credentials.length > 0) {
       await storeCredentials(platform, folder, listener.port, credentials);
@@ -51,7 +52,7 @@ export function prepareUsers(
       keys.some((key) => !node.broker.metadata.image.scram.has(key)) &&
       clock.monotonicMs() < endMs
     ) {
-      await new Promise<void>((resolve) => clock.setTimer(CHECK_MS, resolve));
+      await sleep(clock, CHECK_MS);
     }
   };
 }

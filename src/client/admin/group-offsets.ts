@@ -19,7 +19,6 @@ import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
 import { throwOnError } from "../errors.ts";
-import { groupBy } from "../partitions.ts";
 import { changeGroupOffsets } from "./requests/change-group-offsets.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
@@ -183,7 +182,7 @@ async function fetchOneByOne(
 
 function topicsOf(partitions: readonly TopicPartition[] | undefined) {
   if (partitions === undefined) return null;
-  return [...groupBy(partitions, ({ topic }) => topic)].map(([name, of]) => ({
+  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([name, of]) => ({
     name,
     partitionIndexes: of.map(({ partition }) => partition),
   }));

@@ -1,4 +1,5 @@
 import type { TopicPartition } from "../../core/topic-partition.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { callFields } from "../cluster/cluster-options.ts";
@@ -16,7 +17,7 @@ import { listGroupOffsets, type GroupOffset } from "./group-offsets.ts";
 import { listOffsets, type OffsetQuery } from "./offsets.ts";
 import type { Outcome, Settled } from "./outcome.ts";
 import { PartitionIndex } from "./requests/partition-index.ts";
-import { callOptions, turn } from "./requests/routes.ts";
+import { callOptions } from "./requests/routes.ts";
 import { listShareGroupOffsets, type ShareGroupOffset } from "./share-offsets.ts";
 
 /** Partitions to process before the event loop runs. */
@@ -162,7 +163,7 @@ class Pace {
     this.#sinceTurn += partitions;
     if (this.#sinceTurn < PARTITIONS_PER_TURN) return;
     this.#sinceTurn = 0;
-    await turn(this.#cluster.platform.clock);
+    await yieldToEventLoop(this.#cluster.platform.clock);
   }
 }
 

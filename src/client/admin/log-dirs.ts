@@ -16,7 +16,6 @@ import type { BrokerConnection, RequestOptions } from "../../wire/connection.ts"
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, throwOnError, type KafkaError } from "../errors.ts";
-import { groupBy } from "../partitions.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { declareOptions } from "../options/options.ts";
@@ -163,7 +162,7 @@ export async function describeLogDirsAt(
 }
 
 function topicsOf(partitions: readonly TopicPartition[]) {
-  return [...groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
+  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
     topic,
     partitions: of.map(({ partition }) => partition),
   }));
@@ -272,7 +271,7 @@ export async function alterReplicaLogDirs(
     brokerOf: ({ brokerId }) => brokerId,
     async ask(connection, items, settle) {
       const body = {
-        dirs: [...groupBy(items, ({ path }) => path)].map(([path, of]) => ({
+        dirs: [...Map.groupBy(items, ({ path }) => path)].map(([path, of]) => ({
           path,
           topics: topicsOf(of).map(({ topic: name, partitions }) => ({ name, partitions })),
         })),

@@ -9,7 +9,6 @@ import { listOffsetsRequest, listOffsetsResponse } from "../../protocol/messages
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { clientError } from "../errors.ts";
-import { groupBy } from "../partitions.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
@@ -110,7 +109,7 @@ export async function listOffsets(
     const body = {
       replicaId: ReplicaId.CONSUMER,
       isolationLevel,
-      topics: [...groupBy(served, ({ topic }) => topic)].map(([name, of]) => ({
+      topics: [...Map.groupBy(served, ({ topic }) => topic)].map(([name, of]) => ({
         name,
         partitions: of.map(({ partition, at }) => ({
           partitionIndex: partition,
@@ -233,7 +232,7 @@ export async function deleteRecords(
     contextOf: ({ topic, partition }) => ({ topic, partition }),
     async ask(connection, items, settle) {
       const body = {
-        topics: [...groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({
+        topics: [...Map.groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({
           name,
           partitions: of.map(({ partition, before }) => ({
             partitionIndex: partition,

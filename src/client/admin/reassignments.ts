@@ -17,7 +17,6 @@ import {
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, clientError, throwOnError } from "../errors.ts";
-import { groupBy } from "../partitions.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
@@ -150,7 +149,7 @@ function electionOf(
 
 /** The partition numbers of each topic, as requests have them. */
 function numbersByTopic(partitions: readonly TopicPartition[]) {
-  return [...groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
+  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
     topic,
     partitions: of.map(({ partition }) => partition),
   }));
@@ -186,7 +185,7 @@ export async function alterPartitionReassignments(
       const body = {
         timeoutMs: brokerTimeoutMs(cluster, deadline),
         allowReplicationFactorChange,
-        topics: [...groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({
+        topics: [...Map.groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({
           name,
           partitions: of.map(({ partition, replicas }) => ({
             partitionIndex: partition,

@@ -1,4 +1,5 @@
 import { MoldauError } from "../../core/errors.ts";
+import { sleep } from "../../platform/waiting.ts";
 import type { RunningRestore, TopicRestorePlan } from "../../protocol/topic-restore.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { logBounds } from "./log-positions.ts";
@@ -38,7 +39,7 @@ export async function waitForRestore(
           `${remedy} The brokers keep trying. To cancel the restore, delete the topic.`.trim(),
       });
     }
-    await new Promise<void>((resolve) => void clock.setTimer(CHECK_MS, resolve));
+    await sleep(clock, CHECK_MS);
   }
 }
 

@@ -18,7 +18,6 @@ import type { ElementOf } from "../../protocol/schema.ts";
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { throwOnError } from "../errors.ts";
-import { groupBy } from "../partitions.ts";
 import { changeGroupOffsets } from "./requests/change-group-offsets.ts";
 import type { GroupOffsetsQuery } from "./group-offsets.ts";
 import { type Outcome, type PartitionOutcome } from "./outcome.ts";
@@ -101,7 +100,7 @@ export async function listShareGroupOffsets(
 
 function topicsOf(partitions: readonly TopicPartition[] | undefined) {
   if (partitions === undefined) return null;
-  return [...groupBy(partitions, ({ topic }) => topic)].map(([topicName, of]) => ({
+  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topicName, of]) => ({
     topicName,
     partitions: of.map(({ partition }) => partition),
   }));

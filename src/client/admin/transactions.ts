@@ -25,7 +25,6 @@ import {
 import { apiCall } from "../../wire/api-call.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import { brokerError, clientError, throwOnError } from "../errors.ts";
-import { groupBy } from "../partitions.ts";
 import { checkList } from "./check-list.ts";
 import { callFields } from "../cluster/cluster-options.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
@@ -266,7 +265,7 @@ export async function describeProducers(
   const { brokerId } = options;
   const ask: Ask<TopicPartition, readonly ProducerState[]> = async (connection, items, settle) => {
     const body = {
-      topics: [...groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({
+      topics: [...Map.groupBy(items, ({ topic }) => topic)].map(([name, of]) => ({
         name,
         partitionIndexes: of.map(({ partition }) => partition),
       })),

@@ -1,5 +1,6 @@
 import type { Clock } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { clientError, isRetriableError } from "../errors.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";
 
@@ -46,17 +47,7 @@ export class Deadline {
 
   /** Resolves after `delayMs`, or earlier at the deadline or when the signal is aborted. */
   wait(delayMs: number): Promise<void> {
-    const { signal } = this;
-    return new Promise((resolve) => {
-      const done = (): void => {
-        timer.cancel();
-        signal?.removeEventListener("abort", done);
-        resolve();
-      };
-      const timer = this.clock.setTimer(Math.min(delayMs, this.remainingMs()), done);
-      if (signal?.aborted === true) done();
-      else signal?.addEventListener("abort", done);
-    });
+    return sleep(this.clock, Math.min(delayMs, this.remainingMs()), this.signal);
   }
 
   /**

@@ -1,7 +1,7 @@
 import { test } from "node:test";
 import { silentLogger } from "../../logging/logger.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import type { TopicsToRead } from "../reading/topic-selection.ts";
@@ -58,7 +58,7 @@ export class ConsumerScene {
   }
 
   pass(durationMs = 1): Promise<void> {
-    return pause(this.model.clock, durationMs);
+    return sleep(this.model.clock, durationMs);
   }
 
   /** The fields of the log lines whose message matches. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ApiKey, apiOf } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -123,15 +123,15 @@ test("a leader that has joined again while it waited for metadata does not sync 
         return { assignment: assignments[0]?.assignment };
       });
       // Heartbeats are not answered either, so the session ends.
-      model.metadataDue = pause(world.clock, 2500);
+      model.metadataDue = sleep(world.clock, 2500);
       model.broker.serve(heartbeatRequest, heartbeatResponse, () =>
         model.metadataDue.then(() => ({})),
       );
       model.generation = 2;
       membership.rejoin("a test");
-      await pause(world.clock, 100);
+      await sleep(world.clock, 100);
       model.generation = 3;
-      await pause(world.clock, 5000);
+      await sleep(world.clock, 5000);
       assert.deepEqual([synced, failures], [[3], []]);
       await membership.leave(cluster.deadline());
     },

@@ -17,7 +17,6 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { BrokerConnection } from "../../wire/connection.ts";
 import type { Deadline } from "../cluster/deadline.ts";
 import { brokerError, KafkaError, throwOnError } from "../errors.ts";
-import { groupBy } from "../partitions.ts";
 import { forgetAfter, forgetCoordinator } from "./coordinator.ts";
 import type { OffsetToCommit } from "./membership.ts";
 import { doesAnyBrokerHave } from "./unknown-partitions.ts";
@@ -85,7 +84,7 @@ export async function commitOffsets(
   deadline: Deadline,
 ): Promise<void> {
   if (offsets.length === 0) return;
-  const byTopic = groupBy(offsets, ({ topic }) => topic);
+  const byTopic = Map.groupBy(offsets, ({ topic }) => topic);
   const ids = topicIds(cluster, [...byTopic.keys()]);
   let attempts = 0;
   const attempt = async (): Promise<void> => {
@@ -230,7 +229,7 @@ function topicsOf(
   ids: ReadonlyMap<string, Uuid> | undefined,
 ) {
   if (partitions === null) return null;
-  return [...groupBy(partitions, ({ topic }) => topic)].map(([name, of]) => ({
+  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([name, of]) => ({
     name,
     topicId: ids?.get(name) ?? ZERO_UUID,
     partitionIndexes: of.map(({ partition }) => partition),

@@ -1,5 +1,6 @@
 import type { Clock } from "../../platform/clock.ts";
 import type { Network } from "../../platform/network.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   initProducerIdRequest,
@@ -372,7 +373,7 @@ export class FakeLogCluster {
   }
 
   #wait(delayMs: number): Promise<void> {
-    return new Promise((resolve) => void this.#clock.setTimer(delayMs, resolve));
+    return sleep(this.#clock, delayMs);
   }
 }
 

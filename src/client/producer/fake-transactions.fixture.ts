@@ -1,4 +1,5 @@
 import type { Clock } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   addPartitionsToTxnRequest,
@@ -120,7 +121,7 @@ export class FakeTransactions {
   ): Promise<T | "close"> {
     const { delayMs, refusal, request, markerMs = 0 } = this.fate(api);
     if (delayMs !== undefined) {
-      await new Promise<void>((resolve) => void this.#clock.setTimer(delayMs, resolve));
+      await sleep(this.#clock, delayMs);
     }
     if (request === "lost") return "close";
     const answer = run(refusal, markerMs);

@@ -1,3 +1,4 @@
+import { sleep } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
@@ -24,7 +25,6 @@ import {
   txnOffsetCommitResponse,
 } from "../../protocol/messages/txn-offset-commit.ts";
 import type { AnyMessage, InputOf, ValueOf } from "../../protocol/schema.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { FakeBroker } from "../../wire/fake-broker.fixture.ts";
@@ -88,7 +88,7 @@ export class ScriptedCoordinator {
   }
 
   pass(durationMs = 1): Promise<void> {
-    return pause(this.#world.clock, durationMs);
+    return sleep(this.#world.clock, durationMs);
   }
 
   /** The APIs of the requests since the last call. */

@@ -1,3 +1,4 @@
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { clientError, type KafkaError } from "../errors.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import type { RecordLoop, ReadingCore } from "./reading-core.ts";
@@ -251,7 +252,7 @@ export class RecordTaker<P extends TakenFrom, R extends ConsumerRecord> {
     this.#turnRecords = Math.round(Math.min(Math.max(fitting, TURN_RECORDS_MIN), most));
     this.#turnLeft = this.#turnRecords;
     this.#core.membership?.polled();
-    await new Promise<void>((resolve) => clock.defer(resolve));
+    await yieldToEventLoop(clock);
     this.#turnBeganMs = clock.monotonicMs();
   }
 

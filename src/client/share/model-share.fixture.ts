@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { partitionKey } from "../../core/topic-partition.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import {
   findCoordinatorRequest,
@@ -26,7 +28,6 @@ import type { ElementOf } from "../../protocol/schema.ts";
 import type { ModelCluster } from "../consumer/model-cluster.fixture.ts";
 import type { ModelLog } from "../consumer/model-log.fixture.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
-import { partitionKey } from "./share-partition.ts";
 
 type AskedPartition = ElementOf<ElementOf<ShareFetchRequest["topics"]>["partitions"]>;
 type AskedBatch = ElementOf<AskedPartition["acknowledgementBatches"]>;
@@ -229,9 +230,7 @@ export class ModelShare {
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#cluster.clock.setTimer(LOOK_MS, resolve);
-    });
+    return sleep(this.#cluster.clock, LOOK_MS);
   }
 
   #acknowledge(

@@ -10,7 +10,6 @@ import {
   type ShareFetchRequestInput,
 } from "../../protocol/messages/share-fetch.ts";
 import { apiCall } from "../../wire/api-call.ts";
-import { groupBy } from "../partitions.ts";
 import {
   batchesOf,
   isRenewal,
@@ -72,7 +71,7 @@ export function shareFetchOf(
     batchSize: maxRecords,
     shareAcquireMode: acquireModes[options.acquireMode],
     topics: byTopic(asked),
-    forgottenTopicsData: [...groupBy(session.forgotten, ({ topicId }) => topicId)].map(
+    forgottenTopicsData: [...Map.groupBy(session.forgotten, ({ topicId }) => topicId)].map(
       ([topicId, partitions]) => ({
         topicId,
         partitions: partitions.map(({ partition }) => partition),
@@ -109,7 +108,7 @@ function requestedPartition({
 }
 
 function byTopic(asked: readonly RequestedPartition[]) {
-  return [...groupBy(asked, ({ partition }) => partition.topicId)].map(([topicId, of]) => ({
+  return [...Map.groupBy(asked, ({ partition }) => partition.topicId)].map(([topicId, of]) => ({
     topicId,
     partitions: of.map(({ partition, acknowledgementBatches }) => ({
       partitionIndex: partition.partition,

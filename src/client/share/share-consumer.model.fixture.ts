@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { SimRandom } from "../../platform/simulated/random.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
@@ -205,9 +206,7 @@ class Run {
   }
 
   #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.model.clock.setTimer(delayMs, resolve);
-    });
+    return sleep(this.model.clock, delayMs);
   }
 
   /** Records that are not archived. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sleep } from "../../platform/waiting.ts";
 import { ApiKey } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { ModelCluster } from "../consumer/model-cluster.fixture.ts";
@@ -121,7 +121,7 @@ test("acknowledgements do not wait for a slow program", () =>
     const one = consumer();
     for await (const record of one) {
       if (String(record.value) === "a") continue;
-      await pause(clock, 1_000);
+      await sleep(clock, 1_000);
       assert.equal(share.record("t", 0, 0)?.state, "acknowledged");
       break;
     }
@@ -136,14 +136,14 @@ test("a forgotten member joins again with its subscription", () =>
       [first?.memberEpoch, first?.subscribedTopicNames, first?.memberId === one.memberId],
       [0, ["t"], true],
     );
-    await pause(clock, 2_000);
+    await sleep(clock, 2_000);
     const { length } = share.heartbeats;
     assert.ok(share.heartbeats.slice(1).every((beat) => beat.subscribedTopicNames === null));
     share.members.clear();
     log.append(["a"]);
     const { value: record } = await one[Symbol.asyncIterator]().next();
     assert.equal(String(record?.value), "a");
-    await pause(clock, 3_000);
+    await sleep(clock, 3_000);
     const rejoin = share.heartbeats.slice(length).find(({ memberEpoch }) => memberEpoch === 0);
     assert.deepEqual(rejoin?.subscribedTopicNames, ["t"]);
     assert.equal(rejoin?.memberId, first?.memberId);
@@ -155,7 +155,7 @@ test("after its loop a consumer releases fetched records and leaves until the ne
     log.append(["a", "b"]);
     const one = consumer();
     assert.deepEqual(textsOf(await take(one, 1)), ["a 1"]);
-    await pause(clock, 1_000);
+    await sleep(clock, 1_000);
     assert.deepEqual(one.assignment, []);
     const other = consumer();
     assert.deepEqual(textsOf(await take(other, 2)), ["a 2", "b 2"]);
@@ -170,7 +170,7 @@ test("acquired records are delivered and acknowledged after their partition is r
     const one = consumer({ acknowledge: "explicit" });
     const [held] = await take(one, 1);
     share.assign(one.memberId, false);
-    await pause(clock, 3_000);
+    await sleep(clock, 3_000);
     assert.deepEqual(one.assignment, []);
     const [waiting] = await take(one, 1);
     assert.deepEqual(textsOf([held!, waiting!]), ["a 1", "b 1"]);
@@ -225,7 +225,7 @@ test("closing pauses between attempts to send acknowledgements", () =>
     share.faults.acknowledge = () =>
       attempts++ === 0 ? ErrorCode.INVALID_RECORD_STATE : ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     const refused = held.map((record) => refusalOf(record.accept()));
-    await pause(clock, 500);
+    await sleep(clock, 500);
     attempts = 1;
     await one.close();
     await Promise.all(refused);
@@ -304,7 +304,7 @@ test("records with expired locks are not delivered", () =>
     const seen: string[] = [];
     for await (const record of one) {
       seen.push(...textsOf([record]));
-      if (seen.length === 1) await pause(clock, LOCK_MS + 100);
+      if (seen.length === 1) await sleep(clock, LOCK_MS + 100);
       else if (record.deliveryCount === 2 && seen.length === 3) break;
     }
     assert.deepEqual(seen, ["a 1", "a 2", "b 2"]);
@@ -365,7 +365,7 @@ test("on brokers that hand out whole batches and renew no locks, no job runs twi
     const seen: string[] = [];
     for await (const record of one) {
       seen.push(...textsOf([record]));
-      await pause(clock, 1_200);
+      await sleep(clock, 1_200);
       await record.accept();
       if (String(record.value) === "j") break;
     }
@@ -382,7 +382,7 @@ test("a signal ends the loop after the current body returns", () =>
     const seen: string[] = [];
     for await (const record of one) {
       ending.abort();
-      await pause(clock, 1_000);
+      await sleep(clock, 1_000);
       seen.push(String(record.value));
     }
     await one.close();
@@ -400,7 +400,7 @@ test("a program that exceeds maxPollInterval leaves, and joins with the next pol
     for await (const record of one) {
       seen.push(String(record.value));
       if (seen.length > 1) break;
-      await pause(clock, 3_000);
+      await sleep(clock, 3_000);
       assert.equal(share.members.size, 0);
     }
     log.append(["c"]);
@@ -429,7 +429,7 @@ test("closing a consumer during a join or a wait ends its loop", () =>
     for (const waitMs of [0, 3_000]) {
       const one = consumer();
       const loop = take(one, 1);
-      if (waitMs > 0) await pause(clock, waitMs);
+      if (waitMs > 0) await sleep(clock, waitMs);
       await one.close();
       assert.deepEqual(await loop, []);
     }
@@ -442,7 +442,7 @@ test("a second loop releases records that did not reach the program", () =>
     const one = consumer();
     const gathering = one.batches({ max: 10, withinMs: 1_000 }).next();
     gathering.catch(() => undefined);
-    await pause(clock, 500);
+    await sleep(clock, 500);
     assert.equal(share.record("t", 0, 0)?.state, "acquired");
     assert.deepEqual(textsOf(await take(one, 1)), ["a 2"]);
     assert.equal((await refusalOf(gathering)).code, "CLOSED");
@@ -456,7 +456,7 @@ test("a record whose processing fails is released after the other running ones e
     const working = one.forEach(
       async ({ value }) => {
         if (String(value) === "b") throw new Error("no");
-        await pause(clock, 100);
+        await sleep(clock, 100);
         ended.push(String(value));
       },
       { concurrency: 3 },

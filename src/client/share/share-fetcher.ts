@@ -1,4 +1,5 @@
 import { messageOf } from "../../core/errors.ts";
+import { partitionKey } from "../../core/topic-partition.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { ShareAcknowledgeResponse } from "../../protocol/messages/share-acknowledge.ts";
 import type { ShareFetchResponse } from "../../protocol/messages/share-fetch.ts";
@@ -17,7 +18,6 @@ import {
   type KafkaError,
   type KafkaErrorContext,
 } from "../errors.ts";
-import { groupBy } from "../partitions.ts";
 import {
   halvesOf,
   isRenewal,
@@ -37,7 +37,7 @@ import {
 } from "./share-calls.ts";
 import type { ResolvedShareOptions } from "./share-options.ts";
 import type { SharePace } from "./share-pace.ts";
-import { partitionKey, type SharePartition } from "./share-partition.ts";
+import type { SharePartition } from "./share-partition.ts";
 import { FINAL_EPOCH } from "./share-session.ts";
 import { nextTurn } from "./share-turns.ts";
 
@@ -513,7 +513,7 @@ export class ShareFetcher {
     const reason = messageOf(thrown);
     cluster.logger.debug("a request of a share group failed", { broker: nodeId, reason });
     cluster.forget(thrown);
-    for (const topic of groupBy(wanted, (partition) => partition.topic).keys()) {
+    for (const topic of Map.groupBy(wanted, (partition) => partition.topic).keys()) {
       this.#context.lookUpLeaders(topic);
     }
     this.#pause(broker);

@@ -1,11 +1,10 @@
-import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
+import {
+  topicPartitionName,
+  partitionKey,
+  type TopicPartition,
+} from "../../core/topic-partition.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { TopicDecoder } from "../reading/topic-decoder.ts";
-
-/** Identifies a partition in requests. */
-export function partitionKey(topicId: Uuid, partition: number): string {
-  return `${topicId}-${partition}`;
-}
 
 /** A partition that is assigned to this member. */
 export class SharePartition implements TopicPartition {

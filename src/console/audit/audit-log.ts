@@ -1,6 +1,7 @@
 import { messageOf } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { parentOf, type Disk } from "../../platform/disk.ts";
+import { sleep } from "../../platform/waiting.ts";
 import type { AuditEntry } from "../shared/audit-api.ts";
 
 /** Above this size the log begins again, and the old one is kept beside it. */
@@ -63,7 +64,7 @@ export class AuditLog {
           return;
         }
         if (tries === LOCK_TRIES_MAX) throw new Error(`another process keeps ${this.path} locked`);
-        await new Promise<void>((resolve) => clock.setTimer(LOCK_RETRY_MS, resolve));
+        await sleep(clock, LOCK_RETRY_MS);
       }
     } catch (thrown) {
       this.#problem = messageOf(thrown);

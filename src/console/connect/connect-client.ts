@@ -1,6 +1,7 @@
 import { messageOf, MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { HttpAnswer, HttpCall, HttpCaller } from "../../platform/http.ts";
+import { sleep } from "../../platform/waiting.ts";
 
 const TIMEOUT_MS = 10_000;
 /** A restart waits for the worker that runs the connector. */
@@ -81,7 +82,7 @@ export class ConnectClient {
     for (;;) {
       const answer = await this.#answer(call);
       if (!isRebalancing(answer) || this.#clock.monotonicMs() >= untilMs) return answer;
-      await new Promise<void>((resolve) => this.#clock.setTimer(REBALANCE_RETRY_MS, resolve));
+      await sleep(this.#clock, REBALANCE_RETRY_MS);
     }
   }
 

@@ -1,4 +1,5 @@
 import type { Clock } from "../../platform/clock.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 
 /** A loop works so long before other work of the process gets its turn. */
 const TURN_MAX_MS = 3;
@@ -28,7 +29,7 @@ export class Turns {
 
   /** Resolves after the events that are ready now. */
   async next(): Promise<void> {
-    await new Promise<void>((resolve) => this.#clock.defer(resolve));
+    await yieldToEventLoop(this.#clock);
     this.#beganMs = this.#clock.monotonicMs();
   }
 }

@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import { ConfigResourceType } from "../../client/admin/config-values.ts";
 import { messageOf } from "../../core/errors.ts";
-import type { Clock } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import type { TailEvents } from "../shared/api.ts";
 import { Tail } from "../messages/tail.ts";
 import { configRoutes } from "./config-routes.ts";
@@ -86,19 +86,8 @@ async function keepTail(
       if (signal.aborted) return;
       await out.send("problem", { message: messageOf(thrown) } satisfies TailEvents["problem"]);
     }
-    if (!signal.aborted) await pause(clock, TAIL_RETRY_MS, signal);
+    if (!signal.aborted) await sleep(clock, TAIL_RETRY_MS, signal);
   }
-}
-
-function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.setTimer(ms, resolve);
-    const stop = (): void => {
-      timer.cancel();
-      resolve();
-    };
-    signal.addEventListener("abort", stop, { once: true });
-  });
 }
 
 /** Sends the events of a listener until the page closes the connection, and those that `also` sends. */

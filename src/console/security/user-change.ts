@@ -1,14 +1,13 @@
 import { valueOf } from "../../client/admin/outcome.ts";
 import type { ScramMechanism } from "../../client/admin/scram-users.ts";
 import type { Kafka } from "../../client/kafka.ts";
+import { NEW_USER_ITERATIONS } from "../../core/scram-iterations.ts";
 import { BadRequest, list, text } from "../http/request.ts";
 import type { SecurityPlan, UserChange, UserInfo } from "../shared/security-api.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
 
 const CALL_MAX_MS = 15_000;
 const MECHANISMS: readonly ScramMechanism[] = ["SCRAM-SHA-256", "SCRAM-SHA-512"];
-/** Twice Kafka's minimum, as on the command line. */
-const ITERATIONS = 8192;
 
 export async function usersOf({ admin }: Kafka): Promise<UserInfo[]> {
   const outcomes = await admin.describeUserScramCredentials(null, { timeoutMs: CALL_MAX_MS });
@@ -31,7 +30,7 @@ export async function changeUser(kafka: Kafka, change: UserChange): Promise<Secu
     const password = set.length === 0 ? "" : text(change.password, "The password");
     if (set.length > 0 && password === "") throw new BadRequest("The password is empty.");
     const alterations = [
-      ...set.map((mechanism) => ({ user, mechanism, password, iterations: ITERATIONS })),
+      ...set.map((mechanism) => ({ user, mechanism, password, iterations: NEW_USER_ITERATIONS })),
       ...gone.map((mechanism) => ({ user, mechanism, password: null })),
     ];
     // A controller accepts one change per user in a request.

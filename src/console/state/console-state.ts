@@ -1,6 +1,7 @@
 import type { Kafka } from "../../client/kafka.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { moldauVersion } from "../../core/version.ts";
+import { sleep } from "../../platform/waiting.ts";
 import type { BrokerInfo, ClientLogin, ClusterInfo, OverviewSample } from "../shared/api.ts";
 import type { FlowSample } from "../shared/flow-api.ts";
 import type { ClusterSample } from "../sampling/cluster-sample.ts";
@@ -331,7 +332,7 @@ export class ConsoleState {
     this.#isLearning = true;
     const { clock } = this.kafka.cluster.platform;
     // A step of its own for the event loop, because the sample has just been applied.
-    await new Promise<void>((resolve) => clock.setTimer(0, resolve));
+    await sleep(clock, 0);
     const queries = timeQueries(this.view.nextRecords(), clock.nowMs(), TIME_QUERIES_MAX);
     if (queries.size > 0) {
       try {

@@ -5,7 +5,8 @@ import { stateWith } from "../cluster-state.fixture.ts";
 import { seededRandom } from "../machine.fixture.ts";
 import { electionRulesOf } from "./election-rules.ts";
 import type { LogExtent } from "./log-comparison.ts";
-import { recoveredLeader, SKIPPED_LEADER_EPOCHS } from "./unclean-recovery.ts";
+import { SKIPPED_LEADER_EPOCHS } from "./skipped-numbers.ts";
+import { recoveredLeader } from "./unclean-recovery.ts";
 
 interface Replica {
   /** The leader epoch of the record at each offset, also of deleted records. */

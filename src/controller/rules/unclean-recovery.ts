@@ -8,15 +8,10 @@ import { isActive, type ControllerState } from "./decision.ts";
 import { isAcceptableLeader, isDirectoryOnline, type ElectionRules } from "./election-rules.ts";
 import { lacksCommittedRecords, mostComplete, type LogExtent } from "./log-comparison.ts";
 import { isUnproven } from "./partition-change.ts";
+import { SKIPPED_LEADER_EPOCHS } from "./skipped-numbers.ts";
 
 /** How long a topic that allows unclean elections waits for the answers of active brokers. */
 const ANSWER_WAIT_MS = 15_000;
-
-/**
- * The recovery of a quorum skips this many leader epochs, because logs may have later ones than its
- * metadata. If an epoch were used twice, replicas could differ unnoticed.
- */
-export const SKIPPED_LEADER_EPOCHS = 100_000;
 
 /** What the controller has found out about a partition since it has no leader. */
 export interface Findings {

@@ -1,4 +1,5 @@
 import type { Clock } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import type { TransactionMachine } from "./transaction-machine.ts";
 
 /** No commit waits longer, even if the holder has died. */
@@ -53,7 +54,7 @@ export class CommitGate {
     for (const { machine, transaction } of decided) {
       while (machine.get(transaction.transactionalId) === transaction) {
         if (signal.aborted || this.#clock.monotonicMs() >= untilMs) return false;
-        await new Promise<void>((go) => void this.#clock.setTimer(FINISH_CHECK_MS, go));
+        await sleep(this.#clock, FINISH_CHECK_MS);
       }
     }
     return true;

@@ -1,5 +1,6 @@
 import { messageOf } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { EndMarker } from "../runtime/coordinator-machine.ts";
@@ -88,7 +89,7 @@ export class MarkerSender {
         logger.info(`the marker for ${topic}-${index} is sent again: ${errorName(error)}`);
         isLogged = true;
       }
-      await new Promise<void>((resolve) => void clock.setTimer(RETRY_MS, resolve));
+      await sleep(clock, RETRY_MS);
     }
     return false;
   }

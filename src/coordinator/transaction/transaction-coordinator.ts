@@ -3,6 +3,7 @@ import { pushAll } from "../../core/lists.ts";
 import type { MetadataDelta } from "../../metadata/delta.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { SummedLines } from "../../logging/summed-lines.ts";
@@ -265,7 +266,7 @@ export class TransactionCoordinator {
         );
         if (error === ErrorCode.NONE) return;
         const { clock } = this.#options;
-        await new Promise<void>((go) => void clock.setTimer(COMPLETION_RETRY_MS, go));
+        await sleep(clock, COMPLETION_RETRY_MS);
       }
     };
     run()

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimClock } from "../../platform/simulated/clock.ts";
 import { silentLogger } from "../../logging/logger.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { LocalCluster, type StartedNode } from "./local-cluster.ts";
 
 /** A controller 1 and a broker 2, whose processes do what the test says. */
@@ -34,7 +34,7 @@ function twoNodes() {
     launch: ({ id }, onEnd) => launch(id, onEnd),
     onBack: (id) => events.push(`${id} is back`),
   });
-  const pass = (durationMs: number) => clock.wait(pause(clock, durationMs));
+  const pass = (durationMs: number) => clock.wait(sleep(clock, durationMs));
   return { cluster, events, pass, process: (id: number) => processes.get(id)! };
 }
 

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "../clock.ts";
 import { nodeClock } from "../node/clock.ts";
+import { yieldToEventLoop } from "../waiting.ts";
 import { SimProcessLife } from "./process-life.ts";
 import type { SimTrace } from "./trace.ts";
 
@@ -202,7 +203,7 @@ const realWork = new Set<Promise<unknown>>();
 export async function promisesSettled(): Promise<void> {
   do {
     if (realWork.size > 0) await Promise.allSettled(realWork);
-    await new Promise<void>((resolve) => nodeClock.defer(resolve));
+    await yieldToEventLoop(nodeClock);
   } while (realWork.size > 0);
 }
 

@@ -1,6 +1,7 @@
 import { AssertionError } from "node:assert";
 import { inspect } from "node:util";
 import type { Clock } from "../clock.ts";
+import { sleep } from "../waiting.ts";
 
 /** The clock that a test waits on: a virtual one, or the machine's in `test/real-time`. */
 export type WaitClock = Pick<Clock, "monotonicMs" | "setTimer">;
@@ -45,13 +46,8 @@ export async function eventually<T>(
       const message = `not within ${withinMs} ms: ${what}; the last answer: ${shown.slice(0, SHOWN_CHARACTERS_MAX)}`;
       throw new AssertionError({ message });
     }
-    await pause(clock, everyMs);
+    await sleep(clock, everyMs);
   }
-}
-
-/** Resolves when so much time has passed on this clock. */
-export function pause(clock: Pick<Clock, "setTimer">, durationMs: number): Promise<void> {
-  return new Promise((resolve) => void clock.setTimer(durationMs, resolve));
 }
 
 function isGiven(answer: unknown): boolean {

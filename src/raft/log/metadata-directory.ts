@@ -8,6 +8,7 @@ import {
   type DiskFile,
 } from "../../platform/disk.ts";
 import type { Random } from "../../platform/random.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import type { OffsetAndEpoch } from "../epochs.ts";
 import { decodeQuorumState, encodeQuorumState, type ElectionState } from "../quorum-state.ts";
 import {
@@ -196,7 +197,7 @@ export class MetadataDirectory {
         slice += value.length;
         if (slice < SNAPSHOT_SLICE_BYTES) continue;
         slice = 0;
-        await new Promise<void>((resolve) => this.#clock.defer(resolve));
+        await yieldToEventLoop(this.#clock);
       }
       builder.finish();
       await file.datasync();

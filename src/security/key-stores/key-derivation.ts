@@ -2,6 +2,7 @@
 import { createHmac, hash, pbkdf2 } from "node:crypto";
 import { promisify } from "node:util";
 import { DerTag, type Der } from "../../core/der.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { StoreFault, type Pacer } from "./store-content.ts";
 
 /** Java has the same limit. */
@@ -71,7 +72,7 @@ export async function hashRepeatedly(
   let value = start;
   for (let round = 1; round <= rounds; round++) {
     value = hash(digest, suffix === undefined ? value : Buffer.concat([value, suffix]), "buffer");
-    if (round % ROUNDS_PER_SLICE === 0) await new Promise<void>((resolve) => pacer.defer(resolve));
+    if (round % ROUNDS_PER_SLICE === 0) await yieldToEventLoop(pacer);
   }
   return value;
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { exportJWK, generateKeyPair, SignJWT, type JWK, type JWTPayload } from "jose";
 import { SimWorld } from "../../platform/simulated/platform.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { JsonWebKeys } from "./json-web-keys.ts";
 import { TokenVerifier } from "./token-verifier.ts";
 
@@ -34,8 +35,7 @@ function listenerWith(load: () => Promise<string>) {
       await token.setProtectedHeader({ alg: "ES256" }).sign(privateKey),
     );
   };
-  const pause = (ms: number): Promise<void> =>
-    clock.wait(new Promise<void>((resolve) => void clock.setTimer(ms, resolve)));
+  const pause = (ms: number): Promise<void> => clock.wait(sleep(clock, ms));
   return { logIn, pause, keys };
 }
 

@@ -4,8 +4,8 @@ import { loadNodeConfig } from "../../config/node-config.ts";
 import { silentLogger } from "../../logging/logger.ts";
 import { writeFileAtomically } from "../../platform/disk.ts";
 import { makeAuthority } from "../../platform/node/certificates.fixture.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { renewOwnConnections } from "./certificate-changes.ts";
 import { nodeSecurityOf } from "./node-security.ts";
 
@@ -29,7 +29,7 @@ test("a node's own connections follow renewed files and new paths, but no key th
   const security = await nodeSecurityOf(platform, config);
   const watches = renewOwnConnections(security, { ...platform, config, logger: silentLogger });
   const usesAfter = async (durationMs: number, { cert }: { cert: string }): Promise<boolean> => {
-    await world.clock.wait(pause(world.clock, durationMs));
+    await world.clock.wait(sleep(world.clock, durationMs));
     return String(security.brokers?.tls?.cert).includes(cert);
   };
   assert.equal(await usesAfter(1000, first!), true);

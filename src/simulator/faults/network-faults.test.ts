@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import type { Connection, Receiver } from "../../platform/network.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
 import { SimRandom } from "../../platform/simulated/random.ts";
 import { SimTrace } from "../../platform/simulated/trace.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { loseAnswers } from "./network-faults.ts";
 
 class End implements Receiver {
@@ -45,8 +45,8 @@ test("a node gets the requests whose answers are lost", async () => {
   );
   const end = new End();
   connection.start(end);
-  const sleep = (delayMs: number): Promise<void> => pause(world.clock, delayMs);
-  const losing = loseAnswers({ world, sleep }, new SimRandom(1, "test"), {
+  const sleepInWorld = (delayMs: number): Promise<void> => sleep(world.clock, delayMs);
+  const losing = loseAnswers({ world, sleep: sleepInWorld }, new SimRandom(1, "test"), {
     node: "broker",
     clients: ["client"],
   });

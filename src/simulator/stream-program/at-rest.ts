@@ -1,4 +1,5 @@
 import type { Kafka } from "../../client/kafka.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { SHOP } from "./shop.ts";
 
 /** Longer than a commit interval and the time that a receiver needs to learn of a commit. */
@@ -9,6 +10,6 @@ export async function whyNotAtRest({ admin, cluster }: Kafka): Promise<string | 
   const offsets = async (): Promise<string> =>
     JSON.stringify(await admin.groupOffsets(SHOP, { requireStable: true }));
   const before = await offsets();
-  await new Promise<void>((resolve) => void cluster.platform.clock.setTimer(QUIET_MS, resolve));
+  await sleep(cluster.platform.clock, QUIET_MS);
   return before === (await offsets()) ? undefined : "the program keeps committing without input";
 }

@@ -1,5 +1,6 @@
 import { Kafka } from "../../client/kafka.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { sleep } from "../../platform/waiting.ts";
 import type { Running } from "../../streams/index.ts";
 import { MemoryFolder } from "../../streams/state/memory-folder.ts";
 import type { StreamProgramPlan } from "../knobs/stream-program-plan.ts";
@@ -105,10 +106,7 @@ export class ShopInstance {
   async #run({ platform, life }: SimProcess): Promise<void> {
     const { scene, plan, logger } = this.#around;
     const author = this.#author;
-    const call = (): Promise<void> =>
-      new Promise(
-        (resolve) => void platform.clock.setTimer(this.#random.below(CALL_MS_MAX), resolve),
-      );
+    const call = (): Promise<void> => sleep(platform.clock, this.#random.below(CALL_MS_MAX));
     try {
       const kafka = await Kafka.connect({
         platform,

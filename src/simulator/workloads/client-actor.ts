@@ -1,4 +1,5 @@
 import { Kafka } from "../../client/kafka.ts";
+import { sleep } from "../../platform/waiting.ts";
 import type { Scene } from "./scene.ts";
 import type { SimProcess } from "../../platform/simulated/platform.ts";
 import type { SimRandom } from "../../platform/simulated/random.ts";
@@ -86,9 +87,7 @@ export abstract class ClientActor {
 
   /** Sleeps in the process; never resolves if that is killed. */
   protected sleepIn({ process }: ClientSession, delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      process.platform.clock.setTimer(delayMs, resolve);
-    });
+    return sleep(process.platform.clock, delayMs);
   }
 
   async #live(): Promise<void> {

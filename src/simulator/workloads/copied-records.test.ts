@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { SimulatedCluster } from "../simulated-cluster.fixture.ts";
 import { connectTo } from "../cluster/cluster-client.fixture.ts";
 import { ClientTopic } from "../history/client-history.ts";
@@ -16,12 +16,14 @@ test("records that were neither acknowledged nor read must be copied too", () =>
     // The history has no record of the topic.
     const history = new History();
     history.clients.topics.push(new ClientTopic("orders", 1));
-    const sleep = (delayMs: number): Promise<void> => pause(world.clock, delayMs);
+    const sleepInWorld = (delayMs: number): Promise<void> => sleep(world.clock, delayMs);
     let isFinished = false;
-    const finished = new CopiedRecords({ history, sleep, world }).finished(kafka).then(() => {
-      isFinished = true;
-    });
-    await sleep(5000);
+    const finished = new CopiedRecords({ history, sleep: sleepInWorld, world })
+      .finished(kafka)
+      .then(() => {
+        isFinished = true;
+      });
+    await sleepInWorld(5000);
     assert.equal(isFinished, false);
     const copied = [{ topic: "orders", partition: 0, offset: 1 }];
     await kafka.admin.alterGroupOffsets(COPYING_GROUP, copied);

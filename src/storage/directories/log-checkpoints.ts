@@ -1,5 +1,6 @@
 import type { Clock } from "../../platform/clock.ts";
 import { DiskError } from "../../platform/disk.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { GroupCommit } from "../flushing/group-commit.ts";
 import type { TruncatedLog } from "../log-environment.ts";
 import type { Log } from "../log.ts";
@@ -23,7 +24,7 @@ export class LogCheckpoints {
   async write(directory: LogDirectory, kind: CheckpointKind): Promise<void> {
     if (directory.isOffline || !directory.isLoaded) return;
     // With very many partitions each file takes a turn of its own.
-    await new Promise<void>((go) => this.#clock.defer(go));
+    await yieldToEventLoop(this.#clock);
     try {
       await directory[kind].write(this.#offsets(directory, kind));
     } catch (error) {

@@ -2,6 +2,7 @@ import { messageOf } from "../../core/errors.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";
 import type { Uuid } from "../../core/uuid.ts";
 import type { LogConfig } from "../../config/log-config.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import {
   asideFolderName,
   logNameOf,
@@ -92,7 +93,7 @@ export async function loadDirectory(
     if (log.logEndOffset < (recoveryPoints?.get(key) ?? 0)) options.onLostRecords();
     options.add(log);
     if (!options.wasClean || ++opened % LOGS_PER_TURN === 0) {
-      await new Promise<void>((go) => clock.defer(go));
+      await yieldToEventLoop(clock);
     }
   }
 }

@@ -2,6 +2,7 @@ import { messageOf } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Disk } from "../../platform/disk.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import type { LogDirectory } from "../directories/log-directory.ts";
 
 /** Larger files are deleted asynchronously, because the file system takes time for each block. */
@@ -113,6 +114,6 @@ export class FileRemover {
   }
 
   #nextTurn(): Promise<void> {
-    return new Promise((go) => this.#clock.defer(go));
+    return yieldToEventLoop(this.#clock);
   }
 }

@@ -1,4 +1,5 @@
 import type { Clock } from "../../platform/clock.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { decompressInParts } from "../../records/decompress-parts.ts";
 import { CompressionError } from "../../records/errors.ts";
@@ -64,7 +65,7 @@ export function lookUp(
   const failed = (error: unknown): TimestampLookup =>
     log.isOffline() ? OFFLINE : { errorCode: log.errorCodeOf(error), found: undefined };
   const pause = async (): Promise<void> => {
-    await new Promise<void>((go) => clock.defer(go));
+    await yieldToEventLoop(clock);
     if (log.isOffline()) throw new Error("the log went offline during a search");
   };
   if (log.isOffline()) return OFFLINE;

@@ -1,3 +1,4 @@
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { ErrorCode, errorName } from "../../protocol/error-code.ts";
 import { batchSizeAt } from "../../records/record-batch.ts";
 import type { LogEnvironment } from "../log-environment.ts";
@@ -55,7 +56,7 @@ export class PastProducers {
       });
       replay(state, Buffer.concat(read.chunks));
       read.release?.();
-      await new Promise<void>((go) => clock.defer(go));
+      await yieldToEventLoop(clock);
       if (hasChanged()) return undefined;
       // Deleted records may have the markers of transactions that are open in `state`.
       if (next < log.localStartOffset) return this.at(offset);

@@ -8,6 +8,7 @@ import { engineOf, TransactionalProducer } from "../../client/producer/transacti
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
 import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
+import { yieldToEventLoop } from "../../platform/waiting.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../wire/backoff.ts";
 import { DUE_HEADER } from "../state/changelog-record.ts";
 import type { ChangelogRecord } from "../state/state.ts";
@@ -187,7 +188,7 @@ export class Committer {
         if (!(thrown instanceof KafkaError && thrown.code === "BUFFER_FULL")) throw thrown;
         await transaction.send(topicOf(item), recordOf(item));
       }
-      if (++count % SLICE_RECORDS === 0) await new Promise<void>((resolve) => clock.defer(resolve));
+      if (++count % SLICE_RECORDS === 0) await yieldToEventLoop(clock);
     }
   }
 

@@ -11,7 +11,7 @@ import {
 import type { SegmentCatalogue } from "../catalogue/segment-catalogue.ts";
 import { decodeSegmentOfManifest } from "../objects/manifest.ts";
 import { objectKey, parseObjectKey, partitionPrefix } from "../objects/object-keys.ts";
-import { sleep } from "./sleep.ts";
+import { sleepInTask } from "./sleep.ts";
 import { SEGMENTS_PER_TURN, SurveySchedule } from "./survey-schedule.ts";
 import { writeState, type Replica, type TaskContext } from "./task-context.ts";
 
@@ -54,7 +54,7 @@ export class CatalogueRepair {
     if (catalogue === undefined || !this.#schedule.isDue(catalogue)) return intervalMs;
     let gap = await this.#firstGap(catalogue);
     if (gap !== undefined) {
-      await sleep(clock, GRACE_INTERVALS * intervalMs, signal);
+      await sleepInTask(clock, GRACE_INTERVALS * intervalMs, signal);
       if ((await this.#firstGap(catalogue)) !== undefined) await this.#repair(catalogue, signal);
       gap = await this.#firstGap(catalogue);
     }

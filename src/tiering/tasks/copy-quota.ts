@@ -1,7 +1,7 @@
 import type { BrokerConfig } from "../../config/broker-config.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { ByteQuota } from "./byte-quota.ts";
-import { sleep } from "./sleep.ts";
+import { sleepInTask } from "./sleep.ts";
 
 /** A raised quota takes effect within this time. */
 const SLEEP_MS_MAX = 1000;
@@ -28,7 +28,7 @@ export class CopyQuota {
   /** Resolves when `sizeBytes` may be uploaded. */
   async take(sizeBytes: number, signal: AbortSignal): Promise<void> {
     for (let waitMs = this.#waitMs(); waitMs > 0; waitMs = this.#waitMs()) {
-      await sleep(this.#clock, waitMs, signal);
+      await sleepInTask(this.#clock, waitMs, signal);
       this.#throttledMs += waitMs;
     }
     this.#quota.record(sizeBytes);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { MoldauError } from "../../core/errors.ts";
 import { SimClock } from "../../platform/simulated/clock.ts";
 import { RepeatedTask } from "./repeated-task.ts";
-import { sleep } from "./sleep.ts";
+import { sleepInTask } from "./sleep.ts";
 
 /** Each run takes 10 ms, and the next one follows after 100 ms. */
 function start(failures = 0) {
@@ -13,7 +13,7 @@ function start(failures = 0) {
     clock,
     run: async () => {
       events.push(clock.monotonicMs());
-      await sleep(clock, 10, new AbortController().signal);
+      await sleepInTask(clock, 10, new AbortController().signal);
       if (events.length <= failures) throw new MoldauError("failed", { code: "TEST" });
       return 100;
     },

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { SegmentState } from "../catalogue/remote-segment.ts";
 import { eventOf } from "../catalogue/segments.fixture.ts";
 import { DeletingBroker } from "./deleting-broker.fixture.ts";
@@ -37,7 +37,7 @@ test("the sweep asks the policy, and lists at doubling intervals for a day after
   const listsAfter = async (seconds: number): Promise<boolean> => {
     const { list } = objectStore.counts;
     await clock.wait(
-      pause(clock, seconds * 1000).then(() => sweep.runIfDue(catalogue, "exists", signal)),
+      sleep(clock, seconds * 1000).then(() => sweep.runIfDue(catalogue, "exists", signal)),
     );
     return objectStore.counts.list > list;
   };

@@ -1,18 +1,15 @@
 import { MoldauError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/clock.ts";
+import { sleep } from "../../platform/waiting.ts";
 
 /** Rejects as soon as the signal aborts, and leaves no timer behind. */
-export async function sleep(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
+export async function sleepInTask(
+  clock: Clock,
+  delayMs: number,
+  signal: AbortSignal,
+): Promise<void> {
   checkRunning(signal);
-  await new Promise<void>((resolve) => {
-    const end = (): void => {
-      timer.cancel();
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = clock.setTimer(delayMs, end);
-    signal.addEventListener("abort", end);
-  });
+  await sleep(clock, delayMs, signal);
   checkRunning(signal);
 }
 

@@ -3,11 +3,11 @@ import { test } from "node:test";
 import { loadNodeConfig } from "../../config/node-config.ts";
 import { MoldauError } from "../../core/errors.ts";
 import { silentLogger } from "../../logging/logger.ts";
-import { pause } from "../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../platform/simulated/platform.ts";
+import { sleep } from "../../platform/waiting.ts";
 import { LoggedLines } from "../logged-lines.fixture.ts";
 import type { RepeatedTask } from "./repeated-task.ts";
-import { sleep } from "./sleep.ts";
+import { sleepInTask } from "./sleep.ts";
 import { TaskGroup } from "./task-group.ts";
 
 const FAILURE = new MoldauError("no answer", { code: "TEST" });
@@ -28,7 +28,7 @@ function arrange() {
     clock,
     lines,
     elapsedMs: () => clock.monotonicMs() - startMs,
-    pass: (ms: number) => clock.wait(pause(clock, ms)),
+    pass: (ms: number) => clock.wait(sleep(clock, ms)),
   };
 }
 
@@ -74,7 +74,7 @@ test("a task that is woken during a run runs once more, and a stop is no failure
   const runs: number[] = [];
   const task = group.start("a", async (signal) => {
     runs.push(elapsedMs());
-    await sleep(clock, 100, signal);
+    await sleepInTask(clock, 100, signal);
     return 1000;
   });
   for (const pauseMs of [50, 450]) {

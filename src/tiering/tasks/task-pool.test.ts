@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimClock } from "../../platform/simulated/clock.ts";
-import { sleep } from "./sleep.ts";
+import { sleepInTask } from "./sleep.ts";
 import { TaskPool } from "./task-pool.ts";
 
 test("work begins in order within the current size, unless its task was stopped", async () => {
   const [clock, { signal }] = [new SimClock(), new AbortController()];
   let size = 1;
   const pool = new TaskPool(() => size);
-  const work = (): Promise<number> => sleep(clock, 10, signal).then(() => clock.monotonicMs());
+  const work = (): Promise<number> =>
+    sleepInTask(clock, 10, signal).then(() => clock.monotonicMs());
   await assert.rejects(clock.wait(pool.run(AbortSignal.abort(), work)), { code: "TASK_STOPPED" });
   const ends = Array.from({ length: 4 }, () => pool.run(signal, work));
   size = 2;

@@ -7,7 +7,7 @@ import { connect } from "../../../src/client/index.ts";
 import type { Kafka } from "../../../src/client/index.ts";
 import { messageOf } from "../../../src/core/errors.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 
 const CONNECT_MS_MAX = 60_000;
 const DELIVERY_MS_MAX = 600_000;
@@ -58,7 +58,7 @@ async function produce(kafka: Kafka): Promise<void> {
     );
     dueMs += pauseMs;
     const leftMs = dueMs - performance.now();
-    if (leftMs > 0) await pause(nodeClock, leftMs);
+    if (leftMs > 0) await sleep(nodeClock, leftMs);
   }
   await producer.close();
 }
@@ -100,7 +100,7 @@ async function copy(kafka: Kafka): Promise<void> {
   const consumer = kafka.consume(topic, { group, commit: "manual", ...GROUP_TIMES });
   let count = 0;
   while (!isStopping) {
-    await pause(nodeClock, PAUSE_MS);
+    await sleep(nodeClock, PAUSE_MS);
     try {
       await kafka.transaction(name, async (transaction) => {
         const records = await consumer.poll(POLL_MS);

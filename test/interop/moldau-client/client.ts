@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { connect } from "../../../src/client/connect.ts";
 import type { ConsumeOptions } from "../../../src/client/consumer/consumer-options.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
@@ -54,7 +54,7 @@ async function feed(): Promise<void> {
   for (let i = 0; i < count; i++) {
     const dueMs = beganAtMs + (i * 1000) / Number(values.rate);
     if (dueMs > performance.now() + TICK_MS) {
-      await pause(nodeClock, dueMs - performance.now());
+      await sleep(nodeClock, dueMs - performance.now());
     }
     producer.post(values.topic, { value: Buffer.from(`record ${i}`) });
   }

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually, pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import type { Broker, Product } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { reservePort } from "../../real-time/ports.fixture.ts";
@@ -30,7 +31,7 @@ async function write(broker: Broker, fromRound: number, rounds: number): Promise
     }));
     await producer.sendAll(topic, records);
     // The next round begins a segment.
-    await pause(nodeClock, 300);
+    await sleep(nodeClock, 300);
   }
   // The active segment is not compacted.
   await producer.send(topic, { key: "last", value: String(fromRound + rounds) });

@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually, pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { SimRandom } from "../../../src/platform/simulated/random.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import { whyNotAtRest } from "../../../src/simulator/stream-program/at-rest.ts";
 import { ROUND_MS, ShopInput } from "../../../src/simulator/stream-program/shop-input.ts";
 import { ShopResults } from "../../../src/simulator/stream-program/shop-results.ts";
@@ -67,7 +68,7 @@ class KillRun {
   async #write(): Promise<void> {
     while (this.#phase !== "over") {
       await (this.#phase === "orders" ? this.#input.write() : this.#input.tick());
-      await pause(nodeClock, ROUND_MS);
+      await sleep(nodeClock, ROUND_MS);
     }
   }
 

@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import type { Broker } from "../broker.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { reservePort } from "../../real-time/ports.fixture.ts";
@@ -36,7 +36,7 @@ async function feed(bootstrap: string, fault: (index: number) => Promise<void>):
   for (let part = 0; part <= FAULTS; part++) {
     const count = RECORDS / (FAULTS + 1);
     await producer.sendAll(INPUT, recordsToCount(count));
-    await pause(nodeClock, 2000);
+    await sleep(nodeClock, 2000);
     if (part < FAULTS) await fault(part);
   }
   await kafka.close();

@@ -4,7 +4,7 @@ import type { ClientPlatform } from "../../../src/client/cluster/cluster-options
 import type { ConnectOptions } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";
-import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import type { TestBrokerOptions, TestClock } from "../../../src/testing/test-broker.ts";
 import type { ConsoleClient } from "../../console/console-client.fixture.ts";
 import { ConsoleCluster, type Serving } from "../../console/console.fixture.ts";
@@ -88,7 +88,7 @@ function followMachine(clock: TestClock): () => Promise<void> {
   const stop = new AbortController();
   const following = (async () => {
     for (let lastMs = nodeClock.nowMs(); !stop.signal.aborted;) {
-      await pause(nodeClock, STEP_MS);
+      await sleep(nodeClock, STEP_MS);
       const passedMs = Math.max(1, nodeClock.nowMs() - lastMs);
       lastMs += passedMs;
       await clock.advance(hurrying > 0 ? HURRIED_STEP_MS : passedMs);

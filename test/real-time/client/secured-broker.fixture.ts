@@ -2,7 +2,8 @@ import { connect } from "../../../src/client/connect.ts";
 import type { Clock } from "../../../src/platform/clock.ts";
 import { nodePlatform } from "../../../src/platform/node/platform.ts";
 import type { Platform } from "../../../src/platform/platform.ts";
-import { eventually, pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import {
   addressesOf,
   createScramUsers,
@@ -47,7 +48,7 @@ export async function startSecuredBroker(): Promise<SecuredBroker> {
     ...given,
     platform: nodePlatform,
     sessionMs,
-    pass: (durationMs) => pause(nodePlatform.clock, durationMs),
+    pass: (durationMs) => sleep(nodePlatform.clock, durationMs),
     close: () => Promise.resolve(),
   };
 }

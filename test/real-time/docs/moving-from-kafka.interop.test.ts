@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import { javaClassPath, olderKafkaClassPath } from "../../interop/cache.ts";
 import { QUICK_JVM } from "../../interop/jvm.ts";
 import { SMALL_HEAP } from "../../interop/kafka.ts";
@@ -40,7 +40,7 @@ async function writeDuring(operator: RealOperator, work: () => Promise<void>): P
       const value = String(written.length);
       await kafka.producer().send("load", { value });
       written.push(value);
-      await pause(nodeClock, WRITE_EVERY_MS);
+      await sleep(nodeClock, WRITE_EVERY_MS);
     }
   };
   for (const outcome of await Promise.allSettled([work().finally(() => ended.abort()), write()])) {

@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import * as fs from "node:fs";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import { type ControlPlane, MACHINE, NAMESPACE } from "./control-plane.fixture.ts";
 import type { Pod, Probe, Resources } from "./objects.fixture.ts";
 import { containerArguments, updateVolumes } from "./pod-container.fixture.ts";
@@ -53,7 +53,7 @@ export class PodRunner {
         const address = `10.88.0.${this.#runs.size + 10}`;
         this.#runs.set(pod.metadata.uid, this.#run(pod, address).catch(this.#failure.reject));
       }
-      await pause(nodeClock, ROUND_MS);
+      await sleep(nodeClock, ROUND_MS);
     }
   }
 
@@ -149,7 +149,7 @@ export class PodRunner {
         isReady = isStarted && (await passes(readinessProbe));
         if (isReady !== wasReady) await this.#report(pod, address, "Running", isReady);
       }
-      await pause(nodeClock, ROUND_MS);
+      await sleep(nodeClock, ROUND_MS);
     }
   }
 

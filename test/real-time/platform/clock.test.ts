@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { clockBy, nodeClock } from "../../../src/platform/node/clock.ts";
+import { sleep, yieldToEventLoop } from "../../../src/platform/waiting.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** The longest delay of one of Node's timers. */
@@ -32,8 +33,8 @@ test("a long timer can be cancelled at any time", (t) => {
 
 test("faked timers do not stop the machine's clock", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout", "setImmediate"] });
-  await new Promise<void>((resolve) => nodeClock.setTimer(1, resolve));
-  await new Promise<void>((resolve) => nodeClock.defer(resolve));
+  await sleep(nodeClock, 1);
+  await yieldToEventLoop(nodeClock);
 });
 
 test("a timer whose time has passed causes no warning", async (t) => {
@@ -41,7 +42,7 @@ test("a timer whose time has passed causes no warning", async (t) => {
   const note = (warning: Error): void => void warnings.push(warning);
   process.on("warning", note);
   t.after(() => process.off("warning", note));
-  await new Promise<void>((resolve) => void nodeClock.setTimer(-1, resolve));
+  await sleep(nodeClock, -1);
   await new Promise((resolve) => setImmediate(resolve));
   assert.deepEqual(warnings, []);
 });

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { assertMode } from "../../../src/platform/file-mode.fixture.ts";
+import { yieldToEventLoop } from "../../../src/platform/waiting.ts";
 import { unpackSamples } from "../../../src/storage/sample-archive.fixture.ts";
 import type { BrokerConfig } from "../../../src/config/broker-config.ts";
 import { loadNodeConfig } from "../../../src/config/node-config.ts";
@@ -73,7 +74,7 @@ function steadyPlatform(): Platform {
 }
 
 function nextTurn(): Promise<void> {
-  return new Promise((resolve) => nodePlatform.clock.defer(resolve));
+  return yieldToEventLoop(nodePlatform.clock);
 }
 
 async function start(folder: string, setup: Setup = {}): Promise<Running> {

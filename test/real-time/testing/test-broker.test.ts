@@ -4,7 +4,8 @@ import { test } from "node:test";
 import { connect } from "../../../src/client/connect.ts";
 import { topic } from "../../../src/client/topics/topic.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
-import { eventually, pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import { testBroker } from "../../../src/testing/test-broker.ts";
 
 const orders = topic("orders", { key: "string", value: "json", partitions: 3 });
@@ -66,7 +67,7 @@ test("with a virtual clock, an application can wait for something other than the
   for await (const { value } of kafka.consume(orders, { group: "billing", until: "end" })) {
     const beganMs = [broker.clock.nowMs(), nodeClock.monotonicMs()] as const;
     // The work of the application, which the virtual clock does not know.
-    await pause(nodeClock, 60);
+    await sleep(nodeClock, 60);
     const realMs = nodeClock.monotonicMs() - beganMs[1];
     assert.ok(broker.clock.nowMs() - beganMs[0] <= PACE_AT_WORK * (realMs + LOOK_MS_MAX));
     seen.push(value);

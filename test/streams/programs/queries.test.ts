@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { json, topic } from "../../../src/client/index.ts";
 import { partitionOfKey } from "../../../src/client/producer/batches/partitioner.ts";
-import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import { session, sliding, streams } from "../../../src/streams/index.ts";
 import { ConsoleCluster } from "../../console/console.fixture.ts";
 import { allOf } from "../../console/pairs/features.fixture.ts";
@@ -292,7 +292,7 @@ test("a watch that is behind for so long that deletions may be gone fails", asyn
   const [slow, quick] = [running.watch(shop.tables.counts), running.watch(shop.tables.counts)];
   await Promise.all([slow.next(), quick.next()]);
   const waiting = quick.next();
-  await pause(cluster.clock, 12_000);
+  await sleep(cluster.clock, 12_000);
   await shop.sell(["tea"]);
   await assert.rejects(slow.next(), { code: "WATCH_TOO_SLOW" });
   assert.deepEqual((await waiting).value, { key: "tea", value: 2 });

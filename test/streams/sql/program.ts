@@ -1,6 +1,6 @@
 /** Declares the program of a scenario with the public API. */
 import { json, topic } from "../../../src/client/index.ts";
-import { pause } from "../../../src/platform/simulated/eventually.fixture.ts";
+import { sleep } from "../../../src/platform/waiting.ts";
 import { streams, type App, type GlobalTable } from "../../../src/streams/index.ts";
 import { StreamHandle } from "../../../src/streams/topology/dsl.ts";
 import type { BlockingClock } from "./blocking-clock.ts";
@@ -65,7 +65,7 @@ export function declareProgram(
       globalTable: (index) => inputs[index] as GlobalTable<unknown, number>,
       mustWait,
       slowly,
-      pause: (durationMs) => pause(clock, durationMs).then(() => clock.block(0)),
+      pause: (durationMs) => sleep(clock, durationMs).then(() => clock.block(0)),
     });
     handles.set(step.name, handle);
     remedies.stepsById.set(lookupId(handle) ?? step.name, step);

@@ -14,7 +14,7 @@ import {
 import { countText } from "../../../core/quantity-text.ts";
 import type { ObjectStore } from "../../../platform/object-store.ts";
 import type { VerificationReport } from "../../../protocol/bucket-report.ts";
-import { sleep } from "../../../tiering/tasks/sleep.ts";
+import { sleepInTask } from "../../../tiering/tasks/sleep.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../../metadata/internal-topics.ts";
 import type { BrokerTiering } from "../../tiering/broker-tiering.ts";
 import type { BackupContext } from "../backup-context.ts";
@@ -83,7 +83,7 @@ export class SelfCheck {
   async run(signal: AbortSignal): Promise<number> {
     const { clock, periodMs } = this.#context;
     // Requests are left over only if the previous round has failed.
-    await sleep(clock, retryPeriods(this.#store.requests) * periodMs, signal);
+    await sleepInTask(clock, retryPeriods(this.#store.requests) * periodMs, signal);
     this.#store.requests = 0;
     const pauseMs = await this.#round(signal);
     this.#store.requests = 0;

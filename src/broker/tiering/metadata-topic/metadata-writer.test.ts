@@ -4,7 +4,7 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { ProduceRequest } from "../../../protocol/messages/produce.ts";
 import { batchesIn } from "../../../records/record-batch.ts";
 import { TOPIC_ID } from "../../../storage/storage.fixture.ts";
-import { sleep } from "../../../tiering/tasks/sleep.ts";
+import { sleepInTask } from "../../../tiering/tasks/sleep.ts";
 import { EVENT_WRITE_MS_MAX } from "../../../tiering/tasks/task-context.ts";
 import { WireError } from "../../../wire/wire-error.ts";
 import type { BrokerPeers } from "../../peers/broker-peers.ts";
@@ -110,7 +110,7 @@ test("a write fails if the local replica refuses it or is not open", async () =>
 test("events whose time has passed before their turn are not sent", async () => {
   const { host, sent, write } = await setUp();
   host.options.producerIds.next = () =>
-    sleep(host.clock, EVENT_WRITE_MS_MAX, host.signal).then(() => 1);
+    sleepInTask(host.clock, EVENT_WRITE_MS_MAX, host.signal).then(() => 1);
   await assert.rejects(write(), /REQUEST_TIMED_OUT/);
   assert.deepEqual(sent, []);
 });

@@ -6,7 +6,7 @@ import { produceRequest, produceResponse } from "../../../protocol/messages/prod
 import { buildBatch } from "../../../records/build.ts";
 import { addSequence } from "../../../records/record-batch.ts";
 import { encodeSegmentEvent, type SegmentEvent } from "../../../tiering/catalogue/segment-event.ts";
-import { checkRunning, sleep } from "../../../tiering/tasks/sleep.ts";
+import { checkRunning, sleepInTask } from "../../../tiering/tasks/sleep.ts";
 import { EVENT_WRITE_MS_MAX } from "../../../tiering/tasks/task-context.ts";
 import { apiCall } from "../../../wire/api-call.ts";
 import { WireError } from "../../../wire/wire-error.ts";
@@ -89,7 +89,7 @@ export class MetadataWriter {
         this.#producer = { producerId, baseSequence: addSequence(baseSequence, events.length) };
         return answer.baseOffset;
       }
-      await sleep(clock, RETRY_MS, signal);
+      await sleepInTask(clock, RETRY_MS, signal);
     }
     throw this.#partition.error(answer.errorCode);
   }

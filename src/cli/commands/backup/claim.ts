@@ -10,6 +10,7 @@ import { assert } from "../../../core/assert.ts";
 import { MoldauError } from "../../../core/errors.ts";
 import { largest } from "../../../core/lists.ts";
 import type { Clock } from "../../../platform/clock.ts";
+import { sleep } from "../../../platform/waiting.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
 import type { backupClaim } from "../../specs/backup-claim.ts";
 import type { Options } from "../../specs/command-spec.ts";
@@ -83,7 +84,7 @@ async function readKnownGeneration(cluster: Cluster): Promise<number> {
 /** A broker whose `--tier` names another place goes on refusing, and the operator must hear of that. */
 async function untilAccepted(cluster: Cluster, clock: Clock, generation: number): Promise<void> {
   for (const endMs = clock.monotonicMs() + ACCEPT_MS_MAX; ;) {
-    await new Promise<void>((resolve) => void clock.setTimer(ACCEPT_CHECK_MS, resolve));
+    await sleep(clock, ACCEPT_CHECK_MS);
     const refusing = (await clusterFacts(cluster)).nodes.find(
       ({ bucket }) =>
         bucket?.isReadOnly === false &&

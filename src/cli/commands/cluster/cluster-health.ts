@@ -4,6 +4,7 @@ import type { HealthProblem } from "../../../client/admin/health/health-check.ts
 import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { KafkaError } from "../../../client/errors.ts";
 import { largest } from "../../../core/lists.ts";
+import { sleep } from "../../../platform/waiting.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { clusterHealth } from "../../specs/cluster.ts";
 import { connectCall, timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
@@ -33,7 +34,7 @@ export function run(
   const report = async (cluster: Cluster): Promise<ExitCode> => {
     let items = await examine(cluster, waitMs > 0);
     while (isBroken(items) && clock.monotonicMs() < untilMs) {
-      await new Promise<void>((resolve) => clock.setTimer(CHECK_EVERY_MS, resolve));
+      await sleep(clock, CHECK_EVERY_MS);
       items = await examine(cluster, true);
     }
     const listing = {

@@ -1,6 +1,5 @@
 import { describeLogDirs, type BrokerLogDirs } from "../../../client/admin/log-dirs.ts";
 import { valueOf } from "../../../client/admin/outcome.ts";
-import { groupBy } from "../../../client/partitions.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { logDirs } from "../../specs/cluster.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -72,7 +71,7 @@ const rowsBy: Readonly<
     ),
   topic: (found, patterns) => {
     const replicas = replicaRows(found, patterns);
-    return [...groupBy(replicas, ({ topic }) => topic)]
+    return [...Map.groupBy(replicas, ({ topic }) => topic)]
       .map(([topic, of]) => {
         const sizeBytes = of.reduce((sum, one) => sum + one.sizeBytes, 0);
         return { ...nothing, topic, replicas: of.length, sizeBytes };

@@ -9,6 +9,7 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { bytesText } from "../../../core/quantity-text.ts";
 import { parseBytes } from "../../../core/byte-units.ts";
+import { sleep } from "../../../platform/waiting.ts";
 import type { ChangeOptions, waitOptions } from "../../specs/common.ts";
 import type { Values } from "../../specs/option.ts";
 import { usageProblem } from "../../terminal/problem.ts";
@@ -73,7 +74,7 @@ async function moved(
     const left = await movesUnderWay(cluster, partitions);
     if (isShown) terminal.stderr.write(`\r\u001b[K${progressText(partitions.length, left)}`);
     if (left.length === 0) break;
-    await new Promise<void>((resolve) => void terminal.platform.clock.setTimer(CHECK_MS, resolve));
+    await sleep(terminal.platform.clock, CHECK_MS);
   }
   if (isShown) terminal.stderr.write("\r\u001b[K");
 }

@@ -1,9 +1,8 @@
 import { listGroups, type GroupListing } from "../../../client/admin/groups.ts";
 import type { GroupLag, GroupPartitionLag } from "../../../client/admin/lag.ts";
 import type { Cluster } from "../../../client/cluster/cluster.ts";
-import { groupBy } from "../../../client/partitions.ts";
-import type { Clock } from "../../../platform/clock.ts";
 import { topicPartitionName, type TopicPartition } from "../../../core/topic-partition.ts";
+import { sleep } from "../../../platform/waiting.ts";
 import type { Options } from "../../specs/command-spec.ts";
 import type { lag } from "../../specs/tools.ts";
 import { withCluster } from "../../connection/with-cluster.ts";
@@ -56,7 +55,7 @@ export async function run(
         if (readByPeople(terminal, options)) await write(terminal.stderr, lagNote(rows));
       } else screen.show(frame(terminal, rows, by, everyMs), terminal);
       if (!watches) return ExitCode.ok;
-      await wait(terminal.platform.clock, everyMs, stop);
+      await sleep(terminal.platform.clock, everyMs, stop);
       if (stop.aborted) return ExitCode.ok;
     }
   };
@@ -67,18 +66,6 @@ export async function run(
   } finally {
     screen?.close();
   }
-}
-
-function wait(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.setTimer(delayMs, resolve);
-    const end = (): void => {
-      timer.cancel();
-      resolve();
-    };
-    if (signal.aborted) end();
-    else signal.addEventListener("abort", end, { once: true });
-  });
 }
 
 /** Samples lags, and calculates how fast they change. */
@@ -175,7 +162,7 @@ function rowsOf(
     return [{ ...row(partitions, null), members: description?.members.length ?? null }];
   }
   if (by === "topic") {
-    return [...groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => row(of, topic));
+    return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => row(of, topic));
   }
   return partitions.map((one) => ({
     ...row([one], one.topic),

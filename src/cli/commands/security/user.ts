@@ -3,6 +3,7 @@ import {
   type ScramAlteration,
   type ScramMechanism,
 } from "../../../client/admin/scram-users.ts";
+import { NEW_USER_ITERATIONS } from "../../../core/scram-iterations.ts";
 import { askSecret } from "../../terminal/prompt.ts";
 import { carryOut, difference, type Change, type Outcome } from "../change-plan.ts";
 import { alterCredentials } from "../../resources/scram-credentials.ts";
@@ -18,9 +19,6 @@ import { usageProblem } from "../../terminal/problem.ts";
 import type { UserRow } from "../../shapes/security.ts";
 import { SCRAM_MECHANISMS } from "../../parsing/choices.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
-
-/** Twice Kafka's minimum, so that guessing passwords takes twice as long. */
-const DEFAULT_ITERATIONS = 8192;
 
 /** `moldau user list`. */
 export function runList(
@@ -87,7 +85,7 @@ export async function runSet(
   [user = ""]: readonly string[],
   options: Options<typeof userSet>,
 ): Promise<ExitCode> {
-  const iterations = options.iterations ?? DEFAULT_ITERATIONS;
+  const iterations = options.iterations ?? NEW_USER_ITERATIONS;
   const asked = mechanismsOf(options);
   const mechanisms: readonly ScramMechanism[] = asked.length === 0 ? ["SCRAM-SHA-512"] : asked;
   const password = options["dry-run"] ? "" : await newPassword(terminal, options, user);

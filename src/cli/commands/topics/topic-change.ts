@@ -24,7 +24,6 @@ import type { Difference } from "../../shapes/change.ts";
 import type { Terminal } from "../../terminal/terminal.ts";
 import { missingTopic, topicNames } from "../../resources/topics.ts";
 import { lossBySettings, lossOf } from "../../../console/shared/internal-topics.ts";
-import { groupBy } from "../../../client/partitions.ts";
 import { tellUndo } from "./undo-note.ts";
 import { topicOwners } from "../../../client/admin/stream-programs/topic-owners.ts";
 
@@ -338,7 +337,7 @@ async function recordCounts(
       .filter(({ leader }) => leader !== null)
       .map(({ partition }) => ({ topic: name, partition })),
   );
-  const bounds = groupBy(await listLogBounds(cluster, led), ({ topic }) => topic);
+  const bounds = Map.groupBy(await listLogBounds(cluster, led), ({ topic }) => topic);
   const counts = new Map<string, number>();
   for (const { name, partitions } of topics) {
     const known = bounds.get(name)?.flatMap(({ value }) => value ?? []) ?? [];

@@ -4,7 +4,6 @@ import type { FetchResponse } from "../../../protocol/messages/fetch.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { fetchByNameCall } from "../../consumer/fetching/fetch-request.ts";
-import { groupBy } from "../../partitions.ts";
 import { PartitionIndex } from "../requests/partition-index.ts";
 import { expectedError } from "../requests/settle.ts";
 
@@ -32,7 +31,7 @@ export async function fetchBatches<Query extends BatchQuery>(
   const fetched = new Map<Query, FetchedBatches>();
   let isThrottled = false;
   const askLeader = async (leader: number, led: readonly Query[]): Promise<void> => {
-    const topics = [...groupBy(led, ({ topic }) => topic)].map(([topic, partitions]) => ({
+    const topics = [...Map.groupBy(led, ({ topic }) => topic)].map(([topic, partitions]) => ({
       topic,
       partitions: partitions.map(({ partition, offset, maxBytes }) => ({
         partition,
@@ -56,7 +55,7 @@ export async function fetchBatches<Query extends BatchQuery>(
     }
   };
   await Promise.all(
-    [...groupBy(queries, ({ leader }) => leader)].map(([leader, led]) =>
+    [...Map.groupBy(queries, ({ leader }) => leader)].map(([leader, led]) =>
       askLeader(leader, led).catch(expectedError),
     ),
   );

@@ -9,7 +9,6 @@ import {
   producerIdAt,
   recordCountAt,
 } from "../../../records/record-batch.ts";
-import { groupBy } from "../../partitions.ts";
 import type { FetchedBatches } from "./fetch-batches.ts";
 import { OffsetKind, type OffsetMap } from "./offset-map.ts";
 
@@ -23,7 +22,7 @@ export function markBatches(
   { from, to }: { readonly from: number; readonly to: number },
 ): number {
   if (records === null) return from;
-  const abortedBy = groupBy(
+  const abortedBy = Map.groupBy(
     (abortedTransactions ?? []).toSorted((a, b) => a.firstOffset - b.firstOffset),
     ({ producerId }) => producerId,
   );

@@ -1,7 +1,6 @@
 import type { TopicPartition } from "../../../core/topic-partition.ts";
 import type { BrokerConnection } from "../../../wire/connection.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { groupBy } from "../../partitions.ts";
 import { partitionOutcome, type PartitionOutcome } from "../outcome.ts";
 import { PartitionIndex } from "./partition-index.ts";
 import { partitionSubject } from "./repeats.ts";
@@ -42,7 +41,7 @@ export async function changeGroupOffsets<Item extends TopicPartition>(
     subjectOf: partitionSubject,
     contextOf: ({ topic, partition }) => ({ group, topic, partition }),
     async ask(connection, pending, settle) {
-      const byTopic = [...groupBy(pending, ({ topic }) => topic)];
+      const byTopic = [...Map.groupBy(pending, ({ topic }) => topic)];
       const sent = new PartitionIndex(pending);
       for (const { topic, partitions } of await send(
         connection,

@@ -1,5 +1,5 @@
 import type { TopicPartition } from "../../../core/topic-partition.ts";
-import type { Clock } from "../../../platform/clock.ts";
+import { yieldToEventLoop } from "../../../platform/waiting.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../../protocol/schema.ts";
 import type { ApiCall } from "../../../wire/api-call.ts";
@@ -8,7 +8,6 @@ import type { BrokerConnection } from "../../../wire/connection.ts";
 import type { CoordinatorType } from "../../cluster/coordinators.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { brokerError } from "../../errors.ts";
-import { groupBy } from "../../partitions.ts";
 import type { Settled } from "../outcome.ts";
 import { expectedError, settleEach, type Settle, type SettlePlan } from "./settle.ts";
 
@@ -85,7 +84,7 @@ export function byBroker<Item, Value>(
     ...route,
     async attempt(pending, settle) {
       const isGone = (id: number | undefined) => id !== undefined && !cluster.brokers.has(id);
-      const named = groupBy(pending, brokerOf);
+      const named = Map.groupBy(pending, brokerOf);
       if ([...named.keys()].some(isGone)) await refreshBrokers(cluster, deadline);
       const places = [...named].filter(([broker, items]) => {
         if (!isGone(broker)) return true;
@@ -215,7 +214,7 @@ async function topicsOf(
 ): Promise<ReadonlyMap<string, PartitionsByNumber>> {
   const topics = new Map<string, PartitionsByNumber>();
   const missing: string[] = [];
-  for (const [name, of] of groupBy(partitions, ({ topic }) => topic)) {
+  for (const [name, of] of Map.groupBy(partitions, ({ topic }) => topic)) {
     const known = fresh ? undefined : cluster.knownTopic(name);
     const topic = known === undefined ? undefined : byNumber(known);
     // The partition may have been added since.
@@ -310,11 +309,11 @@ async function askPlaces<Item, Value>(
   settle: Settle<Item, Value>,
   perRequestMax: number,
 ): Promise<void> {
-  const places = groupBy(located, ([, brokerId]) => brokerId);
+  const places = Map.groupBy(located, ([, brokerId]) => brokerId);
   await Promise.all(
     [...places].map(async ([brokerId, of]) => {
       for (const [index, chunk] of chunksOf(of, perRequestMax).entries()) {
-        if (index > 0) await turn(cluster.platform.clock);
+        if (index > 0) await yieldToEventLoop(cluster.platform.clock);
         const items = chunk.map(([item]) => item);
         await atPlace(items, settle, async () => {
           const connection = await cluster.connectionTo(brokerId, deadline);
@@ -323,11 +322,6 @@ async function askPlaces<Item, Value>(
       }
     }),
   );
-}
-
-/** Lets the event loop run. */
-export function turn(clock: Clock): Promise<void> {
-  return new Promise((resolve) => clock.defer(resolve));
 }
 
 /** An error of one broker only concerns its items. */

@@ -1,6 +1,6 @@
-import { pause } from "../../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { silentLogger } from "../../../logging/logger.ts";
+import { sleep } from "../../../platform/waiting.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { TopicSelection } from "../../reading/topic-selection.ts";
@@ -88,7 +88,7 @@ export class MemberScene {
   }
 
   pass(durationMs: number): Promise<void> {
-    return pause(this.core.cluster.platform.clock, durationMs);
+    return sleep(this.core.cluster.platform.clock, durationMs);
   }
 
   /** The fields of the lines that the client has logged with this message. */

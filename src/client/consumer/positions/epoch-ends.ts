@@ -9,7 +9,6 @@ import { apiCall } from "../../../wire/api-call.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import type { KafkaError } from "../../errors.ts";
-import { groupBy } from "../../partitions.ts";
 import { lookupError } from "./lookup-error.ts";
 
 const offsetForLeaderEpochCall = apiCall(
@@ -50,7 +49,7 @@ export async function askEpochEnds(
     offsetForLeaderEpochCall,
     {
       replicaId: CONSUMER_REPLICA_ID,
-      topics: [...groupBy(queries, ({ topic }) => topic)].map(([topic, of]) => ({
+      topics: [...Map.groupBy(queries, ({ topic }) => topic)].map(([topic, of]) => ({
         topic,
         partitions: of.map(({ partition, epoch, leaderEpoch }) => ({
           partition,

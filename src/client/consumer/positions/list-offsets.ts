@@ -13,7 +13,7 @@ import { clientError, type KafkaError } from "../../errors.ts";
 import type { Named, TypeOf } from "../../options/kind.ts";
 import { flag } from "../../options/kinds.ts";
 import { declareOptions } from "../../options/options.ts";
-import { groupBy, groupByLeader } from "../../partitions.ts";
+import { groupByLeader } from "../../partitions.ts";
 import { lookupError } from "./lookup-error.ts";
 
 const listOffsetsCall = apiCall(ApiKey.LIST_OFFSETS, listOffsetsRequest, listOffsetsResponse);
@@ -131,7 +131,7 @@ function requestOf(queries: readonly OffsetQuery[], readCommitted: boolean) {
   return {
     replicaId: CONSUMER_REPLICA_ID,
     isolationLevel: readCommitted ? 1 : 0,
-    topics: [...groupBy(queries, ({ topic }) => topic)].map(([name, of]) => ({
+    topics: [...Map.groupBy(queries, ({ topic }) => topic)].map(([name, of]) => ({
       name,
       partitions: of.map(({ partition, timestamp, leaderEpoch = -1 }) => ({
         partitionIndex: partition,

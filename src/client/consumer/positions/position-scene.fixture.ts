@@ -1,3 +1,4 @@
+import { sleep } from "../../../platform/waiting.ts";
 import { ApiKey } from "../../../protocol/apis.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import {
@@ -8,7 +9,6 @@ import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 } from "../../../protocol/messages/offset-for-leader-epoch.ts";
-import { pause } from "../../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { silentLogger } from "../../../logging/logger.ts";
 import type { FakeBroker } from "../../../wire/fake-broker.fixture.ts";
@@ -145,7 +145,7 @@ export class PositionScene implements ReadingContext {
   }
 
   pass(durationMs: number): Promise<void> {
-    return pause(this.cluster.platform.clock, durationMs);
+    return sleep(this.cluster.platform.clock, durationMs);
   }
 
   /** The fields of the lines that the client has logged with this message. */

@@ -3,7 +3,6 @@ import { topicPartitionName } from "../../../core/topic-partition.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { isRetriableError, kafkaError, KafkaError } from "../../errors.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
-import { groupBy } from "../../partitions.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { StartPlace } from "../consumer-options.ts";
 import { leaderEpochOf, leaderOf } from "../../reading/leaders.ts";
@@ -129,7 +128,7 @@ export class Positioner {
       partition.untilOffset = until === Infinity ? offset : until;
     }
     const left = await this.#startAtCommitted(ready, committed);
-    const byPlace = groupBy(
+    const byPlace = Map.groupBy(
       left,
       ({ startsAt, startsWithoutCommit }) => startsAt ?? startsWithoutCommit ?? options.from,
     );
@@ -430,7 +429,7 @@ export class Positioner {
       if (leaderOf(cluster, partition) !== undefined) led.push(partition);
       else this.#context.lookUpLeaders(partition.topic);
     }
-    return groupBy(led, (partition) => leaderOf(cluster, partition)?.leaderId ?? -1);
+    return Map.groupBy(led, (partition) => leaderOf(cluster, partition)?.leaderId ?? -1);
   }
 }
 

@@ -4,7 +4,6 @@ import { ProtocolError } from "../../../protocol/protocol-error.ts";
 import { Reader } from "../../../protocol/reader.ts";
 import { array, int32, message, string, struct } from "../../../protocol/schema.ts";
 import { Writer } from "../../../protocol/writer.ts";
-import { groupBy } from "../../partitions.ts";
 import type { AssignorMember, TopicLayouts } from "./assignor.ts";
 
 /** The partitions that a member of a sticky group had, and the generation in which it got them. */
@@ -42,7 +41,7 @@ export function encodeSticky({ partitions, generation }: Claim): Buffer | null {
   if (generation === UNKNOWN_GENERATION) return null;
   const writer = new Writer();
   codecOf(stickyUserData, STICKY_VERSION).encode(writer, {
-    previousAssignment: [...groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
+    previousAssignment: [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
       topic,
       partitions: of.map(({ partition }) => partition),
     })),

@@ -5,7 +5,6 @@ import { consumerProtocolAssignment } from "../../../protocol/records/common/con
 import { consumerProtocolSubscription } from "../../../protocol/records/common/consumer-protocol-subscription.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../../protocol/schema.ts";
 import { Writer } from "../../../protocol/writer.ts";
-import { groupBy } from "../../partitions.ts";
 
 /**
  * Encodes and decodes what members of a classic group send one another through the coordinator: subscriptions in
@@ -90,7 +89,7 @@ interface TopicPartitions {
 }
 
 function byTopic(partitions: readonly TopicPartition[]): TopicPartitions[] {
-  return [...groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
+  return [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, of]) => ({
     topic,
     partitions: of.map(({ partition }) => partition),
   }));

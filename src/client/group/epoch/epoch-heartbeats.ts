@@ -8,7 +8,6 @@ import { apiCall } from "../../../wire/api-call.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { kafkaError } from "../../errors.ts";
-import { groupBy } from "../../partitions.ts";
 import type { MembershipOptions, PatternSubscription, Subscription } from "../membership.ts";
 import { sameWords } from "../partition-set.ts";
 import {
@@ -189,7 +188,7 @@ function samePartitions(
 }
 
 function byTopicId(partitions: readonly GroupPartition[]): TopicIdPartitions[] {
-  return [...groupBy(partitions, ({ topicId }) => topicId)].map(([topicId, of]) => ({
+  return [...Map.groupBy(partitions, ({ topicId }) => topicId)].map(([topicId, of]) => ({
     topicId,
     partitions: of.map(({ partition }) => partition),
   }));

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { test } from "node:test";
+import { sleep } from "../../../platform/waiting.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { pause } from "../../../platform/simulated/eventually.fixture.ts";
 import { SimWorld } from "../../../platform/simulated/platform.ts";
 import { Cluster } from "../../cluster/cluster.ts";
 import { Deadline } from "../../cluster/deadline.ts";
@@ -77,10 +77,10 @@ test("topic names are looked up by id, and an unknown topic is assigned later", 
     model.topics.push(late);
     model.hidden = late.name;
     membership.subscribe({ kind: "topics", topics: ["late", "t", "x"] });
-    await pause(clock, 3_000);
+    await sleep(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4"]);
     model.hidden = undefined;
-    await pause(clock, 3_000);
+    await sleep(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4", "assigned 1"]);
     assert.ok(membership.assignment.some((one) => one.topic === "late"));
   }));
@@ -94,9 +94,9 @@ test("after retriable coordinator errors the member keeps its partitions", () =>
       ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
     ]) {
       model.refusal = refusal;
-      await pause(clock, 4_000);
+      await sleep(clock, 4_000);
       model.refusal = ErrorCode.NONE;
-      await pause(clock, 2_000);
+      await sleep(clock, 2_000);
     }
     assert.deepEqual(calls, ["assigned 4"]);
     assert.deepEqual(failures, []);
@@ -135,7 +135,7 @@ test("a commit of a removed member fails, and the member joins again", () =>
       code: "UNKNOWN_MEMBER_ID",
       needsRejoin: true,
     });
-    await pause(clock, 3_000);
+    await sleep(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4", "revoked 4 lost", "assigned 4"]);
   }));
 
@@ -146,7 +146,7 @@ test("a commit is not retried by a member that has lost its partitions and got t
     const offsets = [{ topic: topic.name, partition: 0, offset: 1, leaderEpoch: -1 }];
     const committing = membership.commit(offsets, new Deadline(world.clock, 10_000));
     model.group.remove(membership.metadata.memberId);
-    await pause(clock, 3_000);
+    await sleep(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4", "revoked 4 lost", "assigned 4"]);
     model.commitRefusals.length = 0;
     await assert.rejects(committing, { code: "ILLEGAL_GENERATION", needsRejoin: true });
@@ -158,7 +158,7 @@ test("a removed member loses its partitions, and joins again with the same id", 
     const membership = await member();
     const { memberId } = membership.metadata;
     model.group.remove(memberId);
-    await pause(clock, 3_000);
+    await sleep(clock, 3_000);
     assert.deepEqual(calls, ["assigned 4", "revoked 4 lost", "assigned 4"]);
     assert.equal(membership.metadata.memberId, memberId);
     assert.deepEqual(model.group.members, [memberId]);
@@ -168,7 +168,7 @@ test("an error that is not retriable ends the membership; it can be joined again
   inWorld(async ({ model, calls, failures, member, clock, world }) => {
     const membership = await member();
     model.refusal = ErrorCode.GROUP_AUTHORIZATION_FAILED;
-    await pause(clock, 3_000);
+    await sleep(clock, 3_000);
     assert.deepEqual(failures, ["GROUP_AUTHORIZATION_FAILED"]);
     assert.deepEqual(calls, ["assigned 4", "revoked 4 lost"]);
     model.refusal = ErrorCode.NONE;
@@ -186,7 +186,7 @@ test("rebalances are published on the diagnostics channel", () => {
     const membership = await member();
     const { memberId } = membership.metadata;
     model.group.remove(memberId);
-    await pause(clock, 3_000);
+    await sleep(clock, 3_000);
     assert.deepEqual(
       seen.map(({ kind, partitions }) => `${kind} ${partitions.length}`),
       ["assigned 4", "lost 4", "assigned 4"],

@@ -6,7 +6,6 @@ import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponseInput,
 } from "../../../protocol/messages/consumer-group-heartbeat.ts";
-import { groupBy } from "../../partitions.ts";
 import { JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH } from "./epoch-state.ts";
 
 export interface ModelTopic {
@@ -277,7 +276,7 @@ function keyOf({ topicId, partition }: Place): string {
 }
 
 function byTopic(places: Iterable<Place>): { topicId: Uuid; partitions: number[] }[] {
-  return [...groupBy(places, ({ topicId }) => topicId)].map(([topicId, of]) => ({
+  return [...Map.groupBy(places, ({ topicId }) => topicId)].map(([topicId, of]) => ({
     topicId,
     partitions: of.map(({ partition }) => partition),
   }));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimClock } from "../../../platform/simulated/clock.ts";
+import { sleep } from "../../../platform/waiting.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { PollWatch } from "./poll-watch.ts";
 
@@ -10,7 +11,7 @@ function beating(intervalMs: number, takesMs: number) {
   const sentAtMs: number[] = [];
   const heartbeats = new Heartbeats(clock, intervalMs, async () => {
     sentAtMs.push(clock.monotonicMs());
-    await new Promise<void>((resolve) => clock.setTimer(takesMs, resolve));
+    await sleep(clock, takesMs);
   });
   return { clock, sentAtMs, heartbeats };
 }

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "../../../platform/clock.ts";
+import { untilAborted } from "../../../platform/waiting.ts";
 import type { NewField, NewHeader } from "../../../records/build.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
@@ -188,7 +189,9 @@ export class ProducerEngine {
         member.failed(errorOf(thrown));
       }
     }
-    return await (signal === undefined ? group.promise : untilAborted(group.promise, signal));
+    return await (signal === undefined
+      ? group.promise
+      : untilAborted(group.promise, signal, cancelled));
   }
 
   /** Sends a record without waiting. Returns whether the program may send more. Throws `BUFFER_FULL`. */
@@ -213,7 +216,7 @@ export class ProducerEngine {
     };
     signal.addEventListener("abort", onAbort);
     try {
-      return await untilAborted(sent, signal);
+      return await untilAborted(sent, signal, cancelled);
     } finally {
       signal.removeEventListener("abort", onAbort);
     }
@@ -507,7 +510,7 @@ export class ProducerEngine {
             }),
           ]);
     try {
-      await (signal === undefined ? bounded : untilAborted(bounded, signal));
+      await (signal === undefined ? bounded : untilAborted(bounded, signal, cancelled));
     } finally {
       timer?.cancel();
     }
@@ -537,21 +540,4 @@ function checkTimestamp(timestamp: number): void {
 
 function cancelled(signal: AbortSignal): KafkaError {
   return clientError("CANCELLED", "cancelled", { cause: signal.reason });
-}
-
-async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  if (signal.aborted) {
-    promise.catch(() => undefined);
-    throw cancelled(signal);
-  }
-  let onAbort: () => void = () => undefined;
-  const aborted = new Promise<never>((_resolve, reject) => {
-    onAbort = () => reject(cancelled(signal));
-    signal.addEventListener("abort", onAbort);
-  });
-  try {
-    return await Promise.race([promise, aborted]);
-  } finally {
-    signal.removeEventListener("abort", onAbort);
-  }
 }

@@ -21,7 +21,6 @@ import type { BrokerConnection } from "../../../wire/connection.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { brokerError, isRetriableError, KafkaError, withContext } from "../../errors.ts";
 import type { GroupMetadata, OffsetToCommit } from "../../group/membership.ts";
-import { groupBy } from "../../partitions.ts";
 import { initProducerIdCall, type ProducerIdentity } from "../batches/identity.ts";
 
 /** Version 4 is for brokers: it has several transactions. */
@@ -123,7 +122,7 @@ export class TransactionCoordinator {
     partitions: readonly TopicPartition[],
     deadline: Deadline,
   ): Promise<void> {
-    const byTopic = groupBy(partitions, ({ topic }) => topic);
+    const byTopic = Map.groupBy(partitions, ({ topic }) => topic);
     const topics = [...byTopic].map(([name, those]) => ({
       name,
       partitions: those.map(({ partition }) => partition),
@@ -173,7 +172,7 @@ export class TransactionCoordinator {
     deadline: Deadline,
   ): Promise<void> {
     const { group, memberId, generationId, instanceId } = metadata;
-    const topics = [...groupBy(offsets, ({ topic }) => topic)].map(([name, those]) => ({
+    const topics = [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, those]) => ({
       name,
       partitions: those.map(({ partition, offset, leaderEpoch, metadata: text }) => ({
         partitionIndex: partition,

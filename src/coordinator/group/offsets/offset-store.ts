@@ -1,3 +1,4 @@
+import { partitionKey } from "../../../core/topic-partition.ts";
 import { TimelineMap, type Timeline } from "../../runtime/timeline.ts";
 import { NO_TRANSACTION } from "../../runtime/coordinator-machine.ts";
 import type { OffsetCommitRecord } from "../group-records.ts";
@@ -193,11 +194,6 @@ export class OffsetStore {
       this.#close(groupId, key, producerId);
     }
   }
-}
-
-/** Unambiguous, since the number comes first. */
-function partitionKey(topic: string, partition: number): string {
-  return `${partition}/${topic}`;
 }
 
 /** The length separates the group id from the key. */

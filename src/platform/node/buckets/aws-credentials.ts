@@ -1,6 +1,7 @@
 import type { S3Credentials, S3Location } from "../../../core/bucket-location.ts";
 import type { Clock } from "../../clock.ts";
 import { ObjectStoreError } from "../../object-store.ts";
+import { untilAborted } from "../../waiting.ts";
 import { DEFAULT_REGION, type Environment, variable } from "./aws-environment.ts";
 import {
   instanceRole,
@@ -9,7 +10,6 @@ import {
   type RoleKeys,
   roleOfEnvironment,
 } from "./aws-roles.ts";
-import { untilAborted } from "./calls.ts";
 
 export const RENEW_BEFORE_MS = 5 * 60_000;
 const RENEW_PAUSE_MS = 30_000;

@@ -40,13 +40,3 @@ export class Calls {
     for (const abort of this.#aborts) abort();
   }
 }
-
-/** Settles as `work` does, or rejects with the reason of the signal while the work goes on. */
-export function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason);
-    if (signal.aborted) abort();
-    signal.addEventListener("abort", abort);
-    void work.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
-  });
-}

@@ -2,7 +2,8 @@ import { messageOf } from "../../../core/errors.ts";
 import { Semaphore } from "../../../core/semaphore.ts";
 import type { Clock } from "../../clock.ts";
 import { ObjectStoreError } from "../../object-store.ts";
-import { type Call, untilAborted } from "./calls.ts";
+import { untilAborted } from "../../waiting.ts";
+import type { Call } from "./calls.ts";
 import { codeOf } from "./folder-files.ts";
 
 export const STEP_TIMEOUT_MS = 60_000;

@@ -5,6 +5,7 @@ import {
 } from "../../../core/bucket-location.ts";
 import type { Clock } from "../../clock.ts";
 import { ObjectStoreError } from "../../object-store.ts";
+import { sleep, untilAborted } from "../../waiting.ts";
 import { AwsCredentials } from "./aws-credentials.ts";
 import {
   bucketAddress,
@@ -16,7 +17,7 @@ import {
 import { canonicalUrl, signedHeaders, type Texts } from "./aws-signature.ts";
 import { textOf } from "./aws-xml.ts";
 import { HASHED_BYTES_PER_TURN, sha256Of } from "./body-hashes.ts";
-import { type Call, untilAborted } from "./calls.ts";
+import type { Call } from "./calls.ts";
 import { type Exchange, type S3Answer, S3Connections } from "./s3-connections.ts";
 import { connectionError, refusalError } from "./s3-errors.ts";
 
@@ -77,9 +78,8 @@ export class S3Client {
         const pauseMs = FIRST_PAUSE_MS * 3 ** (attempt - 1) * (0.5 + Math.random());
         const isLast = attempt === ATTEMPTS_MAX || this.#clock.monotonicMs() + pauseMs >= endMs;
         if (isLast || !(thrown instanceof ObjectStoreError && thrown.retriable)) throw thrown;
-        const pause = Promise.withResolvers<void>();
-        const timer = this.#clock.setTimer(pauseMs, pause.resolve);
-        await untilAborted(pause.promise, call.signal).finally(() => timer.cancel());
+        await sleep(this.#clock, pauseMs, call.signal);
+        call.signal.throwIfAborted();
       }
     }
   }

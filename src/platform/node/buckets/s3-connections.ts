@@ -3,8 +3,8 @@ import http from "node:http";
 import https from "node:https";
 import type { Writable } from "node:stream";
 import { bufferFor, checkGetSize } from "../../object-store.ts";
+import { untilAborted } from "../../waiting.ts";
 import type { Texts } from "./aws-signature.ts";
-import { untilAborted } from "./calls.ts";
 
 /** A request fails if no byte moves for this long. */
 const SILENCE_MS_MAX = 30_000;
