@@ -119,8 +119,8 @@ export async function startConsole({
   const protectsPasswords = logIn !== undefined && sharing.requiresHttps === true;
   if (protectsPasswords && exposesPasswords(sharing, address.host, tls !== undefined)) {
     const outcome = requiresHttps
-      ? "starting without a console: it would take"
-      : "the console takes";
+      ? "starting without a console: it would accept"
+      : "the console accepts";
     logger.warn(`${outcome} passwords from other machines without HTTPS`, {
       remedy:
         "Name a proxy with --console-url https://…, or accept the risk with --console-allow-http.",
