@@ -146,3 +146,9 @@ test("the message about no changes is only for tables", async () => {
   assert.equal((await run([], { output: "table" }, { empty: "No users." })).stderr, "No users.\n");
   assert.deepEqual((await run([], { output: "json" })).stdout, "[]\n");
 });
+
+test("the line of a finished change counts the differences that it leaves out", async () => {
+  const differences = Array.from("abcdefghi", (field) => difference(field, null, "1"));
+  const { stdout } = await run([{ ...alter, differences }], { output: "table" });
+  assert.match(stdout, /, f 1, 3 more\n$/);
+});

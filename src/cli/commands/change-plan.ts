@@ -3,7 +3,6 @@ import { canAsk, confirm } from "../terminal/prompt.ts";
 import type { ChangeOptions } from "../specs/common.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { printItems, readByPeople, type Listing } from "../output/listing.ts";
-import { countText } from "../../core/quantity-text.ts";
 import { printProblem, problemOf, usageProblem, type Problem } from "../terminal/problem.ts";
 import type { ChangeAction, ChangeItem, ChangeResult, Difference } from "../shapes/change.ts";
 import { displayWidth } from "../output/table.ts";
@@ -233,7 +232,7 @@ function doneText(paint: Paint, { kind, name, action, result, differences }: Cha
   if (result !== "done") return "";
   const few = differences.slice(0, LINE_DIFFERENCES_MAX).map(differenceText);
   const more = differences.length - few.length;
-  const all = more > 0 ? [...few, `${countText(more, "more")}`] : few;
+  const all = more > 0 ? [...few, `${more} more`] : few;
   const tail = all.length === 0 ? "" : `  ${paint.dim(all.join(", "))}`;
   return `${paint.green("✓")} ${what} ${PAST[action]}${tail}\n`;
 }
