@@ -13,7 +13,7 @@ import { swallowedFlagMessage } from "./setup/swallowed-flags.mjs";
 const PARENT_CHECK_MS = 250;
 
 /**
- * The file of each npm script. `bundled`: runs as a bundle; `withPage`: needs the console's page;
+ * The file of each npm script. `bundled`: runs as a bundle, and needs no development tools; `withPage`: needs the console's page;
  * `startsBundle`: its nodes and commands run the bundle, unless `MOLDAU_BIN` names another Moldau.
  * @type {Record<string, { file: string, before?: string[], bundled?: boolean, fromSource?: boolean, withPage?: boolean, startsBundle?: boolean }>}
  */
@@ -92,7 +92,7 @@ const swallowed = command.bundled ? swallowedFlagMessage(name, process.env) : un
 if (swallowed !== undefined) fail(swallowed, 2);
 const source = join(root, command.file);
 if (!existsSync(source)) fail(`"${name}" has nothing to run: ${command.file} is missing.`);
-await setUp();
+await setUp(command.bundled ? "running" : "developing");
 const node = chooseNode();
 if (name === "test" && node === process.execPath && parseInt(process.versions.node, 10) < 24) {
   fail("the tests need Node 24, and the pinned one does not run here; install Node 24.");

@@ -94,7 +94,7 @@ const parts: ReadonlyMap<string, Part> = new Map(
     },
     systems: {
       about:
-        "a broker under Wine, on arm64 under qemu and without the pinned Node; the systemd unit; the workflow",
+        "the first start; a broker under Wine, on arm64 under qemu and without the pinned Node; the systemd unit; the workflow",
       tests: ["test/real-time/systems"],
       debian: {
         wine: "wine",

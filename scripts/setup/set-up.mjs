@@ -14,6 +14,7 @@ import {
 } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { adoptStaging, prepareStaging, TOOLS_FOR_RUNNING } from "./packages.mjs";
 
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const runtimeDir = join(root, "scripts", "runtime");
@@ -26,6 +27,11 @@ const LOCK_WAIT_MAX_MS = 10 * 60_000;
 
 /** From these versions on, Node runs TypeScript without a flag: the minor version for each major one. */
 const TYPESCRIPT_SINCE = { 22: 18, 23: 6 };
+
+const PACKAGE_SETS = {
+  running: "the packages that Moldau runs with",
+  developing: "the packages for development and tests",
+};
 
 /** The name of the package on npm that has Node for this machine. */
 function nodePackage() {
@@ -72,6 +78,8 @@ function fingerprint() {
 /** Runs `npm ci` without blocking, so that the lock can be touched meanwhile. */
 function npmInstall(cwd, node) {
   const args = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
+  // Otherwise NODE_ENV=production or `npm pack --dry-run` would leave out packages without an error.
+  args.push("--include=dev", "--include=optional", "--dry-run=false");
   // npm sets `npm_execpath` for its scripts; run that npm with the Node it expects.
   const npm = process.env.npm_execpath;
   const own = npm !== undefined && /npm-cli\.[cm]?js$/.test(npm) && existsSync(npm);
@@ -123,11 +131,15 @@ export async function once(isDone, work) {
     const now = new Date();
     utimesSync(lockDir, now, now);
   }, LOCK_TOUCH_MS);
+  const release = () => rmSync(lockDir, { recursive: true, force: true });
+  // `fail` exits at once, and the next command should not have to wait until the lock is stale.
+  process.once("exit", release);
   try {
     if (!isDone()) await work();
   } finally {
     clearInterval(touch);
-    rmSync(lockDir, { recursive: true, force: true });
+    process.off("exit", release);
+    release();
   }
 }
 
@@ -144,18 +156,33 @@ function linkPinnedNode() {
 /** Installs the pinned Node alone. */
 export const installRuntime = () => npmInstall(runtimeDir, process.execPath);
 
-export async function setUp() {
+/**
+ * Installs the packages for a purpose, unless they are there. While the lock files stay the same, no file that is
+ * installed is touched, because a broker may be running from this clone.
+ * @param {"running" | "developing"} purpose
+ */
+export async function setUp(purpose) {
   const stamp = join(root, "node_modules", ".moldau-setup");
-  const wanted = fingerprint();
+  const readStamp = () => (existsSync(stamp) ? readFileSync(stamp, "utf8") : "");
+  const locked = fingerprint();
+  const stamps = { developing: locked, running: `${locked}only ${TOOLS_FOR_RUNNING.join(" ")}\n` };
   await once(
-    () => existsSync(stamp) && readFileSync(stamp, "utf8") === wanted,
+    () => [stamps.developing, stamps[purpose]].includes(readStamp()),
     async () => {
-      console.error("moldau: setting up (once): the pinned Node and the dependencies");
+      // A clone that has the development tools keeps them.
+      const wanted = existsSync(join(root, "node_modules", "typescript")) ? "developing" : purpose;
+      const isAddition = readStamp().startsWith(locked);
+      const parts = [...(isAddition ? [] : ["the pinned Node"]), PACKAGE_SETS[wanted]];
+      console.error(`moldau: setting up (once): ${parts.join(" and ")}`);
       // Node first, because npm then runs on it.
-      await installRuntime();
-      await npmInstall(root, pinnedNode() ?? process.execPath);
-      linkPinnedNode();
-      writeFileSync(stamp, wanted);
+      if (!isAddition) await installRuntime();
+      const node = pinnedNode() ?? process.execPath;
+      const staging = prepareStaging(root, wanted);
+      await npmInstall(staging, node);
+      if (!isAddition) rmSync(stamp, { force: true });
+      adoptStaging(root, isAddition);
+      if (!isAddition) linkPinnedNode();
+      writeFileSync(stamp, stamps[wanted]);
     },
   );
 }
