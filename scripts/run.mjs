@@ -22,6 +22,8 @@ const commands = {
   moldau: { file: "src/cli/bin.ts", bundled: true },
   test: { file: "scripts/test-runner/test.ts", startsBundle: true },
   check: { file: "scripts/checks/check.ts" },
+  lint: { file: "scripts/checks/check.ts", before: ["--only", "lint"] },
+  typecheck: { file: "scripts/checks/check.ts", before: ["--only", "types"] },
   mutate: { file: "scripts/mutation/mutate.ts", startsBundle: true },
   "release-check": { file: "scripts/release/release-check.ts", startsBundle: true },
   golden: { file: "scripts/checks/golden.ts" },
