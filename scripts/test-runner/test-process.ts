@@ -1,4 +1,5 @@
 import { fork, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { root } from "../lib.ts";
 import { failedFile, type FileOrder, type FileResult } from "./file-result.ts";
@@ -52,6 +53,14 @@ export class TestProcess implements Disposable {
       this.#child = undefined;
     }
     return result;
+  }
+
+  /** Ends the process, and waits until it has written its coverage. */
+  async end(): Promise<void> {
+    const child = this.#child;
+    const exited = child?.connected === true ? once(child, "exit") : undefined;
+    this[Symbol.dispose]();
+    await exited;
   }
 
   [Symbol.dispose](): void {

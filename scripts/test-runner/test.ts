@@ -12,13 +12,17 @@ import {
   root,
   wholeNumberOf,
 } from "../lib.ts";
+import { Coverage } from "./coverage.ts";
 import type { FileResult } from "./file-result.ts";
 import { CPU_BUDGETS_MS, isAtOrBelow, suiteOf, SUITES, testFiles } from "./suites.ts";
 import { FIXED_SEED, inParallel, TestProcess } from "./test-process.ts";
+import { runAtEachChange } from "./watch.ts";
 
 /** A test file that runs longer is ended as hanging. */
 const FILE_MS_MAX = 10 * 60_000;
 const SLOWEST_SHOWN = 10;
+/** If more files of a suite are left out, only their number is printed. */
+const LEFT_OUT_SHOWN = 20;
 
 const USAGE = `Run tests with Node's test runner
 
@@ -33,36 +37,56 @@ Options
   -s, --suite NAME  quick (NAME.test.ts, the default), ci (NAME.ci.test.ts) or release (NAME.release.test.ts)
       --seed N      use another seed for property tests (default: ${FIXED_SEED})
   -j, --jobs N      run N files at a time (default: one for each core)
+      --bail        start no more files after one has failed
+      --watch       run the tests again whenever a file changes, until Ctrl-C
+      --coverage    report which lines of src the tests ran; PATHs in src narrow the report to their folders
   -h, --help        print this text
 
 Examples
   npm test -- src/storage test/cli/topics.test.ts
   npm test -- test/cli/topics.test.ts -t "part of a name"
-  npm test -- --suite ci test/real-time/browser`;
+  npm test -- --suite ci test/real-time/browser
+  npm test -- --watch --bail src/storage`;
 
 const { positionals, values } = readArguments(USAGE, {
   test: { type: "string", short: "t", multiple: true },
   suite: { type: "string", short: "s", multiple: true, default: ["quick"] },
   seed: { type: "string", default: String(FIXED_SEED) },
   jobs: { type: "string", short: "j", default: String(Math.max(2, availableParallelism())) },
+  bail: { type: "boolean", default: false },
+  watch: { type: "boolean", default: false },
+  coverage: { type: "boolean", default: false },
 });
 const seed = wholeNumberOf("--seed", values.seed, USAGE);
 const jobs = wholeNumberOf("--jobs", values.jobs, USAGE);
 
-function chosenFiles(): string[] {
-  const unknown = values.suite.find((name) => !SUITES.some((suite) => suite === name));
-  if (unknown !== undefined) refuseUsage(`there is no suite ${unknown}`, USAGE);
-  const all = testFiles();
-  const paths = positionals.map((path) => pathInClone(resolve(path)));
-  const isChosen = (file: string, path: string): boolean =>
-    file === path || (isAtOrBelow(file, path) && values.suite.includes(suiteOf(file)));
-  const chosen = all.filter((file) =>
-    (paths.length === 0 ? [""] : paths).some((path) => isChosen(file, path)),
+const unknownSuite = values.suite.find((name) => !SUITES.some((suite) => suite === name));
+if (unknownSuite !== undefined) refuseUsage(`there is no suite ${unknownSuite}`, USAGE);
+const paths = positionals.map((path) => pathInClone(resolve(path)));
+
+/** The test files at the given paths: the files to run, and the files of other suites. */
+function chooseFiles(): { readonly chosen: string[]; readonly leftOut: string[] } {
+  const found = testFiles().filter(
+    (file) => paths.length === 0 || paths.some((path) => isAtOrBelow(file, path)),
   );
-  const empty = paths.filter((path) => !chosen.some((file) => isChosen(file, path)));
-  if (empty.length > 0) console.error(`no test files in ${empty.join(", ")}`);
-  if (chosen.length === 0) process.exit(2);
-  return chosen;
+  const isChosen = (file: string): boolean =>
+    paths.includes(file) || values.suite.includes(suiteOf(file));
+  const chosen = found.filter(isChosen);
+  const leftOut = found.filter((file) => !isChosen(file));
+  const empty = paths.filter((path) => !chosen.some((file) => isAtOrBelow(file, path)));
+  if (empty.length > 0) console.error(`no test files to run in ${empty.join(", ")}`);
+  return { chosen, leftOut };
+}
+
+const countFiles = (count: number): string => (count === 1 ? "1 file" : `${count} files`);
+
+function printLeftOut(leftOut: readonly string[]): void {
+  for (const [suite, files] of Map.groupBy(leftOut, suiteOf)) {
+    const command = suite === "interop" ? "npm run interop" : `--suite ${suite}`;
+    console.log(`left out: ${countFiles(files.length)} of the suite ${suite} (use ${command})`);
+    if (paths.length === 0 || files.length > LEFT_OUT_SHOWN) continue;
+    for (const file of files) console.log(`  ${file}`);
+  }
 }
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1).padStart(5)} s`;
@@ -97,21 +121,40 @@ function printProblems(file: string, { failures, skipped }: FileResult): void {
   for (const name of skipped) console.log(`✖ ${name} (${file})\n  no test may be skipped\n`);
 }
 
+const { chosen, leftOut } = chooseFiles();
+if (chosen.length === 0) {
+  printLeftOut(leftOut);
+  process.exit(2);
+}
+if (values.watch) await runAtEachChange(process.argv.slice(2).filter((arg) => arg !== "--watch"));
+
+const coverage = values.coverage ? new Coverage() : undefined;
 const results = new Map<string, FileResult>();
-await inParallel(jobs, chosenFiles(), async (files) => {
-  using shared = new TestProcess();
+let hasFailed = false;
+await inParallel(jobs, chosen, async (files) => {
+  using shared = new TestProcess({ env: coverage?.env ?? {} });
   for (const file of files) {
+    if (values.bail && hasFailed) break;
     const order = { file: join(root, file), names: values.test, seed };
     const result = await shared.run(order, FILE_MS_MAX);
     results.set(file, result);
-    const state = result.failures.length + result.skipped.length === 0 ? "ok    " : "FAILED";
+    const isOk = result.failures.length + result.skipped.length === 0;
+    hasFailed ||= !isOk;
     const times = `${seconds(result.wallMs)} ${seconds(result.cpuMs)} CPU`;
+    const state = isOk ? "ok    " : "FAILED";
     console.log(`${state} ${times} ${String(result.passed).padStart(5)} ${file}`);
   }
+  await shared.end();
 });
 
 if (results.size > SLOWEST_SHOWN) printSlowest(results);
-warnAboveBudgets(results);
+// Counting the lines that run slows the tests down.
+if (coverage === undefined) warnAboveBudgets(results);
+else console.log(await coverage.report(paths));
+printLeftOut(leftOut);
+if (results.size < chosen.length) {
+  console.log(`left out: ${countFiles(chosen.length - results.size)} after a failure (--bail)`);
+}
 for (const [file, result] of results) printProblems(file, result);
 const sumOf = (count: (result: FileResult) => number): number =>
   [...results.values()].reduce((sum, result) => sum + count(result), 0);

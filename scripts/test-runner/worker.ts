@@ -1,5 +1,6 @@
 /** A process that runs the test files that its parent names, one after the other. */
 import asyncHooks from "node:async_hooks";
+import { takeCoverage } from "node:v8";
 import type { FileOrder, FileResult } from "./file-result.ts";
 
 // Node's runner follows every promise, only to name the test of an error that nothing caught. That makes tests on
@@ -10,6 +11,8 @@ const { runFile } = await import("./run-file.ts");
 asyncHooks.createHook = createHook;
 
 const report = (result: FileResult): void => {
+  // The parent kills this process after a failure, so it could not write its coverage at its exit.
+  if (result.failures.length > 0 && process.env.NODE_V8_COVERAGE !== undefined) takeCoverage();
   process.channel?.ref();
   process.send?.({ ...result, reached: globalThis.takeReachedMutants?.() });
 };
