@@ -18,7 +18,10 @@ const READ_BY_CONTROLLERS: readonly BrokerSettingName[] = [
   "delegation.token.max.lifetime.ms",
 ];
 
-/** Those that are changed on a node that is only a broker. It warns of them: with the controllers' defaults, new topics would get a single replica. */
+/**
+ * Returns the controller settings that are changed on a node that is only a broker. The node warns of them: with
+ * the controllers' defaults, new topics would get a single replica.
+ */
 export function settingsForControllers(config: BrokerConfig): string[] {
   if (config.get("process.roles").includes("controller")) return [];
   const changed = READ_BY_CONTROLLERS.filter(

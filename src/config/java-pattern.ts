@@ -24,7 +24,7 @@ export function javaPattern(pattern: string): JavaPattern {
 interface Part {
   readonly source: string;
   readonly mayBeEmpty: boolean;
-  /** It has alternatives or repetitions. */
+  /** Whether the part has alternatives or repetitions. */
   readonly hasChoices: boolean;
   /** The groups that take part in each of its matches. */
   readonly certainGroups: readonly number[];

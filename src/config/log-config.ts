@@ -21,7 +21,7 @@ export interface LogConfig {
   readonly indexIntervalBytes: number;
   /** -1 keeps records for ever. */
   readonly retentionMs: number;
-  /** Of one partition; -1 keeps everything. */
+  /** The maximum size of one partition; -1 keeps everything. */
   readonly retentionBytes: number;
   readonly flushMessages: number;
   readonly flushMs: number;

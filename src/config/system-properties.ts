@@ -28,7 +28,7 @@ export const systemProperties: ReadonlySet<string> = new Set([
   DEFAULT_TRUST_STORE,
 ]);
 
-/** Those of them in `KAFKA_OPTS`. */
+/** Returns the supported system properties that `KAFKA_OPTS` sets. */
 export function systemPropertiesIn(javaOptions: string): Map<string, string> {
   return new Map([...javaPropertiesIn(javaOptions)].filter(([name]) => systemProperties.has(name)));
 }

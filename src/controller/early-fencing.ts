@@ -22,7 +22,7 @@ interface Signs {
   readonly epoch: number;
   /** When its listener was found closed. */
   endedMs: number;
-  /** That of its last heartbeat, while it is open. */
+  /** The connection of the broker's last heartbeat, while it is open. */
   connection: ClientConnection | undefined;
   disconnectedMs: number;
   isFencedEarly: boolean;

@@ -49,7 +49,7 @@ export interface FeaturesView {
 export interface QuorumListener {
   /** This node leads the quorum, and may append from now on. */
   elected(): void;
-  /** It leads no more. What was not committed may be lost. */
+  /** Called when this node no longer leads. Uncommitted records may be lost. */
   resigned(reason: string): void;
   /** Records below `endOffset` are committed, and the listeners of the metadata have them. */
   committed(endOffset: number): void;

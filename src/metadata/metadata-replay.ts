@@ -6,7 +6,7 @@ import type { MetadataBatch } from "./metadata-batch.ts";
 /** A metadata transaction that has no end in the log. */
 interface UnfinishedTransaction {
   readonly records: readonly ClusterRecord[];
-  /** Of its last batch. */
+  /** The provenance of the transaction's last batch. */
   readonly provenance: Provenance;
 }
 
@@ -21,7 +21,7 @@ export interface ReplayedMetadata {
 export class MetadataReplay {
   #delta = new MetadataDelta(MetadataImage.empty);
   #transaction: ClusterRecord[] | undefined;
-  /** Of the last batch outside of transactions. */
+  /** The provenance of the last batch outside of transactions. */
   #provenance = MetadataImage.empty.provenance;
   #transactionProvenance = MetadataImage.empty.provenance;
 

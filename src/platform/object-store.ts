@@ -69,7 +69,7 @@ export interface GetOptions extends CallOptions {
 export interface ListOptions extends CallOptions {
   /** The `next` of the previous page. */
   readonly page?: string | undefined;
-  /** Of objects and folders together. The default and the most is {@link LIST_PAGE_MAX}. */
+  /** The maximum number of objects and folders together. {@link LIST_PAGE_MAX} is the default and the upper bound. */
   readonly limit?: number | undefined;
   /** Keys with another `/` after the prefix are not listed, but summed up in `folders`. */
   readonly shallow?: boolean | undefined;

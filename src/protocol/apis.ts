@@ -145,7 +145,7 @@ interface Row {
 const BROKER = ["broker"] as const;
 const CONTROLLER = ["controller"] as const;
 const BOTH = ["broker", "controller"] as const;
-/** Of retired APIs and flexible versions that do not exist. */
+/** The version of retired APIs, and of flexible versions that do not exist. */
 const NONE = -1;
 
 const rows: Readonly<Record<keyof typeof ApiKey, Row>> = {

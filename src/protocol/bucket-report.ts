@@ -62,7 +62,7 @@ const bucketReport = struct("BucketReport", {
   backupIntervalMs: int64("0+"),
   /** −1 if the broker knows no complete recovery point. */
   completePointAgeMs: int64("0+"),
-  /** Of the newest point. */
+  /** The number of partitions that are not up to date in the newest point. */
   stalePartitions: int32("0+"),
   restore: nested("0+", restoreReport, { tag: 5, taggedVersions: "0+" }),
   /** The generation of the last claim of the cluster, or 0. */

@@ -278,7 +278,7 @@ export function serveQuorum(driver: AnsweringReplica, listener: FakeBroker): voi
 /** Controllers of one quorum in a simulated world. */
 export class Quorum {
   readonly world: SimWorld;
-  /** Of the voters. Later ids are observers. */
+  /** The ids of the voters. Later ids are observers. */
   readonly ids: readonly number[];
   readonly voters: VoterSet;
   readonly members: readonly QuorumMember[];

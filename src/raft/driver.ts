@@ -65,7 +65,7 @@ export interface RaftDriverOptions<T> {
   readonly selfEndpoints: readonly VoterEndpoint[];
   /** The way to the other voters. Without it only a quorum of one can be opened. */
   readonly peers?: Peers;
-  /** Those of `controller.quorum.voters`; empty if the voters are in the log. */
+  /** The voters of `controller.quorum.voters`; empty if the voters are in the log. */
   readonly staticVoters: VoterSet;
   readonly codec: RecordCodec<T>;
   readonly listener: RaftListener<T>;

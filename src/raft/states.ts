@@ -64,7 +64,7 @@ export interface FetchedSnapshot {
   readonly id: OffsetAndEpoch;
   /** Bytes that have arrived. */
   readonly position: number;
-  /** It is being loaded; nothing is fetched until that is done. */
+  /** Whether the snapshot has arrived completely and is being loaded. Nothing is fetched until that is done. */
   readonly isWhole: boolean;
 }
 

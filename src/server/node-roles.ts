@@ -72,7 +72,7 @@ export class NodeRoles {
   readonly quorumRequests: PeerRequests;
   /** No other node is needed for the quorum, but brokers may join. */
   readonly isOnlyController: boolean;
-  /** Of a node with the role `broker`. */
+  /** The broker's lifecycle, if the node has the role `broker`. */
   readonly lifecycle: BrokerLifecycle | undefined;
   /** Unless sessions alone count. */
   readonly brokerWatches: BrokerWatches | undefined;

@@ -21,11 +21,14 @@ const CLIENT_PORT = 9092;
 const QUORUM_PORT = 9093;
 
 export interface SimulatedClusterOptions {
-  /** Of the voters. Without roles the cluster is one node on the host `broker`, with the defaults of `moldau start`. */
+  /**
+   * The roles of the voters. Without roles the cluster is one node on the host `broker`, with the defaults of
+   * `moldau start`.
+   */
   readonly roles?: string;
   /** Ids of the voters; three by default. */
   readonly voters?: readonly number[];
-  /** Of the simulated world. */
+  /** The seed of the simulated world. */
   readonly seed?: number;
   /** Settings of all nodes, each `name=value`. */
   readonly set?: readonly string[];

@@ -21,7 +21,7 @@ export interface RunResult {
   readonly seed: number;
   readonly violation: Violation | undefined;
   readonly step: number;
-  /** Of all events. */
+  /** The hash of all events. */
   readonly hash: string;
   readonly events: number;
   readonly virtualMs: number;

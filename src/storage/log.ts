@@ -60,7 +60,7 @@ export class Log implements TopicPartition {
   readonly topicId: Uuid | undefined;
   readonly directory: LogDirectory;
   readonly folder: string;
-  /** That of its directory. Writers of many bytes ask it how long to wait. */
+  /** The throttle of the log's directory. Writers of many bytes ask it how long to wait. */
   readonly throttle: WriteThrottle;
   readonly truncation: LogTruncation;
   readonly retention: LogRetention;

@@ -49,12 +49,12 @@ export interface TestNode {
   readonly id: number;
   /** In the simulated network. */
   readonly host: string;
-  /** Of its data. */
+  /** The data directory of the node. */
   readonly directory: string;
 }
 
 export interface ConfigOptions {
-  /** Those of the test, by their names. */
+  /** The settings that the test has given, by name. */
   readonly settings: Readonly<Record<string, string | number | boolean>>;
   readonly tier: boolean;
   /** How many the cluster has. */

@@ -31,8 +31,8 @@ export interface BrokerLifecycleOptions {
   readonly listeners: readonly EndpointImage[];
   readonly controller: ControllerChannel;
   /**
-   * Of a cluster with several controllers: heartbeats go on as long as the broker runs, and wait for an active
-   * controller. Without it the controller is in this process, and answers at once.
+   * The heartbeats in a cluster with several controllers. They continue as long as the broker runs, and wait for an
+   * active controller. Without this option the controller is in this process, and answers at once.
    */
   readonly heartbeats?: { readonly clock: Clock; readonly intervalMs: number };
   /** With the controller in this process all records, else the committed ones. */

@@ -10,8 +10,9 @@ const DOWNLOADS_MAX = 16;
 export class BucketReads<Key> {
   readonly waitFor = new Set<FetchSource>();
   /**
-   * They end no wait, and only a response without records has them. Clients pause after an error, and some drop the whole
-   * response, which would hold up the recent records of other partitions.
+   * The errors of failed downloads. They do not end a wait, and are sent only in a response without records.
+   * Clients pause after an error, and some drop the whole response, which would hold up the recent records of other
+   * partitions.
    */
   readonly failures = new Map<Key, ErrorCode>();
   #downloads = 0;

@@ -30,7 +30,10 @@ const LEADER_VERSION = 16;
 const READ_COMMITTED = 1;
 /** A fetch that has records and has waited this long for the disk leaves other old records to the next fetch. */
 const DISK_WAIT_MS_MAX = 200;
-/** It leaves no records behind for lack of room, so it does not end the wait. */
+/**
+ * The result for records that are not downloaded yet. It leaves no records behind for lack of room, so it does not
+ * end the wait.
+ */
 const NOT_DOWNLOADED = emptyRead(ErrorCode.NONE, Infinity);
 
 /** A partition that a fetch has looked at, and the offset up to which it could be read then. */

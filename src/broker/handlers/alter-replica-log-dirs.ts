@@ -13,7 +13,7 @@ import { route, type Uses } from "./route.ts";
 type Parts = Uses<"logManager" | "replicaMoves" | "replicas">;
 type TopicAnswer = NonNullable<AlterReplicaLogDirsResponseInput["results"]>[number];
 
-/** Of a folder, in common file systems. */
+/** The maximum length of a directory name in common file systems. */
 const NAME_LENGTH_MAX = 255;
 /** What the folder of a copy has behind its topic and partition: `.<32 hex>-future`, and a dash. */
 const FUTURE_NAME_LENGTH = 41;

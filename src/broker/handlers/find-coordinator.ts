@@ -32,7 +32,7 @@ const KEY_TYPE_GROUP = 0;
 const KEY_TYPE_TRANSACTION = 1;
 const KEY_TYPE_SHARE = 2;
 const SHARE_VERSION = 6;
-/** Of a share partition: the group, the id of the topic, and the partition. */
+/** The key of a share partition: the group, the id of the topic, and the partition. */
 const SHARE_KEY = /^.+:[\w-]{22}:\d+$/;
 
 /**

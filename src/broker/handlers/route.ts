@@ -87,7 +87,7 @@ export interface BrokerParts {
   readonly scanThreads: ScanThreads;
   readonly fetchSessions: FetchSessions;
   readonly fetchMemory: FetchMemory;
-  /** Of replicas that fetch from this broker. */
+  /** The quota for replicas that fetch from this broker. */
   readonly leaderQuota: ReplicationQuota;
   readonly readyFetches: ReadyFetches;
   readonly quotas: ClientQuotas;

@@ -158,7 +158,7 @@ async function acknowledge(
 /** What a fetch can wait for after a pass through its partitions. */
 interface Pass {
   readonly shared: readonly SharePartition[];
-  /** Those of them that do not wait for the bucket. */
+  /** The partitions in `shared` that do not wait for the bucket. */
   readonly idle: readonly SharePartition[];
   readonly bucket: BucketReads<SessionPartition>;
 }

@@ -55,7 +55,10 @@ export class FollowedPartitions {
     return this.#all.get(key);
   }
 
-  /** They include all replicas in directories that are full or offline, because those must leave the session. */
+  /**
+   * The partitions to fetch. They include all replicas in directories that are full or offline, because those must
+   * leave the session.
+   */
   active(): ReadonlyMap<string, Followed> {
     for (const { isFull, isOffline } of this.#directories) {
       if (isFull || isOffline) this.activateAll();

@@ -99,7 +99,7 @@ export class LeaderFetcher {
   readonly #tieredStarts: TieredStarts;
   #connection: BrokerConnection | undefined;
   #failures = 0;
-  /** Those under way. Their lines are summed up together. */
+  /** The number of truncations in progress. Their log lines are summed up together. */
   #truncations = 0;
   #isRunning = false;
   #isClosed = false;

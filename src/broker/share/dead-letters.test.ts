@@ -61,7 +61,7 @@ let count = 0;
 
 interface QueueOptions {
   readonly topic?: string;
-  /** Of the topic; `undefined` does not create it. */
+  /** The settings of the topic. With `undefined` the topic is not created. */
   readonly configs?: Readonly<Record<string, string>> | undefined;
   readonly isCopied?: boolean;
   readonly mayCreate?: boolean;

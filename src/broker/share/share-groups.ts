@@ -18,7 +18,7 @@ import type { ShareStateClient } from "./share-state-client.ts";
 export interface ShareGroupsOptions extends DeadLettersOptions {
   readonly replicas: ReplicaManager;
   readonly state: ShareStateClient;
-  /** Of this broker. */
+  /** The share coordinator of this broker. */
   readonly coordinator: ShareCoordinator;
 }
 

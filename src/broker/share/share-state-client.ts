@@ -72,7 +72,7 @@ export interface ShareStateClientOptions {
   readonly metadata: MetadataView;
   readonly replicas: ReplicaManager;
   readonly topicCreator: TopicCreator;
-  /** Of this broker. */
+  /** The share coordinator of this broker. */
   readonly coordinator: ShareCoordinator;
 }
 

@@ -19,7 +19,7 @@ export interface Situation {
   readonly reachedBy:
     | { readonly host: string; readonly port: number; readonly here: boolean }
     | undefined;
-  /** It is the only broker, so the address that reached the cluster also reaches it. */
+  /** Whether this is the only broker, so the address that reached the cluster also reaches it. */
   readonly isOnly: boolean;
 }
 

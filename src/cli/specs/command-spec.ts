@@ -42,7 +42,7 @@ export interface Command<O extends Declarations = Declarations> {
   readonly examples?: readonly Example[];
   /** Not shown in the list of commands. */
   readonly hidden?: boolean;
-  /** It changes something, so it has `--dry-run` and `--yes`. */
+  /** Whether the command changes something, so it has `--dry-run` and `--yes`. */
   readonly changes?: boolean;
   /** The fields of its output, which `--schema` prints. */
   readonly shape?: () => Promise<Shape>;

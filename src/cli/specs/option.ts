@@ -170,7 +170,7 @@ export function readOptions<O extends Declarations>(
   return Object.fromEntries(entries) as Values<O>;
 }
 
-/** Those of the named options that the command line has. */
+/** Returns the options among `names` that are given on the command line. */
 export function givenOf<O, const Name extends keyof O>(options: O, names: readonly Name[]): Name[] {
   return names.filter((name) => {
     const value: unknown = options[name];

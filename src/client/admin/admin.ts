@@ -302,10 +302,7 @@ export class Admin implements AsyncDisposable {
     return listOffsets(this.#cluster, queries, options);
   }
 
-  /**
-   * Deletes the records of partitions up to an offset (KIP-107); returns one outcome for each partition and does not
-   * throw.
-   */
+  /** Deletes the records of partitions up to an offset (KIP-107); returns one outcome for each partition and does not throw. */
   deleteRecords(
     records: readonly RecordsToDelete[],
     options: CallOptions = {},
@@ -388,10 +385,7 @@ export class Admin implements AsyncDisposable {
     return only(await describeConfigs(this.#cluster, [resource], options));
   }
 
-  /**
-   * Reads the settings of several resources, with one request to each broker; returns one outcome for each and does
-   * not throw.
-   */
+  /** Reads the settings of several resources, with one request to each broker; returns one outcome for each and does not throw. */
   describeConfigsOf(
     resources: readonly ConfigResource[],
     options: DescribeConfigsOptions = {},
@@ -399,10 +393,7 @@ export class Admin implements AsyncDisposable {
     return describeConfigs(this.#cluster, resources, options);
   }
 
-  /**
-   * Changes settings of a resource and keeps the others (KIP-339). Throws `INVALID_CONFIG`. All changes are made, or
-   * none.
-   */
+  /** Changes settings of a resource and keeps the others (KIP-339). Throws `INVALID_CONFIG`. All changes are made, or none. */
   async alterConfigs(
     resource: ConfigResource,
     changes: ConfigChanges,
@@ -592,10 +583,7 @@ export class Admin implements AsyncDisposable {
     return (await findPrograms(this.#cluster, options)).programs.map(({ name }) => name);
   }
 
-  /**
-   * Returns the topology, instances and metrics of a stream program. Throws `GROUP_ID_NOT_FOUND` if there is no
-   * such program.
-   */
+  /** Returns the topology, instances and metrics of a stream program. Throws `GROUP_ID_NOT_FOUND` if there is no such program. */
   describeStreamProgram(name: string, options: CallOptions = {}): Promise<StreamProgram> {
     return describeStreamProgram(this.#cluster, name, options);
   }
@@ -661,9 +649,7 @@ export class Admin implements AsyncDisposable {
 
   // Security and quotas
 
-  /**
-   * Lists the ACLs that match a filter, or all ACLs without a filter. Throws `SECURITY_DISABLED` without an authorizer.
-   */
+  /** Lists the ACLs that match a filter, or all ACLs without a filter. Throws `SECURITY_DISABLED` without an authorizer. */
   describeAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<readonly AclBinding[]> {
     return describeAcls(this.#cluster, filter, options);
   }
@@ -793,10 +779,7 @@ export class Admin implements AsyncDisposable {
     return fenceProducers(this.#cluster, transactionalIds, options);
   }
 
-  /**
-   * Aborts the transaction of a transactional id and fences its producer, even in a prepared two-phase commit
-   * (KIP-939).
-   */
+  /** Aborts the transaction of a transactional id and fences its producer, even in a prepared two-phase commit (KIP-939). */
   async forceTerminateTransaction(
     transactionalId: string,
     options: CallOptions = {},

@@ -106,7 +106,10 @@ export async function listTopicsAt(
   return listOf(topics, { includeInternal: true });
 }
 
-/** Those of the topics that this client may not read. A missing topic counts only if the client may not describe it. */
+/**
+ * Returns the given topics that this client may not read. A missing topic counts only if the client may not
+ * describe it.
+ */
 export async function unreadableTopics(
   cluster: Cluster,
   topics: readonly string[],

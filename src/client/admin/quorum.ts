@@ -176,7 +176,10 @@ export function successorOf(
   return isLater && voter.directoryId !== null ? latest : undefined;
 }
 
-/** Of the directories with which a node has followed the log, the one that has fetched last. */
+/**
+ * Returns the observer entry of a node that has fetched last. A node has one entry for each directory with which it
+ * has followed the log.
+ */
 export function latestObserver(
   observers: readonly QuorumReplica[],
   nodeId: number,

@@ -47,7 +47,7 @@ export class ScriptedCoordinator {
   readonly lookups: string[] = [];
   /** Warnings of the client. */
   readonly warnings: string[] = [];
-  /** Of the feature `transaction.version`. */
+  /** The level of the feature `transaction.version`. */
   level = 2;
   producerId = PRODUCER_ID;
   readonly #world: SimWorld;

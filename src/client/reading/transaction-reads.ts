@@ -18,7 +18,7 @@ const running = new AsyncLocalStorage<TransactionReads>();
 export class TransactionReads {
   readonly #undo = new Map<unknown, (isOutcomeKnown: boolean) => void>();
 
-  /** Those of the function that is calling; `undefined` outside of transactions. */
+  /** The reads of the calling transaction function; `undefined` outside of transactions. */
   static get current(): TransactionReads | undefined {
     return running.getStore();
   }

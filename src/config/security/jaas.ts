@@ -16,7 +16,7 @@ export const LOGIN_MODULES = {
   plain: "org.apache.kafka.common.security.plain.PlainLoginModule",
   scram: "org.apache.kafka.common.security.scram.ScramLoginModule",
   oauth: "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
-  /** It may stand beside the others in a file, and has no effect without GSSAPI. */
+  /** This module may appear beside the others in a file, and has no effect without GSSAPI. */
   kerberos: "com.sun.security.auth.module.Krb5LoginModule",
 } as const;
 

@@ -92,7 +92,7 @@ const STORAGE_LIMITS: Readonly<Record<string, Limit>> = {
   },
 };
 
-/** They say where the objects are, as `--tier` does. */
+/** The settings that say where the objects are, as `--tier` does. */
 const PLACE_SETTINGS = ["storage.root", "storage.s3.bucket.name", "key.prefix"];
 const KEY_SETTINGS = ["storage.aws.access.key.id", "storage.aws.secret.access.key"];
 

@@ -43,7 +43,7 @@ async function resultOf(response: Response, error: Error | undefined): Promise<C
   if (type.startsWith("text/event-stream")) return { result: "started" };
   if (!type.startsWith("application/json")) return { result: response.ok ? "done" : "failed" };
   const answer = (await response.clone().json()) as {
-    /** Of an action for several names. */
+    /** The results of an action for several names. */
     readonly results?: readonly { readonly problem?: { readonly code: string } }[];
     /** The partitions of a move. */
     readonly rows?: readonly { readonly code?: string }[];

@@ -16,7 +16,7 @@ export interface UserRights {
   readonly mayDescribeConfigs: boolean;
   /** Whether the user may alter the cluster. */
   readonly mayAlter: boolean;
-  /** Of the topics whose content a session keeps in memory, those that the user may not read. */
+  /** The topics whose content the session keeps in memory, but which the user may not read. */
   readonly unreadable: readonly string[];
 }
 

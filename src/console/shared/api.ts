@@ -136,7 +136,7 @@ export interface NodeRow {
   readonly isActive: boolean;
   /** `fenced`: registered, but not in service. */
   readonly state: "in service" | "fenced" | "unknown";
-  /** It was asked and did not answer. */
+  /** Set if the node was asked and did not answer. */
   readonly isSilent?: true;
   readonly leaders: number;
   readonly preferredLeaders: number;
@@ -288,7 +288,7 @@ export interface OverviewSample extends Counted {
   readonly fenced: number;
   /** Missing until the nodes were asked. */
   readonly health?: HealthInfo;
-  /** Those of `health`, then those of groups. */
+  /** The warnings of `health`, followed by the warnings about groups. */
   readonly warnings: readonly Warning[];
   /** The broker's process, if it has started the console. */
   readonly process?: {
@@ -347,7 +347,7 @@ export interface GroupRow extends Counted {
   readonly isStuck: boolean;
   /** In an assigned partition, the same record has been the next one for 30 seconds. */
   readonly isStalled?: true;
-  /** It is stuck, and its members start again and again. At most times it may have none. */
+  /** Whether the group is stuck and its members restart repeatedly. It may have no members most of the time. */
   readonly isRestarting: boolean;
   /**
    * When the oldest record was written that the group has not read, to a few percent of its age. Missing without lag, and

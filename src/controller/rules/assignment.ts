@@ -44,7 +44,7 @@ export function assignManually(
   assignments: readonly (readonly number[])[],
   options: {
     readonly firstPartition: number;
-    /** Of the topic. Default: that of the first partition in the request. */
+    /** The replication factor of the topic. Default: that of the first partition in the request. */
     readonly replicationFactor: number | undefined;
   },
 ): AssignmentOutcome {

@@ -11,7 +11,10 @@ import type { FindingsOf } from "./unclean-recovery.ts";
 export type ChangeReason = (before: MetadataImage, partition?: PartitionImage) => string;
 
 export interface SubmitOptions {
-  /** Of a decision that may change brokers, leaders or replicas: the changes are logged with it. Not with `inSteps`. */
+  /**
+   * The reason of a decision that may change brokers, leaders or replicas, which is logged with the changes. Cannot
+   * be combined with `inSteps`.
+   */
   readonly reason?: ChangeReason;
   /** Writes thousands of records in steps, as a metadata transaction, so that other requests get their turn. */
   readonly inSteps?: boolean;
@@ -77,7 +80,10 @@ export interface ControllerApi<Request, Response> {
     apiVersion: number,
     asked: Asked,
   ): Promise<Response>;
-  /** Of an API that creates or deletes partitions: from here clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
+  /**
+   * For an API that creates or deletes partitions: the first version in which clients know
+   * THROTTLING_QUOTA_EXCEEDED (KIP-599).
+   */
   readonly strictQuotaVersion?: number;
   /** The response that refuses everything in the request with one error. */
   refuse(request: Request, error: ApiError): Response;

@@ -22,7 +22,7 @@ export interface PartitionIntent {
   readonly isAcceptableLeader: (brokerId: number) => boolean;
   /** The first replica leads if it can. Default: the leader stays if it can. */
   readonly election?: "preferred";
-  /** It leads if no replica can be elected cleanly. An unclean recovery has chosen it. */
+  /** The replica that an unclean recovery has chosen. It leads if no replica can be elected cleanly. */
   readonly uncleanLeader?: number | undefined;
 }
 

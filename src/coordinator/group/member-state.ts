@@ -1,9 +1,9 @@
 /** States of a member in the record of its assignment. */
 export const MemberState = {
   STABLE: 0,
-  /** It has to revoke partitions or tasks before it gets its next epoch. */
+  /** The member has to revoke partitions or tasks before it gets its next epoch. */
   UNREVOKED: 1,
-  /** It has its epoch, and waits for partitions or tasks that other members still have. */
+  /** The member has its epoch, and waits for partitions or tasks that other members still have. */
   UNRELEASED: 2,
 } as const;
 

@@ -24,7 +24,7 @@ export interface ShareState {
   readonly snapshotEpoch: number;
   /** Grows when the offsets of the group are changed. */
   readonly stateEpoch: number;
-  /** Of the partition's leader that read the state last. */
+  /** The epoch of the partition's leader that read the state last. */
   readonly leaderEpoch: number;
   /** The first record that is not done; -1 before the group has begun. */
   readonly startOffset: number;

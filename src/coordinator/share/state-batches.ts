@@ -35,8 +35,8 @@ export function mergeBatches(
 }
 
 /**
- * Of two states of a record, that of the later delivery counts, and within one delivery the later state. Otherwise a delayed
- * write would undo an acknowledgement, and the record would be delivered again.
+ * Chooses between two states of a record: the later delivery wins, and within one delivery the later state.
+ * Otherwise a delayed write would undo an acknowledgement, and the record would be delivered again.
  */
 function laterState(one: StateBatch, other: StateBatch): StateBatch {
   const lead = one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState;

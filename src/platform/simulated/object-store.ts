@@ -68,7 +68,7 @@ export interface BucketFault {
 }
 
 export interface BucketConditions {
-  /** Of a request, and again of its answer. */
+  /** The minimum delay of a request, which applies again to its response. */
   delayMsMin: number;
   delayMsMax: number;
   /** The share of calls that get a random fault. */
@@ -104,9 +104,9 @@ export class SimObjectStore {
   /** By their whole names, as in `s3://bucket/prefix/key`. Tests may change them. */
   readonly objects = new Map<string, SimObject>();
   readonly counts = { put: 0, get: 0, delete: 0, list: 0, bytesPut: 0, bytesGot: 0 };
-  /** They are called after a call has taken effect. */
+  /** Listeners that are called after a call has taken effect. */
   readonly listeners = new Set<(call: BucketCall) => void>();
-  /** They are called while a process sends a call. */
+  /** Listeners that are called while a process sends a call. */
   readonly sendListeners = new Set<(call: BucketCall) => void>();
   /** Calls that have failed, and will still take effect. */
   readonly lateCalls = new Set<BucketCall>();

@@ -6,7 +6,7 @@ import type { MetadataDirectory } from "./metadata-directory.ts";
 
 /** How long snapshots and the log below them are kept (`metadata.max.retention.*`). */
 export interface SnapshotRetention {
-  /** Of the log and its snapshots together. Negative: no bound. */
+  /** The maximum size of the log and its snapshots together. A negative value sets no limit. */
   readonly bytes: number;
   /** Negative: no bound. */
   readonly ms: number;

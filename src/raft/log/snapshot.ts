@@ -54,7 +54,10 @@ export class SnapshotBuilder {
   readonly #write: (batch: Buffer) => void;
   readonly #batchBytesMax: number;
   #builder: BatchBuilder | undefined;
-  /** Of all records in the batch: Apache Kafka refuses metadata records with other timestamps than their batch. */
+  /**
+   * The timestamp of all records in the batch. Apache Kafka refuses metadata records whose timestamp differs from
+   * their batch's.
+   */
   #batchTimeMs = 0;
   #nextOffset = 0;
   #finished = false;

@@ -111,7 +111,7 @@ class Parser {
   /** Also the queue of nodes to fill: a chain of references needs no stack. */
   readonly #nodes = new Map<JsonObject, JsonNode>();
   #unresolved: string | undefined;
-  /** Of the node that is being filled. */
+  /** Whether the node that is being filled is checked strictly. */
   #isStrict = false;
   #isOldDraft = false;
 

@@ -109,7 +109,10 @@ class Builder {
     };
   }
 
-  /** Those of the text come first: a message names its type by their positions. */
+  /**
+   * Returns the message types of a block. Declared messages come before groups, because a record names its type by
+   * its position.
+   */
   #messages(block: ProtoBlock, scope: ProtoScope): MessageInit[] {
     const messages = [...block.messages, ...groupsOf(block)];
     return messages.map((message) => this.#message(message, scope.inner(message.name)));

@@ -15,7 +15,7 @@ interface IndexedAcl {
   readonly acl: Acl;
   readonly patternKey: string;
   readonly ownerKey: string;
-  /** Of an ACL for a range of hosts. */
+  /** The address range, if the ACL is for a range of hosts. */
   readonly range: HostRange | undefined;
 }
 

@@ -9,7 +9,7 @@ export class TokenBucket {
   #tokens: number;
   #updatedMs: number;
 
-  /** It begins full. `limit` is in credits per second. */
+  /** The bucket begins full. `limit` is in credits per second. */
   constructor({ count, sizeMs }: QuotaWindows, limit: number, nowMs: number) {
     this.#burstSeconds = (count * sizeMs) / 1000;
     this.#tokens = this.#burstSeconds * limit;

@@ -33,7 +33,7 @@ interface FirstRound {
   readonly firstBare: string;
   readonly serverFirst: string;
   readonly credential: StoredScramCredential;
-  /** Of a login with a delegation token. */
+  /** The token's credential, if the login uses a delegation token. */
   readonly token: TokenCredential | undefined;
 }
 

@@ -448,7 +448,7 @@ export class ClientConnection implements Receiver, MemoryHolder {
     this.#host.buffers.keep(keptBytes);
   }
 
-  /** It has its response. */
+  /** Releases the memory of a request that has its response. */
   letGo(frameBytes: number, keptBytes: number): void {
     this.#inFlightBytes -= frameBytes;
     this.#host.buffers.letGo(keptBytes);

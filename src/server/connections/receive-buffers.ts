@@ -144,7 +144,7 @@ export class ReceiveBuffers {
     this.#usedBytes += bytes;
   }
 
-  /** They have their responses. */
+  /** Releases the bytes of requests that have their responses. */
   letGo(bytes: number): void {
     this.#usedBytes -= bytes;
     this.#scheduleWake();

@@ -18,7 +18,7 @@ export class DeletedUsers {
   readonly #clock: Clock;
   readonly #lines: RepeatedLines;
   readonly #watched = new Map<ClientConnection, Watched>();
-  /** It runs only while connections are watched. */
+  /** A timer that runs only while connections are watched. */
   #timer: Timer | undefined;
 
   constructor(clock: Clock, lines: RepeatedLines) {

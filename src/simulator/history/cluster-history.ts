@@ -116,7 +116,7 @@ export type ClusterEvent =
   | {
       readonly kind: "resources used";
       readonly node: number;
-      /** Of its clients and other nodes. */
+      /** The number of connections from the node's clients and from other nodes. */
       readonly connections: number;
       readonly openFiles: number;
       /** Timers and messages of the whole world. */

@@ -15,7 +15,7 @@ export type BatchState =
   | "refused"
   /** The producer has stopped trying; it may be in the log. */
   | "given up"
-  /** It was in the log, and a power loss took it before it was synced. */
+  /** The batch was in the log, and a power loss took it before it was synced. */
   | "lost";
 
 /** A batch that a producer sent. */

@@ -49,7 +49,7 @@ export interface ClientsPlan {
   readonly sharers: number;
   /** Members of a streams group. */
   readonly streamers: number;
-  /** They miss some of the responses that have tasks, as after a timeout. */
+  /** Whether the members of the streams group miss some of the responses that have tasks, as after a timeout. */
   readonly losesTasks: boolean;
 }
 

@@ -36,7 +36,7 @@ const clusterFaultKinds = [
 /** The faults that a cluster of several nodes may have. */
 export type ClusterFaultKind = (typeof clusterFaultKinds)[number];
 
-/** Those that take unsynced data. */
+/** The faults that lose unsynced data. */
 const powerLossKinds: readonly ClusterFaultKind[] = [
   "power loss",
   "several power losses",

@@ -4,7 +4,7 @@ import type { SimRandom } from "../../platform/simulated/random.ts";
 /** Requests between nodes that a fault delays. */
 export interface LateRequests {
   readonly apis: readonly number[];
-  /** Of each such request; lower for those that nodes send all the time. */
+  /** The probability that such a request is delayed. It is lower for requests that nodes send all the time. */
   readonly probability: number;
 }
 

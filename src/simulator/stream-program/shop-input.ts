@@ -103,7 +103,7 @@ export class ShopInput implements ShopFacts {
     this.#producer.post(orders, { key: id, value, timestamp: time });
   }
 
-  /** It may come too early or too late to match its order. */
+  /** Sends a payment, which may come too early or too late to match its order. */
   #payment(): void {
     const order = this.#random.pick(this.orders.slice(-2 * this.#ordersMax));
     if (order.paidAt !== undefined) return;

@@ -5,7 +5,7 @@ import { OBJECT_KINDS, objectKey } from "../../tiering/objects/object-keys.ts";
 import { BUCKET } from "../knobs/tiering-plan.ts";
 
 export interface KnownSegment extends RemoteSegment {
-  /** Of its objects, first that with the records. */
+  /** The URLs of the segment's objects, first the one with the records. */
   readonly urls: readonly string[];
   state: SegmentState;
   wasFinished: boolean;

@@ -10,7 +10,10 @@ import { producerOfVersion, transactionErrors } from "./transactional-programs.t
 const KEYS = 4;
 const DELETE_PROBABILITY = 0.2;
 const ABORT_PROBABILITY = 0.35;
-/** Of the next transaction at once: a late message of one transaction does its harm in the next. */
+/**
+ * The probability that the next transaction begins at once. A late message of one transaction does its harm in the
+ * next.
+ */
 const NEXT_PROBABILITY = 0.6;
 const OPEN_MS_MAX = 400;
 /** An impatient program aborts while its records or offsets are still on their way. */

@@ -31,7 +31,7 @@ export class ClientCopier extends ClientActor {
     void this.#copyAll(session);
   }
 
-  /** It works all the time. The scene only ends its sessions. */
+  /** Does nothing, because the copier works all the time. The scene only ends its sessions. */
   protected act(): void {}
 
   async #copyAll(session: ClientSession): Promise<void> {

@@ -28,7 +28,7 @@ const AUDIT_HOST = "client-audit";
 /** Virtual time in which consumers must reach the end after all faults are healed. */
 const CATCH_UP_MS_MAX = 4 * 60_000;
 const LOOK_MS = 100;
-/** They may not exist yet. */
+/** Internal topics, which may not exist yet. */
 const INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state"] as const;
 const REGISTRATION_LOOKS_MAX = 100;
 

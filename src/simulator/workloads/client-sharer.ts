@@ -38,7 +38,7 @@ export class ClientSharer extends ClientActor {
     void this.#workOnAll(session);
   }
 
-  /** It works all the time. The scene only ends its sessions. */
+  /** Does nothing, because the share consumer works all the time. The scene only ends its sessions. */
   protected act(): void {}
 
   async #workOnAll(session: ClientSession): Promise<void> {

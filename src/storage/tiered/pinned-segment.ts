@@ -23,7 +23,7 @@ export class PinRevokedError extends MoldauError {
 /** The pinned records, described as a finished segment. */
 export interface SegmentContent {
   readonly sizeBytes: number;
-  /** Of records without timestamps: the time at which the file was last changed. */
+  /** The largest timestamp. For records without timestamps, the time at which the file was last changed. */
   readonly maxTimestampMs: number;
   /** The epochs of the records that were not deleted, each with its first offset in the segment. */
   readonly leaderEpochs: readonly LeaderEpochEntry[];

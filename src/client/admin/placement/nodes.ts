@@ -24,7 +24,7 @@ export interface NodeDescription {
   /** Partitions whose preferred leader it is. */
   readonly preferredLeaders: number;
   readonly replicas: number;
-  /** Those replicas that are behind their leaders. */
+  /** The number of this node's replicas that are behind their leaders. */
   readonly outOfSync: number;
   /** How much smaller they are than their leaders; null if the brokers do not say. */
   readonly behindBytes: number | null;

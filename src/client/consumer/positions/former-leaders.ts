@@ -16,11 +16,11 @@ function isAfterLeader(cluster: Cluster, partition: TopicPartition, epoch: numbe
 }
 
 /**
- * Of partitions with the epochs of their positions, those whose cached leader must not be asked. Newer leaders are in
- * the cache afterwards.
+ * Takes partitions with the epochs of their positions, and returns the ones whose cached leader must not be asked.
+ * Newer leaders are in the cache afterwards.
  *
- * An epoch may also be of another log, such as that of an offset copied from another cluster. So a leader counts as
- * current when all brokers have answered that it is.
+ * An epoch may also belong to another log, such as that of an offset copied from another cluster. So a leader
+ * counts as current when all brokers have answered that it is.
  */
 export async function withFormerLeaders<P extends TopicPartition>(
   cluster: Cluster,

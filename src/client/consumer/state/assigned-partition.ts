@@ -13,7 +13,7 @@ export type PlaceWanted =
   | { readonly kind: "start" }
   /** Its position is not in the log. The option `onOutOfRange` says where to continue. */
   | { readonly kind: "reset"; readonly offset: number }
-  /** It has a new leader, whose log may lack records that were read (KIP-320). */
+  /** The partition has a new leader, whose log may lack records that were read (KIP-320). */
   | { readonly kind: "validate" };
 
 const NO_EPOCH = -1;

@@ -9,7 +9,7 @@ interface MemberPlan {
   readonly member: AssignorMember;
   readonly wants: ReadonlySet<string>;
   readonly places: Place[];
-  /** Those of `places` that the member had before. */
+  /** The entries of `places` that the member had before. */
   readonly kept: Set<Place>;
 }
 

@@ -25,7 +25,7 @@ import type { DecisionTable } from "../member/state-table.ts";
 /** What stays the same for the whole membership. */
 export interface ClassicConfig {
   readonly group: string;
-  /** Of a static member (KIP-345), else null. */
+  /** The instance id of a static member (KIP-345); null for other members. */
   readonly instanceId: string | null;
   /** `cooperative` members keep their partitions through a rebalance (KIP-429). */
   readonly rebalancing: "eager" | "cooperative";
@@ -55,7 +55,7 @@ export interface MemberData {
   readonly isLeader: boolean;
   /** The partitions that the consumer reads, until the listener has revoked them. */
   readonly owned: readonly TopicPartition[];
-  /** Those of `owned` that the listener is revoking now. */
+  /** The partitions in `owned` that the listener is revoking now. */
   readonly revoking: readonly TopicPartition[];
   /** The subscription, as names of topics. */
   readonly topics: readonly string[];

@@ -40,7 +40,7 @@ export class ModelClassic {
   /** The error code of all JoinGroup responses. */
   refusal: number = ErrorCode.NONE;
   groupState = "Dead";
-  /** Of the topic. */
+  /** The number of partitions of the topic. */
   partitions = 2;
   generation = 1;
   /** Ids of other members, with the same subscription. */

@@ -30,7 +30,7 @@ export interface EpochConfig {
   readonly group: string;
   /** Chosen by the client (KIP-1082), for as long as the member exists. */
   readonly memberId: string;
-  /** Of a static member, else null. */
+  /** The instance id of a static member; null for other members. */
   readonly instanceId: string | null;
   /** How long the coordinator keeps a member without heartbeats. The coordinator's own setting decides. */
   readonly sessionTimeoutMs: number;
@@ -62,7 +62,7 @@ export interface EpochData {
   readonly epoch: number;
   /** The partitions that the consumer reads, until the listener has revoked them. */
   readonly owned: readonly GroupPartition[];
-  /** Those of `owned` that the listener is revoking now. */
+  /** The partitions in `owned` that the listener is revoking now. */
   readonly revoking: readonly GroupPartition[];
   /** The partitions that the member should own, as far as the names of their topics are known. */
   readonly target: readonly GroupPartition[];

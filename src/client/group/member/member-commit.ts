@@ -34,7 +34,7 @@ const memberCodes: ReadonlySet<number> = new Set<number>([
   ErrorCode.FENCED_MEMBER_EPOCH,
 ]);
 
-/** Those of `memberCodes` after which a commit in the next generation can succeed. */
+/** The codes in `memberCodes` after which a commit in the next generation can succeed. */
 const passingCodes: ReadonlySet<number> = new Set<number>([
   ErrorCode.REBALANCE_IN_PROGRESS,
   ErrorCode.ILLEGAL_GENERATION,

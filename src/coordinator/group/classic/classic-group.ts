@@ -77,7 +77,7 @@ export interface ClassicMember {
   /** In the member's order of preference. */
   protocols: readonly JoinProtocol[];
   assignment: Buffer;
-  /** It has not completed a join yet, so it sends no heartbeats. */
+  /** Whether the member has not completed a join yet, so that it sends no heartbeats. */
   isNew: boolean;
   /** A JoinGroup that waits for the other members. */
   join: Reply<JoinGroupResponseInput> | undefined;

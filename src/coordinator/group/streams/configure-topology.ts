@@ -34,7 +34,7 @@ export interface MissingTopic {
 export interface SubtopologyTasks {
   readonly subtopologyId: string;
   readonly taskCount: number;
-  /** It has state, which standby tasks copy. */
+  /** Whether the subtopology has state, which standby tasks copy. */
   readonly isStateful: boolean;
 }
 

@@ -2,7 +2,7 @@ import { setMaxListeners } from "node:events";
 import { abortedError, type CallOptions } from "../../object-store.ts";
 
 export interface Call {
-  /** It completes "cannot …", as in `read s3://bucket/key`. */
+  /** The action, which completes "cannot …", as in `read s3://bucket/key`. */
   readonly what: string;
   /** Its reason is the error of the call. */
   readonly signal: AbortSignal;

@@ -40,7 +40,7 @@ import { FolderMount } from "./folder-mount.ts";
 import { FolderThread } from "./folder-thread.ts";
 
 const PIECE_BYTES = 1024 * 1024;
-/** It keeps each sync short, whatever the size of the object. */
+/** This limit keeps each sync short, whatever the size of the object. */
 const UNSYNCED_BYTES_MAX = 32 * PIECE_BYTES;
 /** An unfinished upload that was not written to for this long belongs to a process that has ended. */
 const UPLOAD_IDLE_MS_MAX = 3_600_000;

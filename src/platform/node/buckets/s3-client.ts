@@ -39,7 +39,7 @@ export interface S3Request<T> {
   readonly headers?: Texts;
   readonly body?: Uint8Array;
   readonly into?: Buffer | undefined;
-  /** Of all attempts together. */
+  /** The timeout of all attempts together. */
   readonly timeoutMs?: number;
   /** Reads a successful answer. If it throws a retriable error, the request is repeated. */
   read(answer: S3Answer): T;

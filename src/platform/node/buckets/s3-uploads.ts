@@ -13,7 +13,7 @@ import { unexpectedAnswerError } from "./s3-errors.ts";
 
 const MIB = 1024 * 1024;
 const PART_BYTES = 8 * MIB;
-/** Of all uploads together. A larger part is sent alone. */
+/** The limit for the buffers of all uploads together. A larger part is sent alone. */
 export const UPLOAD_BUFFER_BYTES_MAX = 48 * MIB;
 const PARTS_AT_ONCE = 3;
 /** S3's limit. */

@@ -24,7 +24,7 @@ export interface Part {
 }
 
 interface PartOptions {
-  /** Of the message that is produced again. */
+  /** The key or value of the message that is produced again. */
   readonly original: Payload | undefined;
   /** The newest schema of the topic; `unknown` if the registry has not told yet whether there is one. */
   readonly newest: TopicSchema | "unknown" | undefined;

@@ -107,7 +107,7 @@ export function DeleteSchemaDialog({
   subject: string;
   /** `undefined` for the whole subject. */
   version?: number | undefined;
-  /** It is deleted already, but not for good. */
+  /** Whether the subject or version is already soft-deleted. */
   isDeleted?: boolean;
   onClose: () => void;
   onDone: () => void;
