@@ -17,7 +17,6 @@ import {
   ipQuotaSettings,
 } from "../../src/config/settings/client-settings.ts";
 import { groupSettings } from "../../src/config/settings/group-settings.ts";
-import { valueInWords } from "../../src/config/load-broker-config.ts";
 import { type Setting } from "../../src/config/setting.ts";
 import { topicSettings } from "../../src/config/settings/topic-settings.ts";
 
@@ -50,15 +49,15 @@ const INTRODUCTION = `# Settings
 
 Names, types, defaults and bounds are those of Apache Kafka 4.4. A node reads settings from a \`server.properties\` file, then from
 environment variables (\`KAFKA_NUM_PARTITIONS=3\`: one underscore stands for a dot, two for an underscore, three for a dash), then from
-\`--set num.partitions=3\`; later ones override earlier ones.
+\`--set num.partitions=3\`; later sources override earlier ones. The items of a list are separated by commas.
 
 The column **Changes** says how you can change a setting. *Restart* means that the node has to start again. *Broker* means that
 \`moldau config set\` can change it on one running broker, and *cluster* that it can also change it for all brokers at once.
 **Inherits from** names the broker setting that applies if a topic or group has no value of its own.
 
-Settings marked *not implemented* have no effect in Moldau yet. If such a setting would protect, limit or move data, as Java
-policies and quota callbacks do, a node refuses every value but the default. It accepts the other ones in files,
-environment variables and flags, and names them in one warning at its start. A running cluster refuses to change them.
+Settings marked *not implemented* have no effect in Moldau. If such a setting would protect, limit or move data, as Java
+policies and quota callbacks do, a node refuses every value but the default. It accepts the other unimplemented settings in files,
+environment variables and flags, and names them in one warning at startup. A running cluster refuses to change them.
 
 [Buckets](../operate/buckets.md#settings) has the settings that start with \`rsm.config.\` and \`rlmm.config.\`.
 `;
@@ -85,12 +84,23 @@ function section(
     .map((declared) => [
       `\`${declared.name}\``,
       defaultOf(declared),
-      `${declared.type.kind}; ${valueInWords(declared)}`,
+      allowedValues(declared),
       isBroker ? changesOf(declared) : inheritsOf(declared),
       declared.implemented ? declared.about : `*Not implemented.* ${declared.about}`,
     ]);
   const lines = [heads, heads.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
   return `${level} ${title}\n\n${lines.join("\n")}\n`;
+}
+
+/** The type of a setting, and its bounds if it has any. */
+function allowedValues({ type: { kind, bounds } }: Setting): string {
+  const { rule, oneOf, min, max, nonEmpty } = bounds;
+  if (rule !== undefined) return `${kind}: ${rule}`;
+  if (oneOf !== undefined) return `${kind === "list" ? "list" : "one"} of ${oneOf.join(", ")}`;
+  if (min !== undefined && max !== undefined) return `${kind}, ${min} to ${max}`;
+  if (min !== undefined) return `${kind}, at least ${min}`;
+  if (max !== undefined) return `${kind}, at most ${max}`;
+  return nonEmpty === true ? `${kind}, not empty` : kind;
 }
 
 function defaultOf(declared: Setting): string {

@@ -159,7 +159,7 @@ export function remedyOf(declared: Setting): string {
 }
 
 /** `a whole number of at least 1`, for remedies and documents. */
-export function valueInWords(declared: Setting): string {
+function valueInWords(declared: Setting): string {
   const { kind, bounds } = declared.type;
   if (bounds.rule !== undefined) return bounds.rule;
   if (bounds.oneOf !== undefined) {

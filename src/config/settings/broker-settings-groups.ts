@@ -28,17 +28,17 @@ export const groupsSettings = settings(
   setting("group.consumer.max.assignment.interval.ms", int32({ default: 15_000, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest assignment interval that a consumer group may ask for.",
+    about: "Maximum assignment interval that a consumer group may request.",
   }),
   setting("group.consumer.max.heartbeat.interval.ms", int32({ default: 15_000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest heartbeat interval that a consumer group may ask for.",
+    about: "Maximum heartbeat interval that a consumer group may request.",
   }),
   setting("group.consumer.max.session.timeout.ms", int32({ default: 60_000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest session timeout that a consumer group may ask for.",
+    about: "Maximum session timeout that a consumer group may request.",
   }),
   setting("group.consumer.max.size", int32({ default: INT_MAX, min: 1 }), {
     importance: "medium",
@@ -61,17 +61,17 @@ export const groupsSettings = settings(
   setting("group.consumer.min.assignment.interval.ms", int32({ default: 0, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest assignment interval that a consumer group may ask for.",
+    about: "Minimum assignment interval that a consumer group may request.",
   }),
   setting("group.consumer.min.heartbeat.interval.ms", int32({ default: 5000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest heartbeat interval that a consumer group may ask for.",
+    about: "Minimum heartbeat interval that a consumer group may request.",
   }),
   setting("group.consumer.min.session.timeout.ms", int32({ default: 45_000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest session timeout that a consumer group may ask for.",
+    about: "Minimum session timeout that a consumer group may request.",
   }),
   setting("group.consumer.regex.refresh.interval.ms", int32({ default: 600_000, min: 10_000 }), {
     importance: "medium",
@@ -91,7 +91,7 @@ export const groupsSettings = settings(
   }),
   setting("group.coordinator.background.threads", int32({ default: 2, min: 1 }), {
     importance: "high",
-    about: "Threads for slow tasks of the group coordinator.",
+    about: "Number of threads for slow tasks of the group coordinator.",
   }),
   setting(
     "group.coordinator.cached.buffer.max.bytes",
@@ -100,7 +100,7 @@ export const groupsSettings = settings(
       changes: "cluster-wide",
       importance: "medium",
 
-      about: "Largest write buffer that the group coordinator keeps for reuse.",
+      about: "Maximum write buffer that the group coordinator keeps for reuse.",
     },
   ),
   setting(
@@ -114,7 +114,7 @@ export const groupsSettings = settings(
   ),
   setting("group.coordinator.threads", int32({ default: 4, min: 1 }), {
     importance: "high",
-    about: "Threads of the group coordinator.",
+    about: "Number of threads of the group coordinator.",
   }),
   setting("group.initial.rebalance.delay.ms", int32({ default: 3000 }), {
     importance: "medium",
@@ -124,7 +124,7 @@ export const groupsSettings = settings(
   setting("group.max.session.timeout.ms", int32({ default: 1_800_000 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest session timeout that a classic member may ask for.",
+    about: "Maximum session timeout that a classic member may request.",
   }),
   setting("group.max.size", int32({ default: INT_MAX, min: 1 }), {
     importance: "medium",
@@ -134,7 +134,7 @@ export const groupsSettings = settings(
   setting("group.min.session.timeout.ms", int32({ default: 6000 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest session timeout that a classic member may ask for.",
+    about: "Minimum session timeout that a classic member may request.",
   }),
   setting("offset.metadata.max.bytes", int32({ default: 4096 }), {
     importance: "high",
@@ -149,7 +149,7 @@ export const groupsSettings = settings(
   setting("offsets.load.buffer.size", int32({ default: 5_242_880, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Bytes read at a time while groups and offsets are loaded.",
+    about: "Size in bytes of the buffer for loading groups and offsets.",
   }),
   setting("offsets.retention.check.interval.ms", int64({ default: 600_000, min: 1 }), {
     importance: "high",
@@ -164,17 +164,18 @@ export const groupsSettings = settings(
   setting("offsets.topic.compression.codec", int32({ default: 0 }), {
     importance: "high",
     implemented: true,
-    about: "Compression of the offsets topic, by its number.",
+    about: "Compression of the offsets topic, as the codec's number.",
   }),
   setting("offsets.topic.num.partitions", int32({ default: 50, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Partitions of the offsets topic when it is created; must not be changed later.",
+    about:
+      "Number of partitions of the offsets topic when it is created; must not be changed later.",
   }),
   setting("offsets.topic.replication.factor", int16({ default: 3, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Replicas of the offsets topic when it is created.",
+    about: "Replication factor of the offsets topic when it is created.",
   }),
   setting("offsets.topic.segment.bytes", int32({ default: 104_857_600, min: 1 }), {
     importance: "high",

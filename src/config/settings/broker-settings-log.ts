@@ -16,19 +16,19 @@ export const logSettings = settings(
   setting("background.threads", int32({ default: 10, min: 1 }), {
     changes: "cluster-wide",
     importance: "high",
-    about: "Threads for background tasks.",
+    about: "Number of threads for background tasks.",
   }),
   setting("compression.gzip.level", int32({ default: -1, rule: gzipLevel }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Level of gzip where the broker compresses; -1 is the library's choice.",
+    about: "The gzip level that the broker uses when it compresses; -1 is the library's default.",
   }),
   setting("compression.lz4.level", int32({ default: 9, min: 1, max: 17 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Level of LZ4 where the broker compresses.",
+    about: "The LZ4 level that the broker uses when it compresses.",
   }),
   setting(
     "compression.type",
@@ -45,7 +45,7 @@ export const logSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Level of Zstandard where the broker compresses.",
+    about: "The zstd level that the broker uses when it compresses.",
   }),
   setting("cordoned.log.dirs", list({ default: [] }), {
     changes: "per-broker",
@@ -55,7 +55,7 @@ export const logSettings = settings(
   setting("default.replication.factor", int32({ default: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Replicas of a topic created without a count.",
+    about: "Default replication factor of new topics.",
   }),
   setting("delete.topic.enable", boolean({ default: true }), {
     importance: "high",
@@ -66,13 +66,13 @@ export const logSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Pause of the cleaner when no log needs it.",
+    about: "How long the cleaner sleeps when no log needs compaction.",
   }),
   setting("log.cleaner.dedupe.buffer.size", int64({ default: 134_217_728 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Memory in which the cleaner remembers keys, over all its threads.",
+    about: "Total memory for the cleaner's map of keys.",
   }),
   setting("log.cleaner.delete.retention.ms", int64({ default: 86_400_000, min: 0 }), {
     changes: "cluster-wide",
@@ -89,43 +89,43 @@ export const logSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Largest share of the cleaner's table of keys that may be used.",
+    about: "Maximum load factor of the cleaner's map of keys.",
   }),
   setting("log.cleaner.io.buffer.size", int32({ default: 524_288, min: 0 }), {
     changes: "cluster-wide",
     importance: "medium",
-    about: "Memory through which the cleaner reads and writes, over all its threads.",
+    about: "Total memory for the cleaner's I/O buffers.",
   }),
   setting("log.cleaner.io.max.bytes.per.second", double({ default: Number.MAX_VALUE }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Bytes per second that the cleaner reads and writes.",
+    about: "Maximum bytes per second that the cleaner reads and writes.",
   }),
   setting("log.cleaner.max.compaction.lag.ms", int64({ default: LONG_MAX, min: 1 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Longest time before a record of a compacted topic is compacted.",
+    about: "Maximum time before a record of a compacted topic is compacted.",
   }),
   setting("log.cleaner.min.cleanable.ratio", double({ default: 0.5, min: 0, max: 1 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
     about:
-      "Share of a log that must be new since the last compaction before it is compacted again.",
+      "Fraction of a log that must be new since the last compaction before it is compacted again.",
   }),
   setting("log.cleaner.min.compaction.lag.ms", int64({ default: 0, min: 0 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Shortest time before a record of a compacted topic can be compacted.",
+    about: "Minimum time before a record of a compacted topic can be compacted.",
   }),
   setting("log.cleaner.threads", int32({ default: 1, min: 0 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Logs that the cleaner compacts at the same time.",
+    about: "Number of logs that the cleaner compacts at the same time.",
   }),
   setting("log.cleanup.policy", list({ default: ["delete"], oneOf: ["compact", "delete"] }), {
     changes: "cluster-wide",
@@ -136,7 +136,7 @@ export const logSettings = settings(
   setting("log.dir", list({ default: ["/tmp/kafka-logs"], nonEmpty: true }), {
     importance: "high",
     implemented: true,
-    about: "Directory of the logs, where log.dirs is not set.",
+    about: "The log directory, if log.dirs is not set.",
   }),
   setting("log.dir.failure.timeout.ms", int64({ default: 30_000, min: 1 }), {
     importance: "low",
@@ -146,7 +146,7 @@ export const logSettings = settings(
   setting("log.dirs", list({ default: null, nonEmpty: true }), {
     importance: "high",
     implemented: true,
-    about: "Directories of the logs; partitions are spread over them.",
+    about: "The log directories, over which partitions are spread.",
   }),
   setting("log.flush.interval.messages", int64({ default: LONG_MAX, min: 1 }), {
     changes: "cluster-wide",
@@ -160,7 +160,7 @@ export const logSettings = settings(
     synonyms: ["log.flush.interval.ms", "log.flush.scheduler.interval.ms"],
     implemented: true,
     about:
-      "Time after which records are flushed to disk; without it log.flush.scheduler.interval.ms.",
+      "Time after which records are flushed to disk; by default, log.flush.scheduler.interval.ms.",
   }),
   setting("log.flush.offset.checkpoint.interval.ms", int32({ default: 60_000, min: 0 }), {
     importance: "high",
@@ -187,13 +187,13 @@ export const logSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Size of an index file; a full one closes its segment.",
+    about: "Maximum size of an index file; a new segment starts when the index is full.",
   }),
   setting("log.initial.task.delay.ms", int64({ default: 30_000, min: 0 }), {
     importance: "low",
     internal: true,
     implemented: true,
-    about: "How long after the start the periodic work on logs begins.",
+    about: "How long after startup the periodic tasks on logs begin.",
   }),
   setting("log.message.timestamp.after.max.ms", int64({ default: 3_600_000, min: 0 }), {
     changes: "cluster-wide",
@@ -214,7 +214,8 @@ export const logSettings = settings(
       changes: "cluster-wide",
       importance: "medium",
       implemented: true,
-      about: "Whether records carry the producer's time or the time of their append.",
+      about:
+        "Whether records carry the producer's time or the time at which the broker appends them.",
     },
   ),
   setting("log.preallocate", boolean({ default: false }), {
@@ -259,21 +260,21 @@ export const logSettings = settings(
     importance: "high",
     synonyms: ROLL_SYNONYMS,
     implemented: true,
-    about: "Age at which a segment is closed, in hours, where log.roll.ms is not set.",
+    about: "Age at which a segment is closed, in hours, if log.roll.ms is not set.",
   }),
   setting("log.roll.jitter.hours", int32({ default: 0, min: 0 }), {
     importance: "high",
     synonyms: JITTER_SYNONYMS,
     implemented: true,
     about:
-      "Random hours taken off the age at which a segment is closed, so that not all close at once.",
+      "Maximum random jitter in hours that is subtracted from the roll time, so that segments do not all close at once.",
   }),
   setting("log.roll.jitter.ms", int64({ default: null }), {
     changes: "cluster-wide",
     importance: "high",
     synonyms: JITTER_SYNONYMS,
     implemented: true,
-    about: "Random milliseconds taken off the age at which a segment is closed.",
+    about: "Maximum random jitter in milliseconds that is subtracted from the roll time.",
   }),
   setting("log.roll.ms", int64({ default: null }), {
     changes: "cluster-wide",
@@ -301,29 +302,29 @@ export const logSettings = settings(
       changes: "cluster-wide",
       importance: "medium",
       implemented: true,
-      about: "Largest decompressed size of a batch, in bytes.",
+      about: "Maximum decompressed size of a batch, in bytes.",
     },
   ),
   setting("message.max.bytes", int32({ default: 1_048_588, min: 0 }), {
     changes: "cluster-wide",
     importance: "high",
     implemented: true,
-    about: "Largest record batch that is accepted.",
+    about: "Maximum size of a record batch, in bytes.",
   }),
   setting("min.insync.replicas", int32({ default: 1, min: 1 }), {
     changes: "cluster-wide",
     importance: "high",
     implemented: true,
-    about: "Replicas that must have a record before a producer with acks=all is answered.",
+    about: "Minimum number of in-sync replicas; with fewer, writes with acks=all are refused.",
   }),
   setting("num.partitions", int32({ default: 1, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Partitions of a topic created without a count.",
+    about: "Default number of partitions of new topics.",
   }),
   setting("num.recovery.threads.per.data.dir", int32({ default: 2, min: 1 }), {
     changes: "cluster-wide",
     importance: "high",
-    about: "Threads per log directory that load logs at start and flush them at stop.",
+    about: "Number of threads per log directory that load logs at start and flush them at stop.",
   }),
 );

@@ -46,7 +46,7 @@ export const networkSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "New connections per second that this node accepts.",
+    about: "Maximum number of new connections per second on this node.",
   }),
   setting("max.connections", int32({ default: INT_MAX, min: 0 }), {
     changes: "cluster-wide",
@@ -64,7 +64,7 @@ export const networkSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Limits for single addresses, as address:count.",
+    about: "Connection limits for individual IP addresses, as address:count.",
   }),
   setting("max.request.partition.size.limit", int32({ default: 2000, min: 1 }), {
     importance: "medium",
@@ -74,12 +74,12 @@ export const networkSettings = settings(
   setting("num.io.threads", int32({ default: 8, min: 1 }), {
     changes: "cluster-wide",
     importance: "high",
-    about: "Threads that handle requests; Moldau runs them on one event loop.",
+    about: "Number of threads that handle requests; Moldau runs them on one event loop.",
   }),
   setting("num.network.threads", int32({ default: 3, min: 1 }), {
     changes: "cluster-wide",
     importance: "high",
-    about: "Threads that serve sockets; Moldau runs them on one event loop.",
+    about: "Number of threads that serve sockets; Moldau runs them on one event loop.",
   }),
   setting("queued.max.request.bytes", int64({ default: -1 }), {
     importance: "medium",
@@ -88,7 +88,7 @@ export const networkSettings = settings(
   }),
   setting("queued.max.requests", int32({ default: 500, min: 1 }), {
     importance: "high",
-    about: "Requests that may wait to be handled.",
+    about: "Maximum number of queued requests.",
   }),
   setting("request.timeout.ms", int32({ default: 30_000 }), {
     importance: "high",
@@ -100,12 +100,12 @@ export const networkSettings = settings(
     {
       importance: "medium",
       implemented: true,
-      about: "Security protocol between brokers, where no listener name is given.",
+      about: "Security protocol between brokers, if inter.broker.listener.name is not set.",
     },
   ),
   setting("socket.connection.setup.timeout.max.ms", int64({ default: 30_000 }), {
     importance: "medium",
-    about: "Longest time to set up a connection to another node after failures.",
+    about: "Maximum time to set up a connection to another node after failures.",
   }),
   setting("socket.connection.setup.timeout.ms", int64({ default: 10_000 }), {
     importance: "medium",
@@ -114,7 +114,7 @@ export const networkSettings = settings(
   setting("socket.listen.backlog.size", int32({ default: 50, min: 1 }), {
     importance: "medium",
 
-    about: "Connections that may wait to be accepted.",
+    about: "Maximum number of connections that wait to be accepted.",
   }),
   setting("socket.receive.buffer.bytes", int32({ default: 102_400 }), {
     importance: "high",
@@ -123,7 +123,7 @@ export const networkSettings = settings(
   setting("socket.request.max.bytes", int32({ default: 104_857_600, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Largest request in bytes; a larger one closes its connection.",
+    about: "Maximum size of a request in bytes; a larger request closes its connection.",
   }),
   setting("socket.send.buffer.bytes", int32({ default: 102_400 }), {
     importance: "high",

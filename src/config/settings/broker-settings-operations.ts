@@ -9,7 +9,7 @@ export const operationsSettings = settings(
   }),
   setting("alter.log.dirs.replication.quota.window.num", int32({ default: 11, min: 1 }), {
     importance: "low",
-    about: "Windows over which the rate of moves between log directories is averaged.",
+    about: "Number of windows over which the rate of moves between log directories is averaged.",
   }),
   setting("alter.log.dirs.replication.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "low",
@@ -45,7 +45,7 @@ export const operationsSettings = settings(
   }),
   setting("metrics.num.samples", int32({ default: 2, min: 1 }), {
     importance: "low",
-    about: "Samples from which a metric is computed.",
+    about: "Number of samples from which a metric is computed.",
   }),
   setting("metrics.recording.level", string({ default: "INFO" }), {
     importance: "low",
@@ -58,7 +58,7 @@ export const operationsSettings = settings(
   setting("quota.window.num", int32({ default: 11, min: 1 }), {
     importance: "low",
     implemented: true,
-    about: "Windows over which the rates of clients are averaged.",
+    about: "Number of windows over which the rates of clients are averaged.",
   }),
   setting("quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "low",
@@ -68,6 +68,6 @@ export const operationsSettings = settings(
   setting("telemetry.max.bytes", int32({ default: 1_048_576, min: 1 }), {
     importance: "low",
     implemented: true,
-    about: "Bytes of metrics that a client may push at a time.",
+    about: "Maximum bytes of metrics in one push of a client.",
   }),
 );

@@ -65,7 +65,7 @@ export const quorumSettings = settings(
   setting("controller.quorum.election.backoff.max.ms", int32({ default: 1000, min: 0 }), {
     importance: "high",
     implemented: true,
-    about: "Longest random pause before another attempt at an election.",
+    about: "Maximum random delay before a failed election is retried.",
   }),
   setting("controller.quorum.election.timeout.ms", int32({ default: 1000, min: 0 }), {
     importance: "high",
@@ -74,17 +74,17 @@ export const quorumSettings = settings(
   }),
   setting("controller.quorum.fetch.max.bytes", int32({ default: 1_048_576, min: 1 }), {
     importance: "low",
-    about: "Bytes of the metadata log fetched at a time.",
+    about: "Maximum bytes of the metadata log in one fetch.",
   }),
   setting("controller.quorum.fetch.snapshot.max.bytes", int32({ default: 1_048_576, min: 1 }), {
     importance: "low",
-    about: "Bytes of a metadata snapshot fetched at a time.",
+    about: "Maximum bytes of a metadata snapshot in one fetch.",
   }),
   setting("controller.quorum.fetch.timeout.ms", int32({ default: 2000, min: 0 }), {
     importance: "high",
     implemented: true,
     about:
-      "How long a voter goes without hearing from the leader before it stands for election. Unless it is set, a voter stands at once when the leader's process has exited.",
+      "How long a voter goes without hearing from the leader before it starts an election. Unless it is set, a voter starts one at once when the leader's process has exited.",
   }),
   setting("controller.quorum.request.timeout.ms", int32({ default: 2000, min: 0 }), {
     importance: "medium",
@@ -94,17 +94,17 @@ export const quorumSettings = settings(
   setting("controller.quorum.retry.backoff.ms", int32({ default: 20, min: 0 }), {
     importance: "low",
     implemented: true,
-    about: "Pause before a failed request to a controller is retried.",
+    about: "Delay before a failed request to a controller is retried.",
   }),
   setting("controller.quorum.voters", list({ default: [], rule: quorumVoters }), {
     importance: "high",
     implemented: true,
-    about: "The fixed voters of the quorum, each id@host:port; empty when the quorum can change.",
+    about: "The voters of a static quorum, each id@host:port; empty for a dynamic quorum.",
   }),
   setting("controller.quota.window.num", int32({ default: 11, min: 1 }), {
     importance: "low",
     implemented: true,
-    about: "Windows over which the rate of changes to topics is averaged.",
+    about: "Number of windows over which the rate of changes to topics is averaged.",
   }),
   setting("controller.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "low",
@@ -136,7 +136,7 @@ export const quorumSettings = settings(
     importance: "low",
     internal: true,
 
-    about: "Largest batch of the metadata log.",
+    about: "Maximum size of a batch of the metadata log.",
   }),
   setting("metadata.log.dir", string({ default: null }), {
     importance: "high",
@@ -186,17 +186,17 @@ export const quorumSettings = settings(
   setting("node.id", int32({ min: 0 }), {
     importance: "high",
     implemented: true,
-    about: "Number of this node, unique in its cluster.",
+    about: "The id of this node, which must be unique in its cluster.",
   }),
   setting("process.roles", list({ oneOf: ["broker", "controller"], nonEmpty: true }), {
     importance: "high",
     implemented: true,
-    about: "What this node is: broker, controller, or both.",
+    about: "The roles of this node: broker, controller, or both.",
   }),
   setting("server.max.startup.time.ms", int64({ default: LONG_MAX, min: 0 }), {
     importance: "medium",
     internal: true,
-    about: "How long starting may take before the node gives up.",
+    about: "How long startup may take before the node gives up.",
   }),
   setting("unstable.api.versions.enable", boolean({ default: false }), {
     importance: "high",

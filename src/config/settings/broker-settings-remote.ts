@@ -8,20 +8,20 @@ export const remoteSettings = settings(
     importance: "medium",
     implemented: true,
     about:
-      "Lets a new follower begin at the end of what tiered storage holds instead of at its start.",
+      "Lets a new follower start after the last tiered offset, instead of at the leader's local log start.",
   }),
   setting("log.local.retention.bytes", int64({ default: -2, min: -2 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Bytes of a tiered partition kept on local disks; -2 takes log.retention.bytes.",
+    about: "Bytes of a tiered partition kept on local disks; -2 uses log.retention.bytes.",
   }),
   setting("log.local.retention.ms", int64({ default: -2, min: -2 }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
     about:
-      "Time that segments of a tiered partition stay on local disks; -2 takes log.retention.ms.",
+      "Time that segments of a tiered partition stay on local disks; -2 uses log.retention.ms.",
   }),
   setting("log.remote.copy.lag.bytes", int64({ default: -1, min: -1 }), {
     changes: "cluster-wide",
@@ -46,7 +46,7 @@ export const remoteSettings = settings(
     implemented: true,
     changes: "cluster-wide",
     importance: "medium",
-    about: "Longest wait of an offset look-up in tiered storage.",
+    about: "Timeout of an offset lookup in tiered storage.",
   }),
   setting(
     "remote.log.index.file.cache.total.size.bytes",
@@ -66,18 +66,18 @@ export const remoteSettings = settings(
     implemented: true,
     changes: "cluster-wide",
     importance: "medium",
-    about: "Segments that a broker copies to tiered storage at the same time.",
+    about: "Number of segments that a broker copies to tiered storage at the same time.",
   }),
   setting("remote.log.manager.copy.max.bytes.per.second", int64({ default: LONG_MAX, min: 1 }), {
     implemented: true,
     changes: "cluster-wide",
     importance: "medium",
-    about: "Bytes per second that this broker copies to tiered storage.",
+    about: "Maximum bytes per second that this broker copies to tiered storage.",
   }),
   setting("remote.log.manager.copy.quota.window.num", int32({ default: 11, min: 1 }), {
     implemented: true,
     importance: "medium",
-    about: "Windows over which the rate of copying is averaged.",
+    about: "Number of windows over which the rate of copying is averaged.",
   }),
   setting("remote.log.manager.copy.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     implemented: true,
@@ -88,18 +88,18 @@ export const remoteSettings = settings(
     implemented: true,
     changes: "cluster-wide",
     importance: "medium",
-    about: "Threads that delete what has expired in tiered storage.",
+    about: "Number of concurrent tasks that delete expired segments from tiered storage.",
   }),
   setting("remote.log.manager.fetch.max.bytes.per.second", int64({ default: LONG_MAX, min: 1 }), {
     implemented: true,
     changes: "cluster-wide",
     importance: "medium",
-    about: "Bytes per second that this broker reads from tiered storage.",
+    about: "Maximum bytes per second that this broker reads from tiered storage.",
   }),
   setting("remote.log.manager.fetch.quota.window.num", int32({ default: 11, min: 1 }), {
     implemented: true,
     importance: "medium",
-    about: "Windows over which the rate of reading is averaged.",
+    about: "Number of windows over which the rate of reading is averaged.",
   }),
   setting("remote.log.manager.fetch.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     implemented: true,
@@ -109,7 +109,7 @@ export const remoteSettings = settings(
   setting("remote.log.manager.follower.thread.pool.size", int32({ default: 2, min: 1 }), {
     changes: "cluster-wide",
     importance: "medium",
-    about: "Threads that track tiered storage on follower replicas.",
+    about: "Number of threads that track tiered storage on follower replicas.",
   }),
   setting("remote.log.manager.task.interval.ms", int64({ default: 30_000, min: 1 }), {
     implemented: true,
@@ -120,23 +120,23 @@ export const remoteSettings = settings(
     implemented: true,
     importance: "low",
     internal: true,
-    about: "Longest pause after failures of tiered storage.",
+    about: "Maximum delay after failures of tiered storage.",
   }),
   setting("remote.log.manager.task.retry.backoff.ms", int64({ default: 500, min: 1 }), {
     implemented: true,
     importance: "low",
     internal: true,
-    about: "First pause after a failure of tiered storage.",
+    about: "First delay after a failure of tiered storage.",
   }),
   setting("remote.log.manager.task.retry.jitter", double({ default: 0.2, min: 0, max: 0.5 }), {
     implemented: true,
     importance: "low",
     internal: true,
-    about: "Random share by which the pause before another attempt varies.",
+    about: "Random fraction by which the delay before another attempt varies.",
   }),
   setting("remote.log.manager.thread.pool.size", int32({ default: 2, min: 1 }), {
     importance: "medium",
-    about: "Threads for those tasks of tiered storage that have no setting of their own.",
+    about: "Number of threads for those tasks of tiered storage that have no setting of their own.",
   }),
   setting("remote.log.metadata.custom.metadata.max.bytes", int32({ default: 128, min: 0 }), {
     importance: "low",
@@ -157,7 +157,7 @@ export const remoteSettings = settings(
   ),
   setting("remote.log.metadata.manager.class.path", string({ default: null }), {
     importance: "medium",
-    about: "Where that class is found.",
+    about: "Class path of the remote log metadata manager.",
   }),
   setting(
     "remote.log.metadata.manager.impl.prefix",
@@ -177,13 +177,13 @@ export const remoteSettings = settings(
   }),
   setting("remote.log.reader.max.pending.tasks", int32({ default: 100, min: 1 }), {
     importance: "medium",
-    about: "Reads from tiered storage that may wait for a thread.",
+    about: "Maximum number of reads from tiered storage that wait for a thread.",
   }),
   setting("remote.log.reader.threads", int32({ default: 10, min: 1 }), {
     implemented: true,
     changes: "cluster-wide",
     importance: "medium",
-    about: "Downloads from tiered storage that run at the same time.",
+    about: "Number of downloads from tiered storage that run at the same time.",
   }),
   setting("remote.log.storage.manager.class.name", string({ default: null, nonEmpty: true }), {
     importance: "medium",
@@ -192,7 +192,7 @@ export const remoteSettings = settings(
   }),
   setting("remote.log.storage.manager.class.path", string({ default: null }), {
     importance: "medium",
-    about: "Where that storage class is found.",
+    about: "Class path of the remote storage manager.",
   }),
   setting(
     "remote.log.storage.manager.impl.prefix",

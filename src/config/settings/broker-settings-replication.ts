@@ -10,7 +10,7 @@ export const replicationSettings = settings(
   }),
   setting("delete.records.purgatory.purge.interval.requests", int32({ default: 1 }), {
     importance: "medium",
-    about: "Answered DeleteRecords requests after which the list of waiting ones is cleaned up.",
+    about: "Number of completed DeleteRecords requests between two purges of their purgatory.",
   }),
   setting("fetch.max.bytes", int32({ default: 57_671_680, min: 1024 }), {
     importance: "medium",
@@ -19,14 +19,14 @@ export const replicationSettings = settings(
   }),
   setting("fetch.purgatory.purge.interval.requests", int32({ default: 1000 }), {
     importance: "medium",
-    about: "Answered fetches after which the list of waiting ones is cleaned up.",
+    about: "Number of completed fetches between two purges of their purgatory.",
   }),
   setting("follower.replication.throttled.rate", int64({ default: LONG_MAX, min: 0 }), {
     changes: "cluster-wide",
     importance: "medium",
     dynamicOnly: true,
     implemented: true,
-    about: "Bytes per second that throttled replicas fetch.",
+    about: "Maximum bytes per second that throttled replicas fetch.",
   }),
   setting("leader.imbalance.check.interval.seconds", int64({ default: 300, min: 1 }), {
     importance: "high",
@@ -38,57 +38,57 @@ export const replicationSettings = settings(
     importance: "medium",
     dynamicOnly: true,
     implemented: true,
-    about: "Bytes per second that leaders send to throttled replicas.",
+    about: "Maximum bytes per second that leaders send to throttled replicas.",
   }),
   setting("max.incremental.fetch.session.cache.slots", int32({ default: 1000, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Fetch sessions that a broker keeps.",
+    about: "Maximum number of fetch sessions on a broker.",
   }),
   setting("num.replica.alter.log.dirs.threads", int32({ default: null }), {
     importance: "high",
-    about: "Threads that move partitions between log directories.",
+    about: "Number of threads that move partitions between log directories.",
   }),
   setting("num.replica.fetchers", int32({ default: 1, min: 1 }), {
     changes: "cluster-wide",
     importance: "high",
-    about: "Connections per broker over which replicas fetch.",
+    about: "Number of connections over which followers fetch from each broker.",
   }),
   setting("producer.purgatory.purge.interval.requests", int32({ default: 1000 }), {
     importance: "medium",
-    about: "Answered produce requests after which the list of waiting ones is cleaned up.",
+    about: "Number of completed produce requests between two purges of their purgatory.",
   }),
   setting("replica.alter.log.dirs.io.max.bytes.per.second", int64({ default: LONG_MAX, min: 0 }), {
     changes: "cluster-wide",
     importance: "medium",
     dynamicOnly: true,
     implemented: true,
-    about: "Bytes per second for moving partitions between log directories.",
+    about: "Maximum bytes per second for moving partitions between log directories.",
   }),
   setting("replica.fetch.backoff.ms", int32({ default: 1000, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Pause of a replica after a failed fetch.",
+    about: "How long a follower waits after a failed fetch.",
   }),
   setting("replica.fetch.max.bytes", int32({ default: 1_048_576, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Bytes of one partition that a replica asks for at a time.",
+    about: "Maximum bytes of one partition in a follower's fetch.",
   }),
   setting("replica.fetch.min.bytes", int32({ default: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Bytes for which a replica's fetch waits.",
+    about: "Minimum bytes for which a follower's fetch waits.",
   }),
   setting("replica.fetch.response.max.bytes", int32({ default: 10_485_760, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Bytes that a replica asks for at a time over all partitions.",
+    about: "Maximum bytes of all partitions together in a follower's fetch.",
   }),
   setting("replica.fetch.wait.max.ms", int32({ default: 500 }), {
     importance: "high",
     implemented: true,
-    about: "Longest wait of a replica's fetch.",
+    about: "Maximum time for which a follower's fetch waits for new records.",
   }),
   setting("replica.high.watermark.checkpoint.interval.ms", int64({ default: 5000 }), {
     importance: "high",
@@ -117,7 +117,7 @@ export const replicationSettings = settings(
   setting("replication.quota.window.num", int32({ default: 11, min: 1 }), {
     importance: "low",
     implemented: true,
-    about: "Windows over which the replication rate is averaged.",
+    about: "Number of windows over which the replication rate is averaged.",
   }),
   setting("replication.quota.window.size.seconds", int32({ default: 1, min: 1 }), {
     importance: "low",
@@ -128,7 +128,8 @@ export const replicationSettings = settings(
     changes: "cluster-wide",
     importance: "high",
     implemented: true,
-    about: "Lets a replica that is not in sync lead when no other is left, and lose records.",
+    about:
+      "Lets an out-of-sync replica become the leader if no in-sync replica is left, which can lose records.",
   }),
   setting("unclean.leader.election.interval.ms", int64({ default: 300_000, min: 1 }), {
     importance: "medium",

@@ -49,7 +49,7 @@ export const saslSettings = settings(
     importance: "medium",
     implemented: true,
     about:
-      "Key with which tokens are signed, the same on all nodes; without one there are no tokens.",
+      "Key with which tokens are signed, the same on all nodes; without it, delegation tokens are disabled.",
   }),
   setting(
     "principal.builder.class",
@@ -101,12 +101,12 @@ export const saslSettings = settings(
   setting("sasl.kerberos.ticket.renew.jitter", double({ default: 0.05 }), {
     changes: "per-broker",
     importance: "medium",
-    about: "Random share that is added to the time of the next Kerberos renewal.",
+    about: "Random fraction that is added to the time of the next Kerberos renewal.",
   }),
   setting("sasl.kerberos.ticket.renew.window.factor", double({ default: 0.8 }), {
     changes: "per-broker",
     importance: "medium",
-    about: "Share of a ticket's lifetime after which it is renewed.",
+    about: "Fraction of a ticket's lifetime after which it is renewed.",
   }),
   setting("sasl.login.callback.handler.class", javaClass({ default: null }), {
     importance: "medium",
@@ -137,20 +137,20 @@ export const saslSettings = settings(
   setting("sasl.login.refresh.window.factor", double({ default: 0.8 }), {
     changes: "per-broker",
     importance: "medium",
-    about: "Share of a credential's lifetime after which it is refreshed.",
+    about: "Fraction of a credential's lifetime after which it is refreshed.",
   }),
   setting("sasl.login.refresh.window.jitter", double({ default: 0.05 }), {
     changes: "per-broker",
     importance: "medium",
-    about: "Random share by which the time of a credential's refresh varies.",
+    about: "Random fraction by which the time of a credential's refresh varies.",
   }),
   setting("sasl.login.retry.backoff.max.ms", int64({ default: 10_000 }), {
     importance: "low",
-    about: "Longest pause between two attempts at the identity provider.",
+    about: "Maximum delay between two requests to the identity provider.",
   }),
   setting("sasl.login.retry.backoff.ms", int64({ default: 100 }), {
     importance: "low",
-    about: "First pause between two attempts at the identity provider; it doubles each time.",
+    about: "First delay between two requests to the identity provider; it doubles each time.",
   }),
   setting("sasl.mechanism.controller.protocol", string({ default: "GSSAPI" }), {
     importance: "high",
@@ -229,7 +229,7 @@ export const saslSettings = settings(
   setting("sasl.oauthbearer.client.credentials.client.id", string({ default: null }), {
     importance: "medium",
     implemented: true,
-    about: "Client id shown to the identity provider.",
+    about: "Client id that is sent to the identity provider.",
   }),
   setting("sasl.oauthbearer.client.credentials.client.secret", password({ default: null }), {
     importance: "medium",
@@ -244,7 +244,7 @@ export const saslSettings = settings(
   setting("sasl.oauthbearer.expected.audience", list({ default: [] }), {
     importance: "high",
     implemented: true,
-    about: "Audiences of which a token must have one.",
+    about: "Accepted audiences; a token must have one of them.",
   }),
   setting("sasl.oauthbearer.expected.issuer", string({ default: null }), {
     importance: "high",
@@ -259,17 +259,17 @@ export const saslSettings = settings(
   setting("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", int64({ default: 10_000 }), {
     importance: "low",
     implemented: true,
-    about: "Longest pause between two attempts to fetch the public keys.",
+    about: "Maximum delay between two attempts to fetch the public keys.",
   }),
   setting("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", int64({ default: 100 }), {
     importance: "low",
     implemented: true,
-    about: "First pause between two attempts to fetch the public keys; it doubles each time.",
+    about: "First delay between two attempts to fetch the public keys; it doubles each time.",
   }),
   setting("sasl.oauthbearer.jwks.endpoint.url", string({ default: null }), {
     importance: "medium",
     implemented: true,
-    about: "Where the public keys of the identity provider are.",
+    about: "URL of the identity provider's public keys (JWKS).",
   }),
   setting(
     "sasl.oauthbearer.jwt.retriever.class",
@@ -309,7 +309,7 @@ export const saslSettings = settings(
   setting("sasl.server.max.receive.size", int32({ default: 524_288 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest message before the login is done, in bytes.",
+    about: "Maximum size of a message before authentication has finished, in bytes.",
   }),
   setting("security.providers", string({ default: null }), {
     importance: "low",

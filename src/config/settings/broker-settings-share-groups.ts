@@ -53,22 +53,22 @@ export const shareGroupsSettings = settings(
   setting("group.share.initialize.retry.interval.ms", int32({ default: 30_000, min: 1 }), {
     importance: "low",
     internal: true,
-    about: "Pause before the state of a partition is set up again after a failure.",
+    about: "Delay before the state of a partition is set up again after a failure.",
   }),
   setting("group.share.max.assignment.interval.ms", int32({ default: 15_000, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest assignment interval that a share group may ask for.",
+    about: "Maximum assignment interval that a share group may request.",
   }),
   setting("group.share.max.delivery.count.limit", int32({ default: 10, min: 5, max: 25 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest delivery limit that a share group may ask for.",
+    about: "Maximum delivery limit that a share group may request.",
   }),
   setting("group.share.max.heartbeat.interval.ms", int32({ default: 15_000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest heartbeat interval that a share group may ask for.",
+    about: "Maximum heartbeat interval that a share group may request.",
   }),
   setting(
     "group.share.max.partition.max.record.locks",
@@ -76,7 +76,7 @@ export const shareGroupsSettings = settings(
     {
       importance: "medium",
       implemented: true,
-      about: "Largest number of locks per partition that a share group may ask for.",
+      about: "Maximum number of locks per partition that a share group may request.",
     },
   ),
   setting(
@@ -85,18 +85,18 @@ export const shareGroupsSettings = settings(
     {
       importance: "medium",
       implemented: true,
-      about: "Longest record lock that a share group may ask for.",
+      about: "Maximum record lock duration that a share group may request.",
     },
   ),
   setting("group.share.max.session.timeout.ms", int32({ default: 60_000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest session timeout that a share group may ask for.",
+    about: "Maximum session timeout that a share group may request.",
   }),
   setting("group.share.max.share.sessions", int32({ default: 2000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Share sessions that a broker keeps.",
+    about: "Maximum number of share sessions on a broker.",
   }),
   setting("group.share.max.size", int32({ default: 200, min: 1, max: 1000 }), {
     importance: "medium",
@@ -106,17 +106,17 @@ export const shareGroupsSettings = settings(
   setting("group.share.min.assignment.interval.ms", int32({ default: 0, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest assignment interval that a share group may ask for.",
+    about: "Minimum assignment interval that a share group may request.",
   }),
   setting("group.share.min.delivery.count.limit", int32({ default: 2, min: 2, max: 5 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest delivery limit that a share group may ask for.",
+    about: "Minimum delivery limit that a share group may request.",
   }),
   setting("group.share.min.heartbeat.interval.ms", int32({ default: 5000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest heartbeat interval that a share group may ask for.",
+    about: "Minimum heartbeat interval that a share group may request.",
   }),
   setting(
     "group.share.min.partition.max.record.locks",
@@ -124,7 +124,7 @@ export const shareGroupsSettings = settings(
     {
       importance: "medium",
       implemented: true,
-      about: "Smallest number of locks per partition that a share group may ask for.",
+      about: "Minimum number of locks per partition that a share group may request.",
     },
   ),
   setting(
@@ -133,13 +133,13 @@ export const shareGroupsSettings = settings(
     {
       importance: "medium",
       implemented: true,
-      about: "Shortest record lock that a share group may ask for.",
+      about: "Minimum record lock duration that a share group may request.",
     },
   ),
   setting("group.share.min.session.timeout.ms", int32({ default: 45_000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest session timeout that a share group may ask for.",
+    about: "Minimum session timeout that a share group may request.",
   }),
   setting(
     "group.share.partition.max.record.locks",
@@ -147,7 +147,7 @@ export const shareGroupsSettings = settings(
     {
       importance: "medium",
       implemented: true,
-      about: "Records of one partition that may be locked by consumers at the same time.",
+      about: "Maximum number of records of one partition that consumers may lock at the same time.",
     },
   ),
   setting(
@@ -185,7 +185,7 @@ export const shareGroupsSettings = settings(
     {
       changes: "cluster-wide",
       importance: "medium",
-      about: "Largest write buffer that the share coordinator keeps for reuse.",
+      about: "Maximum write buffer that the share coordinator keeps for reuse.",
     },
   ),
   setting(
@@ -200,7 +200,7 @@ export const shareGroupsSettings = settings(
   setting("share.coordinator.load.buffer.size", int32({ default: 5_242_880, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Bytes read at a time while share state is loaded.",
+    about: "Size in bytes of the buffer for loading share state.",
   }),
   setting(
     "share.coordinator.snapshot.update.records.per.snapshot",
@@ -208,23 +208,23 @@ export const shareGroupsSettings = settings(
     {
       importance: "medium",
       implemented: true,
-      about: "Updates of a share partition between two snapshots.",
+      about: "Number of updates of a share partition between two snapshots.",
     },
   ),
   setting("share.coordinator.state.topic.compression.codec", int32({ default: 0 }), {
     importance: "high",
     implemented: true,
-    about: "Compression of the share state topic, by its number.",
+    about: "Compression of the share state topic, as the codec's number.",
   }),
   setting("share.coordinator.state.topic.min.isr", int16({ default: 2, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Replicas that must have a write of share state.",
+    about: "Minimum number of in-sync replicas of the share state topic.",
   }),
   setting("share.coordinator.state.topic.num.partitions", int32({ default: 50, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Partitions of the share state topic when it is created.",
+    about: "Number of partitions of the share state topic when it is created.",
   }),
   setting("share.coordinator.state.topic.prune.interval.ms", int32({ default: 300_000, min: 1 }), {
     importance: "low",
@@ -235,7 +235,7 @@ export const shareGroupsSettings = settings(
   setting("share.coordinator.state.topic.replication.factor", int16({ default: 3, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Replicas of the share state topic when it is created.",
+    about: "Replication factor of the share state topic when it is created.",
   }),
   setting("share.coordinator.state.topic.segment.bytes", int32({ default: 104_857_600, min: 1 }), {
     importance: "high",
@@ -244,7 +244,7 @@ export const shareGroupsSettings = settings(
   }),
   setting("share.coordinator.threads", int32({ default: 1, min: 1 }), {
     importance: "medium",
-    about: "Threads of the share coordinator.",
+    about: "Number of threads of the share coordinator.",
   }),
   setting("share.coordinator.write.timeout.ms", int32({ default: 5000, min: 1 }), {
     importance: "high",
@@ -253,6 +253,6 @@ export const shareGroupsSettings = settings(
   }),
   setting("share.fetch.purgatory.purge.interval.requests", int32({ default: 1000 }), {
     importance: "medium",
-    about: "Answered share fetches after which the list of waiting ones is cleaned up.",
+    about: "Number of completed share fetches between two purges of their purgatory.",
   }),
 );

@@ -7,7 +7,7 @@ export const streamsGroupsSettings = settings(
     importance: "medium",
     implemented: true,
     internal: true,
-    about: "Changelog records a client may be behind and still take over a task at once.",
+    about: "Maximum changelog lag, in records, with which a client can take over a task at once.",
   }),
   setting("group.streams.assignment.interval.ms", int32({ default: 1000, min: 0 }), {
     changes: "cluster-wide",
@@ -38,17 +38,17 @@ export const streamsGroupsSettings = settings(
   setting("group.streams.max.assignment.interval.ms", int32({ default: 15_000, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest assignment interval that a streams group may ask for.",
+    about: "Maximum assignment interval that a streams group may request.",
   }),
   setting("group.streams.max.heartbeat.interval.ms", int32({ default: 15_000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest heartbeat interval that a streams group may ask for.",
+    about: "Maximum heartbeat interval that a streams group may request.",
   }),
   setting("group.streams.max.session.timeout.ms", int32({ default: 60_000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Largest session timeout that a streams group may ask for.",
+    about: "Maximum session timeout that a streams group may request.",
   }),
   setting("group.streams.max.size", int32({ default: INT_MAX, min: 1 }), {
     importance: "medium",
@@ -58,43 +58,43 @@ export const streamsGroupsSettings = settings(
   setting("group.streams.max.standby.replicas", int32({ default: 2, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Maximum number of standby tasks that a streams group may ask for.",
+    about: "Maximum number of standby tasks that a streams group may request.",
   }),
   setting("group.streams.max.warmup.replicas", int32({ default: 20, min: 0 }), {
     importance: "medium",
     internal: true,
-    about: "Maximum number of warm-up tasks that a streams group may ask for.",
+    about: "Maximum number of warm-up tasks that a streams group may request.",
   }),
   setting("group.streams.min.assignment.interval.ms", int32({ default: 0, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest assignment interval that a streams group may ask for.",
+    about: "Minimum assignment interval that a streams group may request.",
   }),
   setting("group.streams.min.heartbeat.interval.ms", int32({ default: 5000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest heartbeat interval that a streams group may ask for.",
+    about: "Minimum heartbeat interval that a streams group may request.",
   }),
   setting("group.streams.min.session.timeout.ms", int32({ default: 45_000, min: 1 }), {
     importance: "medium",
     implemented: true,
-    about: "Smallest session timeout that a streams group may ask for.",
+    about: "Minimum session timeout that a streams group may request.",
   }),
   setting("group.streams.min.task.offset.interval.ms", int32({ default: 15_000, min: 1 }), {
     importance: "medium",
     implemented: true,
     internal: true,
-    about: "Smallest interval of task offsets that a streams group may ask for.",
+    about: "Minimum interval of task offsets that a streams group may request.",
   }),
   setting("group.streams.num.standby.replicas", int32({ default: 0, min: 0 }), {
     importance: "medium",
     implemented: true,
-    about: "Standby copies of each stateful task.",
+    about: "Number of standby copies of each stateful task.",
   }),
   setting("group.streams.num.warmup.replicas", int32({ default: 2, min: 0 }), {
     importance: "medium",
     internal: true,
-    about: "Extra copies of tasks that catch up at the same time before tasks move.",
+    about: "Number of extra copies of tasks that catch up at the same time before tasks move.",
   }),
   setting("group.streams.rack.aware.assignment.tags", list({ default: [] }), {
     importance: "low",

@@ -5,11 +5,12 @@ import { boolean, choice, javaClass, list, password, string } from "../value-typ
 export const tlsSettings = settings(
   setting("ssl.allow.dn.changes", boolean({ default: false }), {
     importance: "low",
-    about: "Lets a new key store carry another distinguished name than the one it replaces.",
+    about: "Lets a new key store have a different distinguished name than the one it replaces.",
   }),
   setting("ssl.allow.san.changes", boolean({ default: false }), {
     importance: "low",
-    about: "Lets a new key store carry other subject alternative names than the one it replaces.",
+    about:
+      "Lets a new key store have different subject alternative names than the one it replaces.",
   }),
   setting("ssl.cipher.suites", list({ default: [] }), {
     changes: "per-broker",
@@ -21,7 +22,7 @@ export const tlsSettings = settings(
     changes: "per-broker",
     importance: "medium",
     implemented: true,
-    about: "Whether clients must show a certificate, may show one, or are not asked.",
+    about: "Whether a client certificate is required, optional, or not requested.",
   }),
   setting("ssl.enabled.protocols", list({ default: ["TLSv1.2", "TLSv1.3"] }), {
     changes: "per-broker",

@@ -11,7 +11,7 @@ export const transactionsSettings = settings(
   setting("add.partitions.to.txn.retry.backoff.ms", int32({ default: 20, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Pause before the broker tries again to add a partition to a transaction.",
+    about: "Delay before the broker tries again to add a partition to a transaction.",
   }),
   setting("producer.id.expiration.check.interval.ms", int32({ default: 600_000, min: 1 }), {
     importance: "low",
@@ -38,7 +38,7 @@ export const transactionsSettings = settings(
     importance: "high",
 
     implemented: true,
-    about: "Longest timeout that a transactional producer may ask for.",
+    about: "Maximum timeout that a transactional producer may request.",
   }),
   setting("transaction.partition.verification.enable", boolean({ default: true }), {
     changes: "cluster-wide",
@@ -58,22 +58,23 @@ export const transactionsSettings = settings(
   setting("transaction.state.log.load.buffer.size", int32({ default: 5_242_880, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Bytes read at a time while transactions are loaded.",
+    about: "Size in bytes of the buffer for loading transactions.",
   }),
   setting("transaction.state.log.min.isr", int32({ default: 2, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Replicas that must have a write of the transaction log.",
+    about: "Minimum number of in-sync replicas of the transaction log.",
   }),
   setting("transaction.state.log.num.partitions", int32({ default: 50, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Partitions of the transaction log when it is created; must not be changed later.",
+    about:
+      "Number of partitions of the transaction log when it is created; must not be changed later.",
   }),
   setting("transaction.state.log.replication.factor", int16({ default: 3, min: 1 }), {
     importance: "high",
     implemented: true,
-    about: "Replicas of the transaction log when it is created.",
+    about: "Replication factor of the transaction log when it is created.",
   }),
   setting("transaction.state.log.segment.bytes", int32({ default: 104_857_600, min: 1 }), {
     importance: "high",

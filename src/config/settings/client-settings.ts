@@ -30,7 +30,7 @@ export const ipQuotaSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "New connections per second accepted from this address.",
+    about: "Maximum number of new connections per second from this address.",
   }),
 );
 
@@ -40,19 +40,19 @@ export const clientQuotaSettings = settings(
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Bytes per second that consumers may fetch from one broker.",
+    about: "Maximum bytes per second that consumers may fetch from one broker.",
   }),
   setting("controller_mutation_rate", double({ default: INT_MAX }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Partitions created or deleted per second.",
+    about: "Number of partitions that may be created or deleted per second.",
   }),
   setting("producer_byte_rate", int64({ default: LONG_MAX }), {
     changes: "cluster-wide",
     importance: "medium",
     implemented: true,
-    about: "Bytes per second that producers may send to one broker.",
+    about: "Maximum bytes per second that producers may send to one broker.",
   }),
   setting("request_percentage", double({ default: INT_MAX }), {
     changes: "cluster-wide",

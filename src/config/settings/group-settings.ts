@@ -94,7 +94,7 @@ export const groupSettings = settings(
     importance: "medium",
     implemented: true,
     inherits: ["group.share.partition.max.record.locks"],
-    about: "Records of one partition that may be locked by consumers at the same time.",
+    about: "Maximum number of records of one partition that consumers may lock at the same time.",
   }),
   setting("share.record.lock.duration.ms", int32({ default: 30_000, min: 1000 }), {
     changes: "cluster-wide",
@@ -122,7 +122,7 @@ export const groupSettings = settings(
     implemented: true,
     inherits: ["group.streams.acceptable.recovery.lag"],
     internal: true,
-    about: "Changelog records a client may be behind and still take over a task at once.",
+    about: "Maximum changelog lag, in records, with which a client can take over a task at once.",
   }),
   setting("streams.assignment.interval.ms", int32({ default: 1000, min: 0 }), {
     changes: "cluster-wide",
@@ -163,14 +163,14 @@ export const groupSettings = settings(
     importance: "medium",
     implemented: true,
     inherits: ["group.streams.num.standby.replicas"],
-    about: "Standby copies of each stateful task.",
+    about: "Number of standby copies of each stateful task.",
   }),
   setting("streams.num.warmup.replicas", int32({ default: 2, min: 0 }), {
     changes: "cluster-wide",
     importance: "medium",
     inherits: ["group.streams.num.warmup.replicas"],
     internal: true,
-    about: "Extra copies of tasks that catch up at the same time before tasks move.",
+    about: "Number of extra copies of tasks that catch up at the same time before tasks move.",
   }),
   setting("streams.rack.aware.assignment.tags", list({ default: [] }), {
     changes: "cluster-wide",

@@ -19,14 +19,14 @@ export const topicSettings = settings(
     importance: "medium",
     inherits: ["compression.gzip.level"],
     implemented: true,
-    about: "Level of gzip where the broker compresses; -1 is the library's choice.",
+    about: "The gzip level that the broker uses when it compresses; -1 is the library's default.",
   }),
   setting("compression.lz4.level", int32({ default: 9, min: 1, max: 17 }), {
     changes: "cluster-wide",
     importance: "medium",
     inherits: ["compression.lz4.level"],
     implemented: true,
-    about: "Level of LZ4 where the broker compresses.",
+    about: "The LZ4 level that the broker uses when it compresses.",
   }),
   setting(
     "compression.type",
@@ -45,7 +45,7 @@ export const topicSettings = settings(
     importance: "medium",
     inherits: ["compression.zstd.level"],
     implemented: true,
-    about: "Level of Zstandard where the broker compresses.",
+    about: "The zstd level that the broker uses when it compresses.",
   }),
   setting("delete.retention.ms", int64({ default: 86_400_000, min: 0 }), {
     changes: "cluster-wide",
@@ -74,7 +74,7 @@ export const topicSettings = settings(
     inherits: ["log.flush.interval.messages"],
     implemented: true,
     about:
-      "Records after which a partition is flushed to disk; with 1 a producer waits for the flush.",
+      "Number of records after which a partition is flushed to disk; with 1 a producer waits for the flush.",
   }),
   setting("flush.ms", int64({ default: LONG_MAX, min: 0 }), {
     changes: "cluster-wide",
@@ -118,7 +118,7 @@ export const topicSettings = settings(
     importance: "medium",
     inherits: ["log.local.retention.bytes"],
     implemented: true,
-    about: "Bytes of a partition kept on local disks when it is tiered; -2 takes retention.bytes.",
+    about: "Bytes of a partition kept on local disks when it is tiered; -2 uses retention.bytes.",
   }),
   setting("local.retention.ms", int64({ default: -2, min: -2 }), {
     changes: "cluster-wide",
@@ -133,7 +133,7 @@ export const topicSettings = settings(
     inherits: ["log.cleaner.max.compaction.lag.ms"],
 
     implemented: true,
-    about: "Longest time before a record is compacted.",
+    about: "Maximum time before a record is compacted.",
   }),
   setting(
     "max.decompressed.message.bytes",
@@ -143,7 +143,7 @@ export const topicSettings = settings(
       importance: "medium",
       inherits: ["max.decompressed.message.bytes"],
       implemented: true,
-      about: "Largest decompressed size of a batch, in bytes.",
+      about: "Maximum decompressed size of a batch, in bytes.",
     },
   ),
   setting("max.message.bytes", int32({ default: 1_048_588, min: 0 }), {
@@ -151,7 +151,7 @@ export const topicSettings = settings(
     importance: "medium",
     inherits: ["message.max.bytes"],
     implemented: true,
-    about: "Largest record batch that is accepted.",
+    about: "Maximum size of a record batch, in bytes.",
   }),
   setting("message.timestamp.after.max.ms", int64({ default: 3_600_000, min: 0 }), {
     changes: "cluster-wide",
@@ -175,7 +175,8 @@ export const topicSettings = settings(
       importance: "medium",
       inherits: ["log.message.timestamp.type"],
       implemented: true,
-      about: "Whether records carry the producer's time or the time of their append.",
+      about:
+        "Whether records carry the producer's time or the time at which the broker appends them.",
     },
   ),
   setting("min.cleanable.dirty.ratio", double({ default: 0.5, min: 0, max: 1 }), {
@@ -185,7 +186,7 @@ export const topicSettings = settings(
 
     implemented: true,
     about:
-      "Share of the log that must be new since the last compaction before it is compacted again.",
+      "Fraction of the log that must be new since the last compaction before it is compacted again.",
   }),
   setting("min.compaction.lag.ms", int64({ default: 0, min: 0 }), {
     changes: "cluster-wide",
@@ -193,14 +194,14 @@ export const topicSettings = settings(
     inherits: ["log.cleaner.min.compaction.lag.ms"],
 
     implemented: true,
-    about: "Shortest time before a record can be compacted.",
+    about: "Minimum time before a record can be compacted.",
   }),
   setting("min.insync.replicas", int32({ default: 1, min: 1 }), {
     changes: "cluster-wide",
     importance: "medium",
     inherits: ["min.insync.replicas"],
     implemented: true,
-    about: "Replicas that must have a record before a producer with acks=all is answered.",
+    about: "Minimum number of in-sync replicas; with fewer, writes with acks=all are refused.",
   }),
   setting("preallocate", boolean({ default: false }), {
     changes: "cluster-wide",
@@ -271,14 +272,15 @@ export const topicSettings = settings(
     importance: "medium",
     inherits: ["log.index.size.max.bytes"],
     implemented: true,
-    about: "Size of an index file; a full one closes its segment.",
+    about: "Maximum size of an index file; a new segment starts when the index is full.",
   }),
   setting("segment.jitter.ms", int64({ default: 0, min: 0 }), {
     changes: "cluster-wide",
     importance: "medium",
     inherits: ["log.roll.jitter.ms", { name: "log.roll.jitter.hours", multiplyBy: HOUR_MS }],
     implemented: true,
-    about: "Random time taken off segment.ms, so that segments do not close all at once.",
+    about:
+      "Maximum random jitter that is subtracted from segment.ms, so that segments do not all close at once.",
   }),
   setting("segment.ms", int64({ default: 604_800_000, min: 1 }), {
     changes: "cluster-wide",
@@ -292,7 +294,8 @@ export const topicSettings = settings(
     importance: "medium",
     inherits: ["unclean.leader.election.enable"],
     implemented: true,
-    about: "Lets a replica that is not in sync lead when no other is left, and lose records.",
+    about:
+      "Lets an out-of-sync replica become the leader if no in-sync replica is left, which can lose records.",
   }),
 );
 
