@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { filesBelow, root } from "../lib.ts";
+import { unknownCommandsAndFlags, unknownOptions, unknownSettings } from "./unknown-names.ts";
+
+/** Names in the manual that belong to other software or to an example, by their owner. */
+const FOREIGN_NAMES: Readonly<Record<string, string>> = {
+  "Apache Kafka":
+    "num.stream.threads metadata.max.age.ms org.apache.kafka.producer kafka.authorizer.logger min.isr replication.factor",
+  "AWS's login module": "awsProfileName awsRoleArn awsRoleSessionName",
+  benchmarks: "--save",
+  "Confluent's registry": "findTags validateRules metadata.sensitive",
+  Deno: "--allow-net --allow-env --allow-read --allow-ffi",
+  "Docker, Helm and Kubernetes":
+    "--cap-drop --no-hooks --cascade nativeSidecar volumeBindingMode auth.users",
+  esbuild: "--banner",
+  Jest: "useFakeTimers doNotFake nextTick queueMicrotask",
+  kafkajs: "resolveOffset",
+  Node: "--jitless --max-old-space-size --max-semi-space-size createRequire process.exit",
+  OpenSSL: "emailAddress",
+  Testcontainers: "withWaitStrategy forLogMessage asCompatibleSubstituteFor",
+  "zod and valibot": "strictObject toStandardJsonSchema",
+};
+const foreignNames = new Set(Object.values(FOREIGN_NAMES).flatMap((names) => names.split(" ")));
+
+/** Fields of records and topics in examples, and names with a part that the user chooses. */
+const EXAMPLE_NAME = /^(?:value|headers|shop|config\.providers|moldau\.deadletter)\./;
+
+/** These pages are generated from the declarations. */
+const GENERATED_PAGE = /^docs\/(?:reference\/api\/|internals\/formats)/;
+
+/** These pages are about the library. The pages about schemas also name fields of the registry. */
+const LIBRARY_PAGE = /^(?:README|docs\/(?:start|develop)\/(?!schema))/;
+
+const pages = ["README.md", "CHANGELOG.md", "SECURITY.md", "docker/README.md"]
+  .concat(filesBelow("docs", ".md").filter((path) => !GENERATED_PAGE.test(path)))
+  .map((path) => {
+    const text = readFileSync(join(root, path), "utf8");
+    // On this page, the first column of each table has the names of kafkajs.
+    const isComparison = path.endsWith("moving-from-kafkajs.md");
+    return { path, text: isComparison ? text.replaceAll(/^\|.*? \|(?= )/gm, "|") : text };
+  });
+
+function assertNoneUnknown(findUnknown: (text: string, path: string) => string[]): void {
+  const unknown = pages.flatMap(({ path, text }) =>
+    findUnknown(text, path)
+      .filter((name) => !foreignNames.has(name) && !EXAMPLE_NAME.test(name))
+      .map((name) => `${path}: ${name}`),
+  );
+  const remedy = "correct these names, or add those of other software to FOREIGN_NAMES";
+  assert.equal(unknown.length, 0, `${remedy}:\n${[...new Set(unknown)].join("\n")}`);
+}
+
+test("every option that the manual names exists", () => {
+  assertNoneUnknown((text, path) => unknownOptions(text, { publicOnly: LIBRARY_PAGE.test(path) }));
+});
+
+test("every setting that the manual names exists", () => {
+  assertNoneUnknown(unknownSettings);
+});
+
+test("every command and flag that the manual names exists", () => {
+  assertNoneUnknown(unknownCommandsAndFlags);
+});
+
+test("a wrong option is found in a table cell", () => {
+  const page = "| token | `async () => ({ value, expiresAtMs })` or `{ value, lifetimeMs }` |";
+  assert.deepEqual(unknownOptions(page, { publicOnly: false }), ["expiresAtMs"]);
+});
+
+test("a name of the implementation is no option of the library", () => {
+  assert.deepEqual(unknownOptions("`isInternalTopic`", { publicOnly: false }), []);
+  assert.deepEqual(unknownOptions("`isInternalTopic`", { publicOnly: true }), ["isInternalTopic"]);
+});
+
+test("a wrong setting is found in a sentence, in a block and after a prefix", () => {
+  const page = [
+    "Set `retention.ms` or `retention.days=7` in `server.properties`, or call `admin.ensure`.",
+    "```properties\nlog.dirs=/data\nlog.folders=/data\nrsm.config.backup.enabled=true\n```",
+  ].join("\n\n");
+  const wrong = ["retention.days", "log.folders", "rsm.config.backup.enabled"];
+  assert.deepEqual(unknownSettings(page), wrong);
+});
+
+test("a wrong command is found, and so is a flag that only another command has", () => {
+  const page = [
+    "Add `--dry-run` or `--dry` to `moldau topic remove` or `moldau subject list`.",
+    "```sh\necho a | moldau produce orders -k ada --unhealthy | head --lines 1\n```",
+    "    npm start -- --brokers 3 --nodes 3\n",
+  ].join("\n\n");
+  assert.deepEqual(unknownCommandsAndFlags(page), [
+    "--dry",
+    "moldau topic remove",
+    "moldau subject",
+    "moldau produce --unhealthy",
+    "moldau start --nodes",
+  ]);
+});
