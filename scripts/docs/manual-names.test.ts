@@ -8,7 +8,7 @@ import { unknownCommandsAndFlags, unknownOptions, unknownSettings } from "./unkn
 /** Names in the manual that belong to other software or to an example, by their owner. */
 const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   "Apache Kafka":
-    "num.stream.threads metadata.max.age.ms org.apache.kafka.producer kafka.authorizer.logger min.isr replication.factor",
+    "num.stream.threads org.apache.kafka.producer kafka.authorizer.logger min.isr replication.factor",
   "AWS's login module": "awsProfileName awsRoleArn awsRoleSessionName",
   benchmarks: "--save",
   "Confluent's registry": "findTags validateRules metadata.sensitive",
@@ -17,7 +17,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
     "--cap-drop --no-hooks --cascade nativeSidecar volumeBindingMode auth.users",
   esbuild: "--banner",
   Jest: "useFakeTimers doNotFake nextTick queueMicrotask",
-  kafkajs: "resolveOffset",
+  kafkajs: "resolveOffset fromBeginning",
   Node: "--jitless --max-old-space-size --max-semi-space-size createRequire process.exit",
   OpenSSL: "emailAddress",
   Testcontainers: "withWaitStrategy forLogMessage asCompatibleSubstituteFor",

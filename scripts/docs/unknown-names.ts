@@ -31,10 +31,11 @@ const apiNames = new Set([
 ]);
 const productNames = new Set(camelCaseNames(productCode));
 
-/** Every setting and client property is a string in the code that declares or reads it. */
-const settingNames = new Set(
-  productCode.match(/(?<=["'`])[a-z][a-z\d]*(?:\.[a-z\d]+)+(?=["'`=])/g),
-);
+/** Every setting is a string in the code that declares it. One file lists the properties of other clients. */
+const settingNames = new Set([
+  ...(productCode.match(/(?<=["'`])[a-z][a-z\d]*(?:\.[a-z\d]+)+(?=["'`=])/g) ?? []),
+  ...dottedNames(read("src/cli/connection/other-property-names.ts")),
+]);
 const settingWords = new Set([...settingNames].map((name) => name.split(".")[0]));
 const SETTING_PREFIX =
   /^(?:rsm\.config|rlmm\.config(?:\.remote\.log\.metadata\.\w+\.client)?|listener\.name\.\w+(?:\.plain|\.oauthbearer)?|schema\.registry)\./;
