@@ -69,3 +69,14 @@ test("a class has its public members without bodies, and overloads are joined", 
     ],
   );
 });
+
+test("a class lists the members of abstract bases that are not exported", () => {
+  const admin = new SourceReader()
+    .exportedNames("src/client/index.ts")
+    .find(({ name }) => name === "Admin");
+  assert.equal(admin?.signature, "class Admin implements AsyncDisposable");
+  const names = admin.members.map(({ name }) => name);
+  assert.deepEqual(names.slice(0, 2), ["constructor", "listTopics"]);
+  for (const name of ["listGroups", "createAcls", "close"]) assert.ok(names.includes(name), name);
+  assert.equal(new Set(names).size, names.length);
+});

@@ -70,8 +70,28 @@ export class SourceReader {
       const found = this.#find(file, name, new Set());
       if (found === undefined) throw new Error(`${file} exports ${name}, which is not declared`);
       // The declaration may have another name.
-      return { ...found, name };
+      return { ...this.#withHiddenBase(found, names), name };
     });
+  }
+
+  /** If a class has an abstract base that is not exported, the members of that base are listed in the class. */
+  #withHiddenBase(found: ExportedName, exported: readonly string[]): ExportedName {
+    const [clause, baseName] = / extends (\w+)(?= implements |$)/.exec(found.signature) ?? [];
+    if (found.kind !== "class" || clause === undefined || baseName === undefined) return found;
+    const source = this.#module(found.file).imports.get(baseName);
+    if (source?.from === undefined || exported.includes(baseName)) return found;
+    const base = this.#find(source.from, source.name, new Set());
+    if (base?.signature.startsWith("abstract ") !== true) return found;
+    const inherited = this.#withHiddenBase(base, exported).members;
+    const isInherited = ({ name }: Member): boolean => inherited.some((old) => old.name === name);
+    return {
+      ...found,
+      signature: found.signature.replace(clause, ""),
+      members: [
+        ...inherited.map((old) => found.members.find(({ name }) => name === old.name) ?? old),
+        ...found.members.filter((member) => !isInherited(member)),
+      ],
+    };
   }
 
   #namesOf(file: string, seen: Set<string>): Set<string> {
