@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { connect } from "../../src/client/connect.ts";
-import type { LiveEvents, NodesInfo } from "../../src/console/shared/api.ts";
+import type { NodesInfo } from "../../src/console/shared/cluster-api.ts";
+import type { LiveEvents } from "../../src/console/shared/live-api.ts";
 import { hostConsole } from "../../src/host/console/console-host.ts";
 // The host loads it with the first request, and virtual time would run on meanwhile.
 import "../../src/host/console/open-console.ts";

@@ -1,13 +1,10 @@
 /** The console of `moldau start --brokers`: it adds up the figures of all nodes. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type {
-  ClusterInfo,
-  GroupDetail,
-  OverviewSample,
-  RequestFigures,
-} from "../../src/console/shared/api.ts";
+import type { ClusterInfo, RequestFigures } from "../../src/console/shared/cluster-api.ts";
 import type { FlowSample } from "../../src/console/shared/flow-api.ts";
+import type { GroupDetail } from "../../src/console/shared/group-api.ts";
+import type { OverviewSample } from "../../src/console/shared/live-api.ts";
 import { ClusterInsight } from "../../src/host/console/insight/cluster-insight.ts";
 import { FiguresSource } from "../../src/host/console/insight/figures-source.ts";
 import type { RunningNode } from "../../src/server/node.ts";

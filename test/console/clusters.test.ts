@@ -7,8 +7,9 @@ import { clustersOfProfiles, profilesOf } from "../../src/cli/console/profile-cl
 import { readOptions } from "../../src/cli/specs/option.ts";
 import { consoleCommand } from "../../src/cli/specs/tools.ts";
 import type { Terminal } from "../../src/cli/terminal/terminal.ts";
-import type { ClusterInfo, MessageDetail } from "../../src/console/shared/api.ts";
 import type { AuditList } from "../../src/console/shared/audit-api.ts";
+import type { ClusterInfo } from "../../src/console/shared/cluster-api.ts";
+import type { MessageDetail } from "../../src/console/shared/message-api.ts";
 import type { NamedCluster } from "../../src/host/console/console-options.ts";
 import { moldauHere } from "../cli/moldau.fixture.ts";
 import type { ConsoleClient } from "./console-client.fixture.ts";

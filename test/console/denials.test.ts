@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterInfo } from "../../src/console/shared/api.ts";
+import type { ClusterInfo } from "../../src/console/shared/cluster-api.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import { StandardAuthorizer } from "../../src/security/authorizer/standard-authorizer.ts";
 import { jsonRequest } from "./console-client.fixture.ts";

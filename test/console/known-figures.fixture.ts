@@ -1,6 +1,6 @@
 /** Topics of every kind with four records each, and groups of every kind that read them all. */
 import assert from "node:assert/strict";
-import type { GroupRow } from "../../src/console/shared/api.ts";
+import type { GroupRow } from "../../src/console/shared/group-api.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import type { ConsoleCluster } from "./console.fixture.ts";
 import { allOf } from "./pairs/features.fixture.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Masks } from "../../src/console/messages/masks.ts";
-import type { MessageDetail, MessagePage } from "../../src/console/shared/api.ts";
+import type { MessageDetail, MessagePage } from "../../src/console/shared/message-api.ts";
 import { liveMemory } from "../../src/core/live-memory.fixture.ts";
 import { Features, ORDER_2 } from "./pairs/features.fixture.ts";
 

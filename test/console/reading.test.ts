@@ -5,7 +5,7 @@ import { parseRecordJson } from "../../src/cli/records/parse-record-json.ts";
 import { MessageReader, type PageRequest } from "../../src/console/messages/message-reader.ts";
 import { LINE_BYTES_MAX } from "../../src/console/messages/payload.ts";
 import { SCAN_BOUNDS } from "../../src/console/messages/scan-budget.ts";
-import type { MessageRow } from "../../src/console/shared/api.ts";
+import type { MessageRow } from "../../src/console/shared/message-api.ts";
 import { readCursor } from "../../src/console/shared/message-cursor.ts";
 import { jsonRequest, type ConsoleClient } from "./console-client.fixture.ts";
 import { ConsoleCluster } from "./console.fixture.ts";

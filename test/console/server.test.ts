@@ -4,20 +4,18 @@ import { after, before, test } from "node:test";
 import { OpenStreams } from "../../src/console/http/event-stream.ts";
 import { MessageReader } from "../../src/console/messages/message-reader.ts";
 import { timelineOf } from "../../src/console/messages/timeline.ts";
+import type { ConfigRow, Problem } from "../../src/console/shared/api.ts";
+import type { ClusterInfo } from "../../src/console/shared/cluster-api.ts";
+import type { FlowSample } from "../../src/console/shared/flow-api.ts";
+import type { GroupDetail, OffsetsPlan } from "../../src/console/shared/group-api.ts";
+import type { OverviewSample } from "../../src/console/shared/live-api.ts";
 import type {
-  ClusterInfo,
-  ConfigRow,
-  GroupDetail,
   MessageDetail,
   MessagePage,
-  OffsetsPlan,
-  OverviewSample,
-  Problem,
   ReplayProgress,
   Timeline,
-  TopicDetail,
-} from "../../src/console/shared/api.ts";
-import type { FlowSample } from "../../src/console/shared/flow-api.ts";
+} from "../../src/console/shared/message-api.ts";
+import type { TopicDetail } from "../../src/console/shared/topic-api.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { SIM_PROCESS_USAGE } from "../../src/platform/simulated/host-platform.ts";
 import { StreamsMember } from "../client/streams-member.fixture.ts";

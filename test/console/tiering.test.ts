@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeTiering } from "../../src/client/admin/tiered-offsets.ts";
-import type { TopicDetail } from "../../src/console/shared/api.ts";
+import type { TopicDetail } from "../../src/console/shared/topic-api.ts";
 import { eventually } from "../../src/platform/simulated/eventually.fixture.ts";
 import { objectStoreOf } from "../../src/testing/test-broker.ts";
 import { ConsoleCluster } from "./console.fixture.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { GroupDetail, TopicDetail } from "../../src/console/shared/api.ts";
 import type { FlowSample } from "../../src/console/shared/flow-api.ts";
+import type { GroupDetail } from "../../src/console/shared/group-api.ts";
+import type { TopicDetail } from "../../src/console/shared/topic-api.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import { Features, groupRow, jobs, metric } from "./pairs/features.fixture.ts";
 

@@ -1,12 +1,8 @@
 /** Every kind of group on every kind of topic: pages, metrics and commands against the truth. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type {
-  GroupDetail,
-  GroupRows,
-  TopicDetail,
-  TopicRows,
-} from "../../src/console/shared/api.ts";
+import type { GroupDetail, GroupRows } from "../../src/console/shared/group-api.ts";
+import type { TopicDetail, TopicRows } from "../../src/console/shared/topic-api.ts";
 import { isUpperBound } from "../../src/console/shared/upper-bounds.ts";
 import { sleep } from "../../src/platform/waiting.ts";
 import { jsonLines } from "../cli/moldau.fixture.ts";

@@ -11,7 +11,7 @@ import type {
   ProvidedUser,
 } from "../../console/sessions/identity-provider.ts";
 import type { LoggedIn } from "../../console/sessions/sessions.ts";
-import type { ClientConnection } from "../../console/shared/api.ts";
+import type { ClientConnection } from "../../console/shared/cluster-api.ts";
 import { connectAs } from "../../host/console/console-access.ts";
 import type { ClusterAccess, ListenOptions } from "../../host/console/console-options.ts";
 import type { ConnectionSettings } from "../connection/settings.ts";

@@ -1,8 +1,15 @@
 import { MoldauError } from "../../core/errors.ts";
 import { BadRequest } from "../http/request.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
-import type { ConnectorDetail, ConnectorList, ConnectorRow, ConnectorTask } from "../shared/api.ts";
-import type { ConnectorCheck, ConnectorPlugin, NewConnector } from "../shared/connect-api.ts";
+import type {
+  ConnectorCheck,
+  ConnectorPlugin,
+  NewConnector,
+  ConnectorDetail,
+  ConnectorList,
+  ConnectorRow,
+  ConnectorTask,
+} from "../shared/connect-api.ts";
 import type { ConnectClient } from "./connect-client.ts";
 import { checkOf } from "./connector-check.ts";
 import { fetchDeclaredPasswords } from "./declared-passwords.ts";

@@ -13,7 +13,7 @@ import type {
   GroupRow,
   MemberRow,
   Subtopology,
-} from "../shared/api.ts";
+} from "../shared/group-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import type {
   ClientAddress,

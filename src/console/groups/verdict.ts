@@ -1,6 +1,6 @@
 import type { FetchPlace, Reader } from "../sampling/broker-insight.ts";
+import type { Verdict } from "../shared/group-api.ts";
 import { mayBeLastMarker } from "../state/group-lag.ts";
-import type { Verdict } from "../shared/api.ts";
 import { countRecords, type RecordCounts } from "../../client/admin/counting/record-counts.ts";
 
 /** How a member fetches from a partition. */

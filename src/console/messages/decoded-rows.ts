@@ -1,5 +1,5 @@
 import { pushAll } from "../../core/lists.ts";
-import type { MessageRow } from "../shared/api.ts";
+import type { MessageRow } from "../shared/message-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { rowOf, type RawRecord } from "./message-row.ts";
 import { WHOLE_BYTES_MAX } from "./payload.ts";

@@ -1,6 +1,6 @@
 import type { Kafka } from "../../client/kafka.ts";
 import { BadRequest, wholeIn } from "../http/request.ts";
-import type { RecordsDeleted, RecordsToDelete } from "../shared/api.ts";
+import type { RecordsDeleted, RecordsToDelete } from "../shared/topic-api.ts";
 import type { MessageReader } from "./message-reader.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";
 

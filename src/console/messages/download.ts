@@ -1,4 +1,4 @@
-import type { MessagePage, MessageRow } from "../shared/api.ts";
+import type { MessagePage, MessageRow } from "../shared/message-api.ts";
 import { readCursor, type Cursor } from "../shared/message-cursor.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { decoded } from "./decoded-rows.ts";

@@ -1,4 +1,4 @@
-import type { MessageRow } from "../shared/api.ts";
+import type { MessageRow } from "../shared/message-api.ts";
 
 type Place = Pick<MessageRow, "partition" | "offset" | "timestamp">;
 

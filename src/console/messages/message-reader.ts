@@ -2,7 +2,7 @@ import { listLogBounds } from "../../client/admin/log-positions.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { largest, pushAll } from "../../core/lists.ts";
 import type { DecodedTexts } from "../schemas/decoded-texts.ts";
-import type { MessagePage, MessageRow } from "../shared/api.ts";
+import type { MessagePage, MessageRow } from "../shared/message-api.ts";
 import { writeCursor, type Beginning, type Cursor } from "../shared/message-cursor.ts";
 import type { Masks } from "./masks.ts";
 import { partitionsOfKey } from "./key-partitions.ts";

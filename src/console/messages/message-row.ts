@@ -1,5 +1,5 @@
 import type { ConsumerRecord } from "../../client/reading/consumer-record.ts";
-import type { MessageRow } from "../shared/api.ts";
+import type { MessageRow } from "../shared/message-api.ts";
 import type { Masks } from "./masks.ts";
 import { LINE_BYTES_MAX, payloadOf } from "./payload.ts";
 

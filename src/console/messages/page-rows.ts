@@ -1,4 +1,4 @@
-import type { MessageRow } from "../shared/api.ts";
+import type { MessageRow } from "../shared/message-api.ts";
 import { releaseRecord, shownBytes, type RawRecord } from "./message-row.ts";
 
 /** Memory that the records of unfinished rows may keep. */

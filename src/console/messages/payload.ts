@@ -1,4 +1,4 @@
-import type { Payload } from "../shared/api.ts";
+import type { Payload } from "../shared/message-api.ts";
 
 /** Limit for each key and value in a list of messages. */
 export const LINE_BYTES_MAX = 2048;

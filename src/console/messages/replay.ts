@@ -5,9 +5,9 @@ import type { Kafka } from "../../client/kafka.ts";
 import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
 import { copyOfRecord } from "../../client/producer/copying/record-copy.ts";
 import { TopicWriter } from "../../client/producer/copying/topic-writer.ts";
-import type { ReplayProgress, ReplayRequest } from "../shared/api.ts";
 import { BadRequest, wholeIn } from "../http/request.ts";
 import { afterChanges } from "../audit/change-outcome.ts";
+import type { ReplayProgress, ReplayRequest } from "../shared/message-api.ts";
 
 const CALL_MAX_MS = 15_000;
 const PROGRESS_EVERY_MS = 250;

@@ -1,7 +1,7 @@
 import { newUuid } from "../../platform/uuid-v4.ts";
 import type { EventStream } from "../http/event-stream.ts";
 import { wholeNumber } from "../http/request.ts";
-import type { TailEvents } from "../shared/api.ts";
+import type { TailEvents } from "../shared/message-api.ts";
 import { readColumns } from "../shared/message-fields.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { decoded } from "./decoded-rows.ts";

@@ -1,7 +1,7 @@
 import type { Admin } from "../../client/admin/admin.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { largest, smallest } from "../../core/lists.ts";
-import type { Timeline } from "../shared/api.ts";
+import type { Timeline } from "../shared/message-api.ts";
 import type { Bounds, MessageReader } from "./message-reader.ts";
 
 const CALL_MAX_MS = 10_000;

@@ -1,5 +1,5 @@
 import { parseExactJson } from "../../core/exact-json.ts";
-import type { MessageRow, Payload } from "../shared/api.ts";
+import type { MessageRow, Payload } from "../shared/message-api.ts";
 import { fieldsOf, fieldText } from "../shared/message-fields.ts";
 import { beginningOf, payloadOf } from "./payload.ts";
 

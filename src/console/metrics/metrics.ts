@@ -1,5 +1,4 @@
 import { apiName } from "../../protocol/apis.ts";
-import type { BrokerInfo } from "../shared/api.ts";
 import type {
   BrokerInsight,
   BrokerProcess,
@@ -8,6 +7,7 @@ import type {
   QuotaUsage,
 } from "../sampling/broker-insight.ts";
 import type { PartitionSample } from "../sampling/cluster-sample.ts";
+import type { BrokerInfo } from "../shared/cluster-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { lagAt, offsetsOf, partitionIn, topicsOf } from "../state/group-lag.ts";
 import { topicPartitionName } from "../../core/topic-partition.ts";

@@ -1,12 +1,12 @@
 import { largest } from "../../core/lists.ts";
 import { apiName } from "../../protocol/apis.ts";
-import type { RequestFigures } from "../shared/api.ts";
 import type {
   ApiLatency,
   BrokerInsight,
   BrokerProcess,
   Observations,
 } from "../sampling/broker-insight.ts";
+import type { RequestFigures } from "../shared/cluster-api.ts";
 
 /** Requests to all brokers of the insight by API, the most frequent first. */
 export function requestFigures(

@@ -17,7 +17,7 @@ import type { QuorumReplica } from "../../client/admin/quorum.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { DENIAL_KEPT_MS } from "../sessions/user-rights.ts";
 import type { Timer } from "../../platform/clock.ts";
-import type { LogDirRow, MovePlan, MoveRow, NodeRow, NodesInfo } from "../shared/api.ts";
+import type { LogDirRow, MovePlan, MoveRow, NodeRow, NodesInfo } from "../shared/cluster-api.ts";
 import { healthInfoOf } from "../state/warnings.ts";
 import { BadRequest } from "../http/request.ts";
 import { throwFirstError } from "../audit/change-outcome.ts";

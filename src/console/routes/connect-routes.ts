@@ -2,8 +2,7 @@ import type { Context, Hono } from "hono";
 import { MoldauError } from "../../core/errors.ts";
 import type { Connectors } from "../connect/connectors.ts";
 import { BadRequest, object, readBody, text, wholeNumber } from "../http/request.ts";
-import type { ConnectorList } from "../shared/api.ts";
-import type { NewConnector } from "../shared/connect-api.ts";
+import type { NewConnector, ConnectorList } from "../shared/connect-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, planned } from "../http/dry-run.ts";
 

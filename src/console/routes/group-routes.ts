@@ -3,7 +3,7 @@ import { ConfigResourceType } from "../../client/admin/config-values.ts";
 import { planOffsetMoves, type OffsetTarget } from "../../client/admin/offset-moves.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { topicPartitionName, type TopicPartition } from "../../core/topic-partition.ts";
-import type { OffsetsPlan, OffsetsReset } from "../shared/api.ts";
+import type { OffsetsPlan, OffsetsReset } from "../shared/group-api.ts";
 import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { groupDetail } from "../groups/group-detail.ts";

@@ -7,7 +7,7 @@ import type {
   ProduceRequest,
   ReplayProgress,
   ReplayRequest,
-} from "../shared/api.ts";
+} from "../shared/message-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { TextStream } from "../http/event-stream.ts";
 import { readBeginning, readCursor, type Cursor } from "../shared/message-cursor.ts";

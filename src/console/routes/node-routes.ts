@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import type { MoveRequest } from "../../client/admin/placement/partition-moves.ts";
 import { BadRequest, list, readBody, text, wholeIn, wholeNumber } from "../http/request.ts";
-import type { NewMoves } from "../shared/api.ts";
+import type { NewMoves } from "../shared/cluster-api.ts";
 import type { ConsoleState } from "../state/console-state.ts";
 import { isDryRun, planned, plannedOrDone, readChange } from "../http/dry-run.ts";
 

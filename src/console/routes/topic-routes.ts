@@ -8,6 +8,7 @@ import {
   describeTiering,
   type PartitionTiering,
 } from "../../client/admin/tiered-offsets.ts";
+import { deleteRecords } from "../messages/delete-records.ts";
 import type {
   MorePartitions,
   NewTopic,
@@ -15,8 +16,7 @@ import type {
   PartitionRow,
   RecordsToDelete,
   TopicDetail,
-} from "../shared/api.ts";
-import { deleteRecords } from "../messages/delete-records.ts";
+} from "../shared/topic-api.ts";
 import { lagAt, offsetsOf, sumOfCounts, sumOfLags, topicsOf } from "../state/group-lag.ts";
 import { AuthorizationError } from "../../client/errors.ts";
 import type { TopicPartition } from "../../core/topic-partition.ts";

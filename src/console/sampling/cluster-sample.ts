@@ -1,5 +1,5 @@
-import type { GroupRow } from "../shared/api.ts";
 import type { RecordCounts } from "../../client/admin/counting/record-counts.ts";
+import type { GroupRow } from "../shared/group-api.ts";
 
 /** State of a partition at the time of a sample. */
 export interface PartitionSample {

@@ -8,7 +8,7 @@ import { HIDDEN } from "../messages/field-paths.ts";
 import type { Masks } from "../messages/masks.ts";
 import { recordOf, type RawRecord } from "../messages/message-row.ts";
 import { beginningOf } from "../messages/payload.ts";
-import type { MessageRow, Payload } from "../shared/api.ts";
+import type { MessageRow, Payload } from "../shared/message-api.ts";
 import type { SubjectInfo, SubjectList, TopicSchemas } from "../shared/schema-api.ts";
 import { DecodedTexts } from "./decoded-texts.ts";
 import { SchemaLabels } from "./schema-labels.ts";

@@ -1,8 +1,8 @@
 import type { Kafka } from "../../client/kafka.ts";
-import type { ClientLogin } from "../shared/api.ts";
 import { MoldauError } from "../../core/errors.ts";
 import type { Clock, Timer } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
+import type { ClientLogin } from "../shared/cluster-api.ts";
 import type { IdentityProvider, ProvidedUser } from "./identity-provider.ts";
 import { FailedLogins } from "./failed-logins.ts";
 import { SESSIONS_MAX, sessionToEnd } from "./session-limit.ts";

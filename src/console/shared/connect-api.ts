@@ -1,4 +1,38 @@
-/** Types of the console's API for new connectors and their settings. */
+/** Types of the console's API for connectors and their settings. */
+
+/** A connector of Kafka Connect, or one of its tasks. */
+interface ConnectorPart {
+  /** `RUNNING`, `PAUSED`, `STOPPED`, `FAILED`, `UNASSIGNED`, `RESTARTING`. */
+  readonly state: string;
+  /** The worker that runs it. */
+  readonly worker?: string;
+  /** The stack trace of the error that ended it. */
+  readonly trace?: string;
+}
+export interface ConnectorTask extends ConnectorPart {
+  readonly id: number;
+}
+export interface ConnectorRow extends ConnectorPart {
+  readonly name: string;
+  readonly type: string;
+  readonly tasks: readonly ConnectorTask[];
+}
+/** `GET /api/connectors` */
+export interface ConnectorList {
+  /** The host of a worker; missing without a Connect cluster. */
+  readonly worker?: string;
+  readonly connectors: readonly ConnectorRow[];
+}
+/**
+ * `GET /api/connectors/:name`. `POST …/pause`, `…/resume`, `…/restart` and `…/tasks/:task/restart` take `{}`, `DELETE`
+ * deletes it, and `PUT …/config` takes `{ "config": { … } }`.
+ */
+export interface ConnectorDetail extends ConnectorRow {
+  /** With `***` for secrets. */
+  readonly config: Readonly<Record<string, string | null>>;
+  /** Topics that it has used. */
+  readonly topics: readonly string[];
+}
 
 /** `GET /api/connector-plugins` */
 export interface ConnectorPlugin {

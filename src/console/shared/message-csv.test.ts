@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseExactJson } from "../../core/exact-json.ts";
-import type { MessageRow, Payload } from "./api.ts";
+import type { MessageRow, Payload } from "./message-api.ts";
 import { csvLine } from "./message-csv.ts";
 import { fieldsOf, readColumns, writeColumns } from "./message-fields.ts";
 

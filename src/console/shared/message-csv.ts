@@ -1,5 +1,5 @@
 import { BYTE_ORDER_MARK, csvField, escapeFormula } from "../../core/csv.ts";
-import type { MessageRow, Payload } from "./api.ts";
+import type { MessageRow, Payload } from "./message-api.ts";
 import { fieldsOf, fieldText, type ParseJson } from "./message-fields.ts";
 
 const HEADS = [

@@ -1,4 +1,4 @@
-import type { MessageRow, Payload } from "./api.ts";
+import type { MessageRow, Payload } from "./message-api.ts";
 
 /** Columns that a list of messages may have in addition to its own. */
 export const COLUMNS_MAX = 20;

@@ -1,4 +1,4 @@
-import type { MessageRow, Payload } from "./api.ts";
+import type { MessageRow, Payload } from "./message-api.ts";
 import { jsonChecksum } from "./schema-label.ts";
 
 /**

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { UNCOUNTED } from "../../client/admin/counting/record-counts.ts";
 import { test } from "node:test";
 import type { ClusterSample, GroupSample } from "../sampling/cluster-sample.ts";
-import type { GroupRow } from "../shared/api.ts";
+import type { GroupRow } from "../shared/group-api.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { Flow } from "./flow.ts";
 

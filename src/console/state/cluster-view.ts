@@ -1,6 +1,5 @@
 import { topicPartitionName } from "../../core/topic-partition.ts";
 import type { ListedNote, ListedNotes } from "../notes/topic-notes.ts";
-import type { GroupRow, TopicRow } from "../shared/api.ts";
 import type {
   ClusterSample,
   GroupSample,
@@ -8,6 +7,8 @@ import type {
   Retentions,
   TopicSample,
 } from "../sampling/cluster-sample.ts";
+import type { GroupRow } from "../shared/group-api.ts";
+import type { TopicRow } from "../shared/topic-api.ts";
 import { CounterRate } from "./counter-rate.ts";
 import { averageRecordBytes, roundedRate, topicRowOf, type TopicFacts } from "./topic-row.ts";
 import { LagLimits } from "./lag-limits.ts";

@@ -1,5 +1,5 @@
-import type { GroupHistory } from "../shared/api.ts";
 import type { GroupSample } from "../sampling/cluster-sample.ts";
+import type { GroupHistory } from "../shared/group-api.ts";
 
 /** Samples kept for each group: an hour with one every five seconds. */
 const SAMPLES_MAX = 720;

@@ -1,7 +1,7 @@
 import type { Clock } from "../../platform/clock.ts";
-import type { LiveEvents, OverviewPoint, OverviewSample } from "../shared/api.ts";
 import type { FlowSample } from "../shared/flow-api.ts";
 import type { HealthInfo } from "../shared/health-api.ts";
+import type { LiveEvents, OverviewPoint, OverviewSample } from "../shared/live-api.ts";
 import type { ClusterView, ViewChanges } from "./cluster-view.ts";
 import { eventText } from "../http/event-stream.ts";
 

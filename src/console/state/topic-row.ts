@@ -1,8 +1,8 @@
 import type { PartitionSample, TopicRetention } from "../sampling/cluster-sample.ts";
 import type { ListedNote } from "../notes/topic-notes.ts";
-import type { TopicRow } from "../shared/api.ts";
 import { isInternalTopic } from "../shared/internal-topics.ts";
 import { countRecords } from "../../client/admin/counting/record-counts.ts";
+import type { TopicRow } from "../shared/topic-api.ts";
 import { upperBounds } from "../shared/upper-bounds.ts";
 
 /** Input for a topic's row. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { GroupRow } from "../shared/api.ts";
+import type { GroupRow } from "../shared/group-api.ts";
 import { groupWarnings } from "./warnings.ts";
 
 function group(name: string, changes: Partial<GroupRow>): GroupRow {

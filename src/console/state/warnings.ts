@@ -2,7 +2,7 @@ import { isDown } from "../../client/admin/health/broker-health.ts";
 import type { ClusterFacts } from "../../client/admin/health/cluster-facts.ts";
 import { healthOf } from "../../client/admin/health/cluster-health.ts";
 import { named } from "../../client/admin/health/health-check.ts";
-import type { GroupRow } from "../shared/api.ts";
+import type { GroupRow } from "../shared/group-api.ts";
 import type { HealthInfo, Warning } from "../shared/health-api.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { isUpperBound } from "../shared/upper-bounds.ts";

@@ -8,7 +8,7 @@ import type {
   ProvidedUser,
 } from "../../console/sessions/identity-provider.ts";
 import type { Credentials, LoggedIn } from "../../console/sessions/sessions.ts";
-import type { ClientConnection } from "../../console/shared/api.ts";
+import type { ClientConnection } from "../../console/shared/cluster-api.ts";
 import type { LagLimits } from "../../console/state/lag-limits.ts";
 import type { HostPlatform } from "../../platform/host-platform.ts";
 import type { ServerCertificate } from "../../platform/http-server.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { connect } from "../../../src/client/connect.ts";
 import type { Kafka } from "../../../src/client/kafka.ts";
 import type { Credentials, LoggedIn } from "../../../src/console/sessions/sessions.ts";
-import type { GroupRow, GroupRows } from "../../../src/console/shared/api.ts";
+import type { GroupRow, GroupRows } from "../../../src/console/shared/group-api.ts";
 import type { ConsoleHostOptions } from "../../../src/host/console/console-options.ts";
 import { hostRegistry, type RegistryHost } from "../../../src/host/registry-host.ts";
 import { RegistryClient } from "../../../src/schemas/registry-client.ts";

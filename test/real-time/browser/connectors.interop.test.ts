@@ -5,7 +5,7 @@ import { after, before, test } from "node:test";
 import { connect } from "../../../src/client/connect.ts";
 import { ConnectClient } from "../../../src/console/connect/connect-client.ts";
 import { Masks } from "../../../src/console/messages/masks.ts";
-import type { ConnectorDetail, ConnectorList } from "../../../src/console/shared/api.ts";
+import type { ConnectorDetail, ConnectorList } from "../../../src/console/shared/connect-api.ts";
 import { hostConsole, type ConsoleHost } from "../../../src/host/console/console-host.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { nodeHostPlatform } from "../../../src/platform/node/host-platform.ts";

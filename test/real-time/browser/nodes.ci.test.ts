@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Locator } from "playwright-core";
-import type { NodesInfo } from "../../../src/console/shared/api.ts";
+import type { NodesInfo } from "../../../src/console/shared/cluster-api.ts";
 import { nodeClock } from "../../../src/platform/node/clock.ts";
 import { eventually } from "../../../src/platform/simulated/eventually.fixture.ts";
 import { cluster, console_, hurry, open, useConsole } from "./cluster.fixture.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { TopicRow } from "../../../src/console/shared/api.ts";
 import type { ProgramRow } from "../../../src/console/shared/streams-api.ts";
+import type { TopicRow } from "../../../src/console/shared/topic-api.ts";
 import { streams, tumbling } from "../../../src/streams/index.ts";
 import { commandsOf } from "../../cli/pairs/commands.fixture.ts";
 import { Features } from "../../console/pairs/features.fixture.ts";

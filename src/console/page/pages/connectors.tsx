@@ -5,7 +5,7 @@ import type {
   ConnectorList,
   ConnectorRow,
   ConnectorTask,
-} from "../../shared/api.ts";
+} from "../../shared/connect-api.ts";
 import { overallState } from "../../shared/connector-state.ts";
 import { Code } from "../parts/code/code.tsx";
 import { ConnectorConfigDialog } from "../parts/connectors/connector-config-dialog.tsx";

@@ -6,7 +6,7 @@ import type {
   GroupPartition,
   GroupRow,
   Verdict,
-} from "../../shared/api.ts";
+} from "../../shared/group-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { Dialog } from "../parts/common/dialog.tsx";
 import { LagChart } from "../parts/groups/lag-chart.tsx";

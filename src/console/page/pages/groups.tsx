@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { GroupRow } from "../../shared/api.ts";
+import type { GroupRow } from "../../shared/group-api.ts";
 import { BulkDialog } from "../parts/topics/bulk-dialog.tsx";
 import { SelectionBar, useSelection } from "../parts/common/selection.tsx";
 import { AsCode, Code, WithAddress } from "../parts/code/code.tsx";

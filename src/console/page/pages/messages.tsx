@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { MessageRow, Problem, TailEvents } from "../../shared/api.ts";
+import type { Problem } from "../../shared/api.ts";
+import type { MessageRow, TailEvents } from "../../shared/message-api.ts";
 import { readColumns } from "../../shared/message-fields.ts";
 import { ColumnsButton, useColumnsOf } from "../parts/messages/columns.tsx";
 import { DownloadMessages } from "../parts/messages/download.tsx";

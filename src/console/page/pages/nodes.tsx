@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { LogDirRow, NodeRow, NodesInfo, QuorumInfo } from "../../shared/api.ts";
+import type { LogDirRow, NodeRow, NodesInfo, QuorumInfo } from "../../shared/cluster-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { MoveDialog, type MoveKind } from "../parts/nodes/move-dialog.tsx";

@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from "preact";
-import type { OverviewPoint } from "../../shared/api.ts";
+import type { OverviewPoint } from "../../shared/live-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { NameLink } from "../parts/common/name-link.tsx";
 import { Card, Page, Tile, Waiting } from "../parts/common/page.tsx";

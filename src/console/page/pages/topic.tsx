@@ -1,7 +1,12 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { largest } from "../../../core/lists.ts";
-import type { MorePartitions, PartitionRow, TopicDetail, TopicRow } from "../../shared/api.ts";
+import type {
+  MorePartitions,
+  PartitionRow,
+  TopicDetail,
+  TopicRow,
+} from "../../shared/topic-api.ts";
 import { ConfigComparison } from "../parts/topics/config-comparison.tsx";
 import { ConfigTable } from "../parts/topics/config-table.tsx";
 import { DeleteRecordsDialog } from "../parts/topics/delete-records-dialog.tsx";

@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ConfigRow, NewTopic, TopicRow } from "../../shared/api.ts";
+import type { ConfigRow } from "../../shared/api.ts";
+import type { NewTopic, TopicRow } from "../../shared/topic-api.ts";
 import { AsCode } from "../parts/code/code.tsx";
 import { BulkDialog } from "../parts/topics/bulk-dialog.tsx";
 import { SelectionBar, useSelection } from "../parts/common/selection.tsx";

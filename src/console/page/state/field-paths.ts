@@ -1,4 +1,4 @@
-import type { MessageRow, Payload } from "../../shared/api.ts";
+import type { MessageRow, Payload } from "../../shared/message-api.ts";
 
 /** Levels of objects within a message. */
 const DEPTH_MAX = 4;

@@ -1,4 +1,4 @@
-import type { MessageRow, Payload } from "../../shared/api.ts";
+import type { MessageRow, Payload } from "../../shared/message-api.ts";
 import { isTooDeep } from "./json.ts";
 
 /** The variables that a filter can use. */

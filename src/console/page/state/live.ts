@@ -1,16 +1,10 @@
 import { computed, effect, signal } from "@preact/signals";
-import type {
-  ClusterInfo,
-  GroupRow,
-  GroupRows,
-  LiveEvents,
-  OverviewPoint,
-  OverviewSample,
-  TopicRow,
-  TopicRows,
-} from "../../shared/api.ts";
+import type { ClusterInfo } from "../../shared/cluster-api.ts";
 import type { FlowSample } from "../../shared/flow-api.ts";
+import type { GroupRow, GroupRows } from "../../shared/group-api.ts";
 import type { HealthInfo } from "../../shared/health-api.ts";
+import type { LiveEvents, OverviewPoint, OverviewSample } from "../../shared/live-api.ts";
+import type { TopicRow, TopicRows } from "../../shared/topic-api.ts";
 import { ApiError, call } from "./api.ts";
 import { learnSession } from "./session.ts";
 import { reconnects, connection, trouble } from "./connection.ts";

@@ -1,8 +1,9 @@
-import type { MessagePage, MessageRow, TopicDetail } from "../../shared/api.ts";
+import type { MessagePage, MessageRow } from "../../shared/message-api.ts";
 import { readCursor } from "../../shared/message-cursor.ts";
 import { messageLine } from "../../shared/message-line.ts";
 import { csvHead, csvLine } from "../../shared/message-csv.ts";
 import { readColumns } from "../../shared/message-fields.ts";
+import type { TopicDetail } from "../../shared/topic-api.ts";
 import { parseJson } from "./json.ts";
 import { ApiError, apiPath, call } from "./api.ts";
 import { MessageFilter } from "./filter.ts";

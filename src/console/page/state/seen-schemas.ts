@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import type { MessageRow } from "../../shared/api.ts";
+import type { MessageRow } from "../../shared/message-api.ts";
 
 /** The format of the schemas in the messages that the page has shown, by topic. Programs for these topics decode them. */
 export const seenFormats = signal<ReadonlyMap<string, string>>(new Map());

@@ -1,12 +1,8 @@
-import type {
-  BulkAction,
-  MovePlan,
-  NewMoves,
-  NewTopic,
-  OffsetsReset,
-  RecordsToDelete,
-  ReplayRequest,
-} from "../../../shared/api.ts";
+import type { BulkAction } from "../../../shared/api.ts";
+import type { MovePlan, NewMoves } from "../../../shared/cluster-api.ts";
+import type { OffsetsReset } from "../../../shared/group-api.ts";
+import type { ReplayRequest } from "../../../shared/message-api.ts";
+import type { NewTopic, RecordsToDelete } from "../../../shared/topic-api.ts";
 import { NOTES_TOPIC, type TopicNote } from "../../../shared/topic-note.ts";
 import { addressFlag, literal, program, shellWord, type Snippets } from "./snippets.ts";
 

@@ -1,5 +1,5 @@
 /** The flags and the client options with which a snippet connects to the cluster. */
-import type { ClientConnection, ClusterInfo } from "../../../shared/api.ts";
+import type { ClientConnection, ClusterInfo } from "../../../shared/cluster-api.ts";
 
 /** The certificate of the cluster's CA, as `moldau secure` names it. */
 export const AUTHORITY = "authority.pem";

@@ -1,4 +1,4 @@
-import type { Content, ProduceRequest } from "../../../shared/api.ts";
+import type { Content, ProduceRequest } from "../../../shared/message-api.ts";
 import {
   addressFlag,
   codecName,

@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import type uPlot from "uplot";
-import type { GroupHistory } from "../../../shared/api.ts";
+import type { GroupHistory } from "../../../shared/group-api.ts";
 import * as format from "../../state/format.ts";
 
 const HEIGHT = 220;

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { GroupDetail, OffsetsPlan, OffsetsReset } from "../../../shared/api.ts";
+import type { GroupDetail, OffsetsPlan, OffsetsReset } from "../../../shared/group-api.ts";
 import { apiPath, call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { AsCode } from "../code/code.tsx";

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { GroupRow } from "../../../shared/api.ts";
+import type { GroupRow } from "../../../shared/group-api.ts";
 
 const kinds: Readonly<Record<string, string>> = {
   Stable: "good",

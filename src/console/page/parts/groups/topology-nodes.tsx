@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import type { Subtopology } from "../../../shared/api.ts";
+import type { Subtopology } from "../../../shared/group-api.ts";
 import { linkTo } from "../../state/router.ts";
 
 /** The nodes of a Kafka Streams program, if a member has described its topology. */

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
-import type { Subtopology } from "../../../shared/api.ts";
 import * as format from "../../state/format.ts";
+import type { Subtopology } from "../../../shared/group-api.ts";
 import { programNames } from "../../state/programs.ts";
 import { linkTo } from "../../state/router.ts";
 import { Card } from "../common/page.tsx";

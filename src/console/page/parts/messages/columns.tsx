@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { MessageRow } from "../../../shared/api.ts";
+import type { MessageRow } from "../../../shared/message-api.ts";
 import { COLUMNS_MAX, writeColumns } from "../../../shared/message-fields.ts";
 import { fieldPaths } from "../../state/field-paths.ts";
 import { route, setQuery } from "../../state/router.ts";

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { MessageDetail, MessageRow, Payload } from "../../../shared/api.ts";
+import type { MessageDetail, MessageRow, Payload } from "../../../shared/message-api.ts";
 import { messageLine } from "../../../shared/message-line.ts";
 import { apiPath, useGet } from "../../state/api.ts";
 import { fieldChanges } from "../../state/diff.ts";

@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { largest } from "../../../../core/lists.ts";
-import type { MessageRow } from "../../../shared/api.ts";
+import type { MessageRow } from "../../../shared/message-api.ts";
 import { readCursor } from "../../../shared/message-cursor.ts";
 import * as format from "../../state/format.ts";
 import { isNarrowed, type Wanted } from "../../state/message-pages.ts";

@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { Payload } from "../../../shared/api.ts";
 import * as format from "../../state/format.ts";
+import type { Payload } from "../../../shared/message-api.ts";
 import { parseJson } from "../../state/json.ts";
 import { copy } from "../code/code.tsx";
 import { JsonLine } from "./json-line.tsx";

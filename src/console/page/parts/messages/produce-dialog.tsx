@@ -1,12 +1,12 @@
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
+import type { Problem } from "../../../shared/api.ts";
 import type {
   MessageRow,
-  Problem,
   Produced,
   ProduceProgress,
   ProduceRequest,
-} from "../../../shared/api.ts";
+} from "../../../shared/message-api.ts";
 import { ApiError, apiPath, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { postForEvents } from "../../state/post-events.ts";

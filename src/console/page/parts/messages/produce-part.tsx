@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { Content, Payload } from "../../../shared/api.ts";
+import type { Content, Payload } from "../../../shared/message-api.ts";
 import { exactText } from "../../../shared/message-line.ts";
 import type { SchemaChoice, SchemaLabel, TopicSchema } from "../../../shared/schema-api.ts";
 import { longLabel, shortLabel } from "../../../shared/schema-label.ts";

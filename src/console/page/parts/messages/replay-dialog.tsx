@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { ReplayProgress, ReplayRequest } from "../../../shared/api.ts";
+import type { ReplayProgress, ReplayRequest } from "../../../shared/message-api.ts";
 import { apiPath } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { topicList } from "../../state/live.ts";

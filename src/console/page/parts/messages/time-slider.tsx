@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { largest } from "../../../../core/lists.ts";
-import type { Timeline } from "../../../shared/api.ts";
+import type { Timeline } from "../../../shared/message-api.ts";
 import { apiPath, useGet, useReloadOnChange } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { route, setQuery } from "../../state/router.ts";

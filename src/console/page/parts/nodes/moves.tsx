@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { MoveRow, NodesInfo } from "../../../shared/api.ts";
+import type { MoveRow, NodesInfo } from "../../../shared/cluster-api.ts";
 import { call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { Card } from "../common/page.tsx";

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
-import type { RequestFigures } from "../../../shared/api.ts";
+import type { RequestFigures } from "../../../shared/cluster-api.ts";
 import { useGet, useReload } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { Card } from "../common/page.tsx";

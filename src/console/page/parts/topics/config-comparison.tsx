@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { ConfigRow, TopicRow } from "../../../shared/api.ts";
+import type { ConfigRow } from "../../../shared/api.ts";
+import type { TopicRow } from "../../../shared/topic-api.ts";
 import { apiPath, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { topics } from "../../state/live.ts";

@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { ConfigPatch, ConfigRow, OlderRecords } from "../../../shared/api.ts";
+import type { ConfigPatch, ConfigRow } from "../../../shared/api.ts";
+import type { OlderRecords } from "../../../shared/topic-api.ts";
 import { apiPath, call, useGet } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { exampleOf, settingValue } from "../../state/setting-value.ts";

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { RecordsDeleted, RecordsToDelete } from "../../../shared/api.ts";
+import type { RecordsDeleted, RecordsToDelete } from "../../../shared/topic-api.ts";
 import { apiPath, call } from "../../state/api.ts";
 import * as format from "../../state/format.ts";
 import { deleteRecordsSnippets } from "../code/change-snippets.ts";

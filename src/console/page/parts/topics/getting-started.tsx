@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { NewTopic, Produced, ProduceRequest } from "../../../shared/api.ts";
+import type { Produced, ProduceRequest } from "../../../shared/message-api.ts";
+import type { NewTopic } from "../../../shared/topic-api.ts";
 import { apiPath, call } from "../../state/api.ts";
 import { linkTo, go } from "../../state/router.ts";
 import { Code, WithAddress } from "../code/code.tsx";

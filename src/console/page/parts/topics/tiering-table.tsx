@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
-import type { PartitionRow, TieringRow } from "../../../shared/api.ts";
 import * as format from "../../state/format.ts";
+import type { PartitionRow, TieringRow } from "../../../shared/topic-api.ts";
 import { Figure } from "../common/figure.tsx";
 import { Card } from "../common/page.tsx";
 

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { TopicRow } from "../../../shared/api.ts";
+import type { TopicRow } from "../../../shared/topic-api.ts";
 import {
   DESCRIPTION_MAX,
   LABEL_MAX,

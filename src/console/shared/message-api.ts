@@ -1,0 +1,149 @@
+/** Types of the console's API for reading, producing and replaying records. */
+
+import type { SchemaChoice, SchemaLabel } from "./schema-api.ts";
+
+/** A key, a value or the value of a header. */
+export interface Payload {
+  /** A `null` value is a tombstone. */
+  readonly kind: "null" | "json" | "text" | "binary";
+  /** Text, or Base64 if the kind is binary. Only its beginning if {@link truncated} is set. */
+  readonly text: string;
+  /** Size of the whole payload. */
+  readonly bytes: number;
+  readonly truncated?: true;
+  /** The JSON form of a payload with a schema; `isCut` if this is only its beginning. */
+  readonly decoded?: { readonly text: string; readonly isCut: boolean };
+  /** The schema of `decoded`. */
+  readonly schema?: SchemaLabel;
+  /** Why a payload with a schema cannot be decoded. */
+  readonly undecodable?: string;
+  /** The reason is not in the payload: the registry does not answer, or not for this user. */
+  readonly needsRegistry?: true;
+  /** The bytes begin with a byte-order mark, which `text` does not have. */
+  readonly hasByteOrderMark?: true;
+}
+
+export interface MessageRow {
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestamp: number;
+  readonly timestampType: "CreateTime" | "LogAppendTime" | "NoTimestampType";
+  readonly key: Payload;
+  readonly value: Payload;
+  readonly headers: readonly { readonly key: string; readonly value: Payload }[];
+  /** The fields that the request asked for with `columns`, as text; null if the message has none. */
+  readonly fields?: readonly (string | null)[];
+  /** The console hides fields of this topic: `***` stands for them. */
+  readonly isMasked?: true;
+}
+
+/**
+ * `GET /api/topics/:name/messages`: one page, newest last. Query parameters:
+ * - `from`: `newest` (default), `oldest`, `offset:N` or `time:MS`
+ * - `partition`: all partitions if missing
+ * - `limit`: 50 by default, at most 500
+ * - `search`: text in key, value or headers, case-insensitive
+ * - `key`: the exact key. Without `partition` only the partitions where producers put the key are read; `everywhere=1`
+ *   reads all
+ * - `bytes`: limit for each key and value in the response, 2,048 by default, at most 1 MiB
+ * - `before` or `after`: the cursor of another page
+ * - `columns`: fields such as `value.status`, separated by commas
+ *
+ * `GET /api/topics/:name/messages.ndjson` takes the same parameters and sends whole messages, one per line. Without a
+ * search and from `newest` these are the newest 500, otherwise all up to the end or up to the cursor `until`.
+ * `messages.csv` is the same for spreadsheets.
+ */
+export interface MessagePage {
+  readonly messages: readonly MessageRow[];
+  /** Cursors for `before` and `after`; missing at the ends of the log. */
+  readonly older?: string;
+  readonly newer?: string;
+  /** Records read. A search reads more than it finds. */
+  readonly scanned: number;
+  /** The search reached its limit before the end of the log. `older` or `newer` continues it. */
+  readonly partial?: true;
+}
+/**
+ * `GET /api/topics/:name/tail`: server-sent events with new messages, at most 200 a second. `rate` counts those that were
+ * left out. Query parameters: `partition`, `search`, `key`, `columns` and `bytes` as for a page, but `bytes` is at most 64 KiB.
+ *
+ * With the id of an event in `after`, or in the header `Last-Event-ID`, the stream continues after that event.
+ */
+export interface TailEvents {
+  readonly message: readonly MessageRow[];
+  readonly rate: {
+    /** Records that were written, and how many of them `message` events had. */
+    readonly records: number;
+    readonly shown: number;
+    /** Records that match the search but exceeded the limit. */
+    readonly left: number;
+    /** Records that were written while the stream was closed, and are deleted or too many to read. */
+    readonly skipped?: number;
+    /** The position in `after` is not known any more, so the stream begins at the end of the topic. */
+    readonly isIncomplete?: true;
+  };
+  /** The stream ends after this event. That of `/api/live` continues, and tries again. */
+  readonly problem: { readonly message: string };
+}
+/** `GET /api/topics/:name/messages/:partition/:offset`: the whole message, and the previous one with the same key. */
+export interface MessageDetail {
+  readonly message: MessageRow;
+  /** Missing if the message has no key, or if the records read have no earlier one with that key. */
+  readonly previous?: MessageRow;
+  readonly scanned: number;
+}
+/** `GET /api/topics/:name/timeline?buckets=N`: records over time, for the slider. */
+export interface Timeline {
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** Records of each bucket of equal length. */
+  readonly counts: readonly number[];
+}
+/** A key, a value or the value of a header to write. A `null` value writes a tombstone. */
+export type Content = string | null | { readonly base64: string };
+/**
+ * `POST /api/topics/:name/messages` answers with {@link Produced}. With `accept: text/event-stream` it sends events:
+ * `progress` has {@link ProduceProgress}, `done` {@link Produced}, `problem` a `Problem`. Closing the connection
+ * stops the producer.
+ */
+export interface ProduceRequest {
+  /** Key and value may have the placeholders `{{i}}`, `{{uuid}}` and `{{now}}`. */
+  readonly key: Content;
+  readonly value: Content;
+  /** `false` writes placeholders as they are. */
+  readonly placeholders?: boolean;
+  /**
+   * The schema for a key or value that is text; `null` writes the text as it is. Default: the newest version of the subject
+   * `TOPIC-key` or `TOPIC-value`, if the console has a registry and the registry has that subject.
+   */
+  readonly keySchema?: SchemaChoice | null;
+  readonly valueSchema?: SchemaChoice | null;
+  readonly headers?: readonly { readonly key: string; readonly value: Content }[];
+  readonly partition?: number;
+  readonly repeat?: { readonly count: number; readonly perSecond: number };
+}
+export interface ProduceProgress {
+  readonly count: number;
+  readonly total: number;
+}
+/** Partition and offset of the last message, and the number of messages written. */
+export interface Produced {
+  readonly partition: number;
+  readonly offset: number;
+  readonly count: number;
+}
+/** `POST /api/topics/:name/replay`: copies records of a range into a topic; answers with server-sent {@link ReplayProgress}. */
+export interface ReplayRequest {
+  readonly target: string;
+  readonly partition?: number;
+  readonly from: { readonly offset: number } | { readonly timeMs: number } | "earliest";
+  readonly to: { readonly offset: number } | { readonly timeMs: number } | "end";
+  /** Limit in records per second; no limit if missing. */
+  readonly perSecond?: number;
+}
+export interface ReplayProgress {
+  readonly copied: number;
+  readonly total: number;
+  readonly done: boolean;
+  readonly error?: string;
+}

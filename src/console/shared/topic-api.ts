@@ -1,0 +1,92 @@
+/** Types of the console's API for topics and their partitions. */
+
+import type { GroupRow } from "./group-api.ts";
+import type { NoteRevision } from "./topic-note.ts";
+import type { Counted } from "./upper-bounds.ts";
+
+export interface TopicRow extends NoteRevision, Counted {
+  readonly name: string;
+  readonly topicId: string;
+  readonly isInternal: boolean;
+  /** The stream program that owns this internal topic. */
+  readonly program?: string;
+  readonly partitions: number;
+  readonly replicationFactor: number;
+  readonly records?: number;
+  readonly sizeBytes?: number;
+  readonly inRecords: number;
+  readonly inBytes?: number;
+  /** -1 for no limit. */
+  readonly retentionMs?: number;
+  readonly retentionBytes?: number;
+  readonly cleanupPolicy?: string;
+  /** Figures that are missing because this user may not see them. */
+  readonly notAllowed: readonly ("size" | "settings")[];
+  readonly groups: number;
+  readonly lag?: number;
+  readonly underReplicated: number;
+  readonly labels: readonly string[];
+}
+export interface TopicRows {
+  readonly atMs: number;
+  readonly changed: readonly TopicRow[];
+  readonly removed: readonly string[];
+}
+
+/** `GET /api/topics/:name`. `POST /api/topics` takes {@link NewTopic}; `DELETE /api/topics/:name`. */
+export interface TopicDetail extends TopicRow {
+  readonly partitionRows: readonly PartitionRow[];
+  readonly groupRows: readonly Pick<GroupRow, "name" | "state" | "lag" | "upperBounds">[];
+}
+export interface PartitionRow extends Counted {
+  readonly partition: number;
+  readonly leader: number;
+  readonly leaderEpoch: number;
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+  readonly startOffset?: number;
+  readonly endOffset?: number;
+  readonly records?: number;
+  readonly sizeBytes?: number;
+  readonly inRecords: number;
+  /** Time of the newest record. */
+  readonly lastRecordMs?: number;
+  /** Only in a tiered topic. */
+  readonly tiering?: TieringRow;
+}
+/** Where the records of a partition are. A record can be both local and in the bucket. */
+export interface TieringRow {
+  readonly localStartOffset?: number;
+  readonly lastTieredOffset?: number;
+  readonly localRecords?: number;
+  readonly tieredRecords?: number;
+  /** Not uploaded yet, including those of the active segment. */
+  readonly pendingRecords?: number;
+}
+export interface NewTopic {
+  readonly name: string;
+  readonly partitions?: number;
+  readonly replicationFactor?: number;
+  readonly config?: Readonly<Record<string, string>>;
+}
+/** `POST /api/topics/:name/partitions`. */
+export interface MorePartitions {
+  readonly count: number;
+}
+
+/** `GET /api/topics/:name/older?ms=N`: how many records are older than that, which a retention of `ms` deletes. */
+export interface OlderRecords {
+  readonly older: number;
+  readonly total: number;
+}
+
+/** `POST /api/topics/:name/delete-records`. */
+export interface RecordsToDelete {
+  /** All partitions if missing. */
+  readonly partition?: number;
+  /** The first offset to keep. Default: the end of the partition. */
+  readonly before?: number;
+}
+export interface RecordsDeleted {
+  readonly deleted: number;
+}
