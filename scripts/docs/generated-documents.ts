@@ -1,6 +1,6 @@
 /** The files that `npm run docs` writes, besides `docs/reference/api`. */
 import { formatsDocument } from "./formats-document.ts";
-import { lz4BlockModule } from "../build/lz4-block-module.ts";
+import { wasmModule } from "../build/wasm-module.ts";
 import { modulePicture } from "./module-picture.ts";
 import { producePicture } from "./produce-picture.ts";
 import { settingsDocument } from "./settings-document.ts";
@@ -10,5 +10,6 @@ export const generatedDocuments: ReadonlyMap<string, () => string> = new Map([
   ["docs/internals/formats.md", formatsDocument],
   ["docs/images/modules.svg", modulePicture],
   ["docs/images/produce.svg", producePicture],
-  ["src/records/lz4-block-module.ts", lz4BlockModule],
+  ["src/core/crc32c-fold-module.ts", () => wasmModule("src/core/crc32c-fold.wat")],
+  ["src/records/lz4-block-module.ts", () => wasmModule("src/records/lz4-block.wat")],
 ]);

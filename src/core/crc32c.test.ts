@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { loadFold } from "./crc32c-fold.ts";
 import { crc32c, crc32cTable } from "./crc32c.ts";
 
 /** RFC 3720, appendix B.4. */
@@ -54,4 +55,45 @@ test("implementations agree on short ranges around the sizes where another is ch
   for (let size = 0; size <= 1030; size++) {
     assert.equal(crc32c(bytes, 11, 11 + size), crc32cTable(bytes, 11, 11 + size));
   }
+});
+
+test("folding keeps the checksum for any range and seed, in private and in shared memory", () => {
+  const fold = loadFold()!;
+  const size = 200_000;
+  const content = Uint8Array.from({ length: size }, (_, i) => Math.imul(i, i + 0x9e3779b1) >>> 13);
+  const shared = Buffer.from(new SharedArrayBuffer(size + 5), 5);
+  shared.set(content);
+  // The edges are the shortest message, the size from which it is folded, and the ends of the pieces.
+  const edges = fc.constantFrom(3456 + 70, 12_288, 3392 + 65_536, 3392 + 2 * 65_536);
+  const nearEdge = fc
+    .tuple(edges, fc.integer({ min: -70, max: 70 }))
+    .map(([edge, by]) => edge + by);
+  const lengths = fc.oneof(nearEdge, fc.integer({ min: 3456, max: size - 100 }));
+  const memories = fc.constantFrom(content, shared, new Uint8Array(shared.buffer, 5));
+  fc.assert(
+    fc.property(
+      memories,
+      fc.nat(100),
+      lengths,
+      fc.nat(0xffffffff),
+      (bytes, start, length, seed) => {
+        const end = start + length;
+        const expected = crc32cTable(content, start, end, seed);
+        const rest = fold(bytes, start, end, seed);
+        assert.ok(rest.length < 3456);
+        assert.equal(crc32cTable(rest, 0, rest.length, 0xffffffff), expected);
+        assert.equal(crc32c(bytes, start, end, seed), expected);
+      },
+    ),
+    { numRuns: 200 },
+  );
+});
+
+test("the checksum of a range beyond the bytes does not depend on earlier calls", () => {
+  const short = Buffer.alloc(20_000, 1);
+  const after = (filling: number): number => {
+    crc32c(Buffer.alloc(300_000, filling));
+    return crc32c(short, 0, 40_000);
+  };
+  assert.equal(after(2), after(3));
 });

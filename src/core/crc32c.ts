@@ -1,9 +1,13 @@
+import { loadFold, type Fold } from "./crc32c-fold.ts";
 import { nativeModule } from "./native-module.ts";
 
 /** For fewer bytes the tables are faster than a call of native code, which takes 0.2 µs. */
 const NATIVE_THRESHOLD_BYTES = 160;
 
-/** Native code is loaded after this many bytes: loading takes 5 ms, as long as the tables for them. */
+/** From this size on, folding in WebAssembly is faster than native code alone: 6.3 instead of 3.6 GB/s at 65 KB. */
+const FOLD_THRESHOLD_BYTES = 12 * 1024;
+
+/** Native code and WebAssembly are loaded after this many bytes: loading takes 5 ms, as long as the tables for them. */
 const LOAD_AFTER_BYTES = 256 * 1024;
 
 const CASTAGNOLI_REVERSED = 0x82f63b78;
@@ -12,25 +16,27 @@ const [table0, table1, table2, table3, table4, table5, table6, table7] = makeTab
 
 type NativeCrc32c = (bytes: Uint8Array, seed?: number) => number;
 let native: NativeCrc32c | undefined;
-let nativeMissing = false;
-let bytesBeforeNative = 0;
+let fold: Fold | undefined;
+let isLoaded = false;
+let bytesBeforeLoading = 0;
 
 /**
  * CRC-32C (Castagnoli) of `bytes[start, end)`, unsigned. `seed` is the CRC of the bytes before.
- * Kafka uses it for record batches v2 and producer snapshots.
+ * The bytes may be shared memory, and each thread has its own state. Kafka uses it for record batches v2 and producer snapshots.
  */
 export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 0): number {
-  if (end - start >= NATIVE_THRESHOLD_BYTES && !nativeMissing) {
-    if (native === undefined) {
-      bytesBeforeNative += end - start;
-      if (bytesBeforeNative >= LOAD_AFTER_BYTES) native = loadNative();
-    }
-    if (native !== undefined) {
-      const view = start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end);
-      return native(view, seed) >>> 0;
-    }
+  const size = end - start;
+  if (size < NATIVE_THRESHOLD_BYTES) return crc32cTable(bytes, start, end, seed);
+  if (!isLoaded && (bytesBeforeLoading += size) >= LOAD_AFTER_BYTES) load();
+  // A range beyond the bytes must not take in what an earlier call has left in the memory of the fold.
+  if (fold !== undefined && size >= FOLD_THRESHOLD_BYTES && end <= bytes.length) {
+    const rest = fold(bytes, start, end, seed);
+    return crc32c(rest, 0, rest.length, 0xffffffff);
   }
-  return crc32cTable(bytes, start, end, seed);
+  if (native === undefined) return crc32cTable(bytes, start, end, seed);
+  return (
+    native(start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end), seed) >>> 0
+  );
 }
 
 /** The same without native code, for few bytes and for machines without a native binary. */
@@ -52,10 +58,10 @@ export function crc32cTable(bytes: Uint8Array, start: number, end: number, seed 
   return ~crc >>> 0;
 }
 
-function loadNative(): NativeCrc32c | undefined {
-  const loaded = nativeModule("@node-rs/crc32") as { crc32c: NativeCrc32c } | undefined;
-  nativeMissing = loaded === undefined;
-  return loaded?.crc32c;
+function load(): void {
+  isLoaded = true;
+  native = (nativeModule("@node-rs/crc32") as { crc32c: NativeCrc32c } | undefined)?.crc32c;
+  fold = loadFold();
 }
 
 type Tables = readonly [

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
+import { crc32cTable } from "../../../src/core/crc32c.ts";
 import { compress } from "../../../src/records/compression.ts";
 
 const moduleOf = (file: string): string =>
@@ -25,4 +26,18 @@ test("a runtime without WebAssembly decompresses LZ4, with and without reused me
     encoding: "utf8",
   });
   assert.ok(output === text + text);
+});
+
+const CHECKSUM_PROGRAM = `
+  import { readFileSync } from "node:fs";
+  import { crc32c } from ${moduleOf("../core/crc32c.ts")};
+  delete globalThis.WebAssembly;
+  process.stdout.write(String(crc32c(readFileSync(0))));
+`;
+
+test("a runtime without WebAssembly computes the checksum of a long message", () => {
+  const input = Buffer.alloc(500_000, "a long message");
+  const args = ["--input-type=module", "-e", CHECKSUM_PROGRAM];
+  const output = execFileSync(process.execPath, args, { input, encoding: "utf8" });
+  assert.equal(Number(output), crc32cTable(input, 0, input.length));
 });
