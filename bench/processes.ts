@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
 const ticksPerSecond = Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
 
@@ -11,6 +11,21 @@ export function cpuSeconds(pid: number): number {
 /** The part of {@link cpuSeconds} that the first thread has used. In Node it runs the event loop. */
 export function mainThreadCpuSeconds(pid: number): number {
   return cpuSecondsIn(`/proc/${pid}/task/${pid}/stat`);
+}
+
+/** The part of {@link cpuSeconds} that the JIT compilers of a JVM have used. For other processes it is 0. */
+export function compilerCpuSeconds(pid: number): number {
+  let seconds = 0;
+  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+    const path = `/proc/${pid}/task/${thread}`;
+    try {
+      if (/^C\d Compiler/.test(readFileSync(`${path}/comm`, "utf8")))
+        seconds += cpuSecondsIn(`${path}/stat`);
+    } catch {
+      // The thread has exited since it was listed.
+    }
+  }
+  return seconds;
 }
 
 function cpuSecondsIn(path: string): number {

@@ -53,6 +53,13 @@ test("a table with other columns replaces the old one", () => {
   assert.doesNotMatch(saved, /idle/);
 });
 
+test("a page can choose the rows of its table", () => {
+  const table = [titles, ["start", "ms", "212"], ["latency", "ms", "0.40"]];
+  const saved = withTable(document, "broker", table, "A new machine.", true);
+  assert.match(saved, /\| start \| ms \| 212 \|/);
+  assert.doesNotMatch(saved, /latency/);
+});
+
 test("a section that the document lacks is an error", () => {
   assert.throws(() => withTable(document, "client", [titles], ""), /no section .*client/);
 });

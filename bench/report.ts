@@ -64,13 +64,23 @@ export function printTable(table: Table): void {
   }
 }
 
+export interface SaveOptions {
+  /** The path below `docs`. */
+  readonly page?: string;
+  /** A sentence that stands before the machine and the date. */
+  readonly method?: string;
+  /** The page chooses the rows: a measured row that it does not have is left out. */
+  readonly addsNoRows?: boolean;
+}
+
 /** Writes a table into its section of a page in `docs`. */
-export function saveTable(section: string, table: Table, page = "reference/performance.md"): void {
+export function saveTable(section: string, table: Table, options: SaveOptions = {}): void {
+  const { page = "reference/performance.md", method, addsNoRows = false } = options;
   const path = join(root, "docs", page);
   const date = new Date().toISOString().slice(0, 10);
   const conditions = `${machine()}, Node ${process.versions.node}, ${date}.`;
-  const before = readFileSync(path, "utf8");
-  writeFileSync(path, withTable(before, section, table, conditions));
+  const caption = method === undefined ? conditions : `${method} ${conditions}`;
+  writeFileSync(path, withTable(readFileSync(path, "utf8"), section, table, caption, addsNoRows));
   console.log(`# saved in docs/${page}`);
 }
 
@@ -82,6 +92,7 @@ export function withTable(
   section: string,
   table: Table,
   conditions: string,
+  addsNoRows = false,
 ): string {
   const mark = `<!-- figures: ${section} -->`;
   const start = document.indexOf(mark);
@@ -95,7 +106,10 @@ export function withTable(
   }
   const hasFigure = (row: readonly string[]): boolean =>
     row.slice(1).some((cell) => /\d/.test(cell));
-  for (const row of measured.filter(hasFigure)) rows.set(row[0] ?? "", row);
+  const listed = new Set(oldRows.map((row) => row[0]));
+  for (const row of measured.filter(hasFigure)) {
+    if (!addsNoRows || listed.has(row[0])) rows.set(row[0] ?? "", row);
+  }
   const lines = [titles, titles.map(() => "---"), ...rows.values()].map(
     (cells) => `| ${cells.join(" | ")} |`,
   );

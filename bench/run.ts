@@ -1,5 +1,6 @@
 /** `npm run bench`: chooses one of the benchmarks that `bench/README.md` describes. */
 import { execFileSync } from "node:child_process";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../test/interop/cache.ts";
 
@@ -8,6 +9,16 @@ function buildMoldau(): void {
   if (process.env.MOLDAU_BIN !== undefined) return;
   execFileSync(process.execPath, [join(root, "scripts", "build", "build.ts")], { stdio: "ignore" });
   process.env.MOLDAU_BIN = join(root, "dist", "cli", "bin.js");
+}
+
+/** Makes only the bundle of the command line, which takes a second. The brokers need nothing else of the package. */
+async function bundleBroker(): Promise<void> {
+  if (process.env.MOLDAU_BIN !== undefined) return;
+  const folder = join(root, ".cache", "bench-cli");
+  const { bundleCommandLine } = await import("../scripts/build/bundle.ts");
+  rmSync(folder, { recursive: true, force: true });
+  await bundleCommandLine({ folder, isMinified: true });
+  process.env.MOLDAU_BIN = join(folder, "bin.js");
 }
 
 if (process.argv[2] === "client") {
@@ -50,9 +61,8 @@ if (process.argv[2] === "client") {
   const { measureStarts } = await import("./starts.ts");
   await measureStarts(process.argv.slice(3));
 } else {
-  buildMoldau();
+  await bundleBroker();
   const { compareBrokers } = await import("./broker/compare.ts");
-  const { oneNode, threeNodes } = await import("./broker/suites.ts");
-  if (process.argv[2] === "cluster") await compareBrokers(threeNodes, process.argv.slice(3));
-  else await compareBrokers(oneNode, process.argv.slice(2));
+  const { chooseSuite } = await import("./broker/suites.ts");
+  await compareBrokers(...chooseSuite(process.argv.slice(2)));
 }

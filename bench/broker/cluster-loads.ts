@@ -13,8 +13,7 @@ const SEND_PAUSE_MS = 5;
 
 export const createPartitions: Load = {
   names: ["create"],
-  metrics: [{ name: "create 1,000 partitions", unit: "ms", goal: { ratioAtMost: 0.33 } }],
-  warmUpRounds: 1,
+  metrics: [{ name: "create 1,000 partitions", unit: "ms" }],
   isOptional: true,
   prepare: (nodes) => ({
     async round() {
@@ -64,10 +63,10 @@ export const failover: Load = {
     {
       name: "pause after kill -9 of the active controller",
       unit: "ms",
-      goal: { ratioAtMost: 0.11 },
     },
   ],
-  warmUpRounds: 0,
+  isCold: true,
+  singleRoundFor: ["kafka"],
   prepare: (nodes) => ({ round: () => nodes.withTopic((topic) => pauseAfterKill(nodes, topic)) }),
 };
 
@@ -78,12 +77,10 @@ export const manyPartitions: Load = {
     {
       name: "10,000 partitions: CPU of the leader for one produce",
       unit: "ms",
-      goal: { atMost: 2 },
     },
-    { name: "10,000 partitions: CPU of an idle node", unit: "% of a core", goal: { atMost: 3 } },
-    { name: "10,000 partitions: memory of a node", unit: "MB", goal: { atMost: 300 } },
+    { name: "10,000 partitions: CPU of an idle node", unit: "% of a core" },
+    { name: "10,000 partitions: memory of a node", unit: "MB" },
   ],
-  isLast: true,
   async prepare(nodes, { factor }) {
     const topic = await nodes.createTopic(1);
     for (let count = 0; count < IDLE_PARTITIONS; count += TOPIC_PARTITIONS) {

@@ -1,18 +1,24 @@
-/** Runs the loads of a suite on Apache Kafka and on Moldau. `bench/README.md` describes the method. */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
+/** Runs the loads of a suite on Apache Kafka and on Moldau. The manual's page on performance describes the method. */
+import { createHash } from "node:crypto";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { root } from "../../test/interop/cache.ts";
-import { printConditions, valueText } from "../report.ts";
+import { compilerCpuSeconds, cpuSeconds } from "../processes.ts";
+import { printConditions, saveTable, valueText } from "../report.ts";
+import type { Contestant } from "./contestant.ts";
 import { LoadGenerator } from "./load-generator.ts";
 import type { Load, LoadContext, PreparedLoad } from "./load.ts";
 import { Nodes } from "./nodes.ts";
 import { parseOptions, type Options } from "./options.ts";
+import { rangeTable, storedRows, storeRows } from "./runs.ts";
 import { Samples } from "./samples.ts";
 import type { Suite } from "./suites.ts";
-import { untilSteady, WARM_UP_BYTES } from "./warm-up.ts";
+import { untilCompiled, type WarmUpRound } from "./warm-up.ts";
 
 const QUICK_FACTOR = 0.25;
-const GENERATOR_WARM_UP_ROUNDS = 3;
+/** The limits for each node of Apache Kafka: of the suite's warm-up, and of the warm-up of each load. */
+const FIRST_WARM_UP_MS_MAX = 60_000;
+const WARM_UP_MS_MAX = 15_000;
 
 interface Run {
   readonly options: Options;
@@ -21,80 +27,111 @@ interface Run {
   readonly folder: string;
 }
 
-/** A load whose rounds print their values. */
-async function prepare(load: Load, nodes: Nodes, { context }: Run): Promise<PreparedLoad> {
-  const prepared = await load.prepare(nodes, context);
-  return {
-    ...prepared,
-    async round() {
-      const values = await prepared.round();
-      console.log(
-        `# ${nodes.product.padEnd(6)} ${load.metrics[0]!.name}: ${values.map(valueText).join("  ")}`,
-      );
-      return values;
-    },
-  };
+interface Turn {
+  readonly load: Load;
+  readonly nodes: Nodes;
+  readonly prepared: PreparedLoad;
 }
 
-/** Uses a node of its own, so that the first round of each product meets a warm generator. */
-async function warmGenerator(load: Load, { folder, options, context }: Run): Promise<void> {
-  const nodes = await Nodes.start(options.products.at(-1)!, join(folder, "generator"), 1);
-  const prepared = await load.prepare(nodes, context);
-  for (let round = 0; round < GENERATOR_WARM_UP_ROUNDS; round++) await prepared.round();
-  await nodes.stop({ keepData: false });
+function takesPart({ loadNames }: Contestant, load: Load): boolean {
+  return loadNames === undefined || load.names.some((name) => loadNames.includes(name));
 }
 
-/** Sends the bytes of the warm-up. Throughput and CPU time of the first round get rows of their own. */
-async function warmProducts(load: Load, products: readonly Nodes[], run: Run): Promise<void> {
-  const cold = load.metrics.slice(0, 2).map(({ name, unit }) => ({ name: `cold, ${name}`, unit }));
-  for (const nodes of products) {
-    const prepared = await prepare(load, nodes, run);
-    run.samples.add(nodes.product, cold, await prepared.round());
-    while (nodes.bytesServed < WARM_UP_BYTES * nodes.brokers.length) await prepared.round();
-  }
+/** Runs a round and prints its values. */
+async function runRound({
+  load,
+  nodes,
+  prepared,
+}: Turn): Promise<WarmUpRound & { readonly values: readonly number[] }> {
+  const [cpu, compiler] = [nodes.sum(cpuSeconds), nodes.sum(compilerCpuSeconds)];
+  const startMs = performance.now();
+  const values = await prepared.round();
+  const compilerShare = (nodes.sum(compilerCpuSeconds) - compiler) / (nodes.sum(cpuSeconds) - cpu);
+  const seconds = String(Math.round(process.uptime())).padStart(4);
+  const compiling = compilerShare > 0 ? `  (compilers ${Math.round(compilerShare * 100)} %)` : "";
+  const text = values.map(valueText).join("  ");
+  console.log(
+    `# ${seconds} s ${nodes.contestant.name.padEnd(8)} ${load.metrics[0]!.name}: ${text}${compiling}`,
+  );
+  return { values, compilerShare, tookMs: performance.now() - startMs };
 }
 
-async function measure(load: Load, products: readonly Nodes[], run: Run): Promise<void> {
-  const { options, samples } = run;
-  const warmUpRounds = options.quick ? 0 : load.warmUpRounds;
-  const turns = [];
-  for (const nodes of products) {
-    const prepared = await prepare(load, nodes, run);
-    turns.push({ product: nodes.product, prepared });
-    if (warmUpRounds !== undefined) {
-      for (let round = 0; round < warmUpRounds; round++) await prepared.round();
-    } else if (!(await untilSteady(async () => (await prepared.round())[0]!))) {
-      samples.markUnsteady(nodes.product, load.metrics[0]!);
-    }
+/** Resolves with `false` if Apache Kafka is still compiling at the limit. V8 needs only one round. */
+async function warmUp(turn: Turn, limitMs: number): Promise<boolean> {
+  if (turn.nodes.contestant.product === "kafka")
+    return untilCompiled(() => runRound(turn), limitMs * turn.nodes.brokers.length);
+  await runRound(turn);
+  return true;
+}
+
+async function measure(load: Load, all: readonly Nodes[], run: Run): Promise<void> {
+  const { options, samples, context } = run;
+  const turns: Turn[] = [];
+  for (const nodes of all.filter(({ contestant }) => takesPart(contestant, load))) {
+    const turn = { load, nodes, prepared: await load.prepare(nodes, context) };
+    turns.push(turn);
+    if (options.quick || load.isCold === true) continue;
+    if (!(await warmUp(turn, WARM_UP_MS_MAX))) samples.markCompiling(load.metrics[0]!);
   }
   for (let round = 0; round < options.rounds; round++) {
-    for (const { product, prepared } of turns)
-      samples.add(product, load.metrics, await prepared.round());
-    // A B B A: a drift of the machine affects both equally.
+    for (const turn of turns) {
+      const { name } = turn.nodes.contestant;
+      if (round > 0 && load.singleRoundFor?.includes(name) === true) continue;
+      samples.add(name, load.metrics, (await runRound(turn)).values);
+    }
+    // The order alternates, so that a drift of the machine affects all contestants equally.
     turns.reverse();
   }
   for (const { prepared } of turns) await prepared.finish?.();
 }
 
-async function measureSuite(suite: Suite, run: Run): Promise<void> {
-  const { options, folder } = run;
-  const products: Nodes[] = [];
-  for (const product of options.products) {
-    products.push(await Nodes.start(product, join(folder, product), suite.nodeCount));
+async function measureTogether(
+  suite: Suite,
+  contestants: readonly Contestant[],
+  run: Run,
+): Promise<void> {
+  const { options, folder, context } = run;
+  const all: Nodes[] = [];
+  for (const contestant of contestants)
+    all.push(await Nodes.start(contestant, join(folder, contestant.name), suite.nodeCount));
+  let firstLoad = options.quick ? undefined : suite.warmUp;
+  for (const load of suite.loads.filter(options.isChosen)) {
+    if (firstLoad !== undefined && load.isCold !== true) {
+      for (const nodes of all) {
+        const prepared = await firstLoad.prepare(nodes, context);
+        await warmUp({ load: firstLoad, nodes, prepared }, FIRST_WARM_UP_MS_MAX);
+      }
+      firstLoad = undefined;
+    }
+    await measure(load, all, run);
   }
-  for (const load of suite.beforeWarmUp.filter(options.isChosen))
-    await measure(load, products, run);
-  const loads = suite.loads.filter(options.isChosen);
-  if (loads.length > 0 && !options.quick) {
-    await warmGenerator(suite.loads[0], run);
-    await warmProducts(suite.loads[0], products, run);
+  for (const nodes of all) await nodes.stop({ keepData: options.keep });
+}
+
+/** Identifies the build by its files, so that a change to the manual between two runs does not separate them. */
+function hashOfBuild(): string {
+  const folder = dirname(process.env.MOLDAU_BIN!);
+  const hash = createHash("sha256");
+  for (const name of readdirSync(folder)
+    .filter((one) => one.endsWith(".js"))
+    .sort())
+    hash.update(readFileSync(join(folder, name)));
+  return hash.digest("hex").slice(0, 16);
+}
+
+function save(suite: Suite, file: string, build: string): void {
+  const metrics = suite.loads
+    .flatMap((load) => (load.isOptional === true ? [] : load.metrics))
+    .filter(({ isDetail }) => isDetail !== true);
+  const { table, missing } = rangeTable(metrics, storedRows(file), { build, runs: suite.runs });
+  if (missing.length > 0) {
+    console.log(
+      `# not saved yet: ${missing.length} rows have had fewer than ${suite.runs} runs of this build, such as "${missing[0]}"`,
+    );
+    return;
   }
-  const last = loads.find(({ isLast }) => isLast);
-  for (const load of loads) if (load !== last) await measure(load, products, run);
-  for (const nodes of products.toReversed()) {
-    if (last !== undefined) await measure(last, [nodes], run);
-    await nodes.stop({ keepData: options.keep });
-  }
+  const method = suite.runs === 1 ? "One run." : `The range of ${suite.runs} separate runs.`;
+  saveTable(suite.section, table, { method });
 }
 
 export async function compareBrokers(suite: Suite, args: readonly string[]): Promise<void> {
@@ -102,20 +139,26 @@ export async function compareBrokers(suite: Suite, args: readonly string[]): Pro
   const base = join(root, ".cache", "bench");
   mkdirSync(base, { recursive: true });
   const folder = mkdtempSync(join(base, "run-"));
-  printConditions();
+  const [file, build] = [join(base, `${suite.section}.jsonl`), hashOfBuild()];
+  printConditions(`, build ${build}`);
   if (options.keep) console.log(`# kept: ${folder}`);
   else process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
+  const { contestants, sustainedBytes } = options;
   const samples = new Samples();
   const context: LoadContext = {
     generator: await LoadGenerator.start(),
     factor: options.quick ? QUICK_FACTOR : 1,
-    referenceOf: (metric) => samples.medianOf(options.products[0], metric),
+    sustainedBytes,
+    referenceOf: (metric) => samples.medianOf(contestants[0]!.name, metric),
   };
+  const groups = suite.needsWholeMachine === true ? contestants.map((one) => [one]) : [contestants];
   try {
-    await measureSuite(suite, { options, context, samples, folder });
+    for (const group of groups)
+      await measureTogether(suite, group, { options, context, samples, folder });
   } finally {
     context.generator.close();
-    samples.print();
+    samples.print(contestants.map(({ name }) => name));
   }
-  if (options.save) samples.save(suite.section);
+  if (options.counts) storeRows(file, samples.medians(build));
+  if (options.save) save(suite, file, build);
 }

@@ -4,13 +4,13 @@ import type { Readable, Writable } from "node:stream";
 import { javaLoadGenerator } from "../../test/interop/cache.ts";
 import { cpuSeconds } from "../processes.ts";
 
-const JOB_MS_MAX = 300_000;
+/** A job fails if it prints nothing for so long. */
+const SILENCE_MS_MAX = 300_000;
 
 export type ClientSettings = Readonly<Record<string, string | number>>;
 
 export interface Job {
-  /** With `both` a consumer reads the records while they are produced. */
-  readonly mode: "produce" | "consume" | "both" | "transactions";
+  readonly mode: "produce" | "consume" | "transactions" | "sustained";
   readonly topic: string;
   readonly recordBytes: number;
   /** The job ends after so many records, or after `durationMs`. */
@@ -18,8 +18,12 @@ export interface Job {
   readonly durationMs?: number;
   /** Records per second. Without it, as many as possible. */
   readonly rate?: number;
-  /** Producers that commit transactions at the same time. */
+  /** The number of producers in the modes `transactions` and `sustained`. */
   readonly producers?: number;
+  /** The number of consumers that each read all records while they are produced. */
+  readonly consumers?: number;
+  /** Whether each of these consumers joins a group of its own. */
+  readonly usesGroups?: boolean;
   readonly client: ClientSettings;
 }
 
@@ -27,11 +31,23 @@ export interface JobResult {
   /** Records, or transactions. */
   readonly count: number;
   readonly seconds: number;
-  /** From the producer to the consumer; NaN without a `rate`. */
+  /** With a `rate`, the time from the producer to the consumer. In a sustained job, the time until the acknowledgement. */
   readonly p50Ms: number;
   readonly p99Ms: number;
+  /** The records per second that the consumer of a sustained job read until it had caught up. */
+  readonly catchUpPerSecond: number;
   /** The CPU seconds that the generator has used. */
   readonly cpu: number;
+}
+
+/** The generator waits at each of these points of a job until the function has returned. */
+export interface JobEvents {
+  /** The clients are connected, and the measured time begins. */
+  readonly start?: () => void;
+  /** The measured time has ended, and the clients are still connected. */
+  readonly end?: () => void;
+  /** The consumer of a sustained job is about to read its backlog. */
+  readonly backlog?: () => void;
 }
 
 /** The process of `LoadGenerator.java`. It ends with its input. */
@@ -49,27 +65,34 @@ export class LoadGenerator {
     return new LoadGenerator(await javaLoadGenerator());
   }
 
-  async run({ client, ...job }: Job): Promise<JobResult> {
+  async run({ client, ...job }: Job, events: JobEvents = {}): Promise<JobResult> {
     const fields = [
       ...Object.entries(job).map(([name, value]) => `${name}=${value}`),
       ...Object.entries(client).map(([name, value]) => `client.${name}=${value}`),
     ];
-    const pid = this.#child.pid!;
-    const cpuBefore = cpuSeconds(pid);
+    const generatorCpu = { start: NaN, end: NaN, backlog: NaN };
     this.#child.stdin.write(`${fields.join("\t")}\n`);
-    const limit = setTimeout(() => this.#child.kill(), JOB_MS_MAX);
-    const result = await this.#nextResult().finally(() => clearTimeout(limit));
-    const [count = NaN, seconds = NaN, p50Ms = NaN, p99Ms = NaN] = result;
-    return { count, seconds, p50Ms, p99Ms, cpu: cpuSeconds(pid) - cpuBefore };
+    for (;;) {
+      const line = await this.#nextLine();
+      if (line === "start" || line === "end" || line === "backlog") {
+        generatorCpu[line] = cpuSeconds(this.#child.pid!);
+        events[line]?.();
+        this.#child.stdin.write("\n");
+      } else if (line.startsWith("result ")) {
+        const numbers = line.split(" ").slice(1).map(Number);
+        const [count = NaN, seconds = NaN, p50Ms = NaN, p99Ms = NaN, catchUpPerSecond = NaN] =
+          numbers;
+        const cpu = generatorCpu.end - generatorCpu.start;
+        return { count, seconds, p50Ms, p99Ms, catchUpPerSecond, cpu };
+      } else console.log(`# ${line}`);
+    }
   }
 
-  async #nextResult(): Promise<number[]> {
-    for (;;) {
-      const { value: line } = await this.#lines.next();
-      if (line === undefined) throw new Error("the load generator has ended without a result");
-      if (line.startsWith("result ")) return line.split(" ").slice(1).map(Number);
-      console.log(`# ${line}`);
-    }
+  async #nextLine(): Promise<string> {
+    const limit = setTimeout(() => this.#child.kill(), SILENCE_MS_MAX);
+    const { value: line } = await this.#lines.next().finally(() => clearTimeout(limit));
+    if (line === undefined) throw new Error("the load generator has exited without a result");
+    return line;
   }
 
   close(): void {

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,7 +9,8 @@ import type { Broker, Product } from "../../test/interop/broker.ts";
 import { KAFKA_CLUSTER_ID, startKafka } from "../../test/interop/kafka.ts";
 import { startMoldau } from "../../test/interop/moldau.ts";
 import { reservePort } from "../../test/real-time/ports.fixture.ts";
-import { cpuSeconds } from "../processes.ts";
+import { compilerCpuSeconds, cpuSeconds } from "../processes.ts";
+import type { Contestant } from "./contestant.ts";
 import type { ClientSettings } from "./load-generator.ts";
 
 export const PARTITIONS = 6;
@@ -24,23 +26,23 @@ interface Ports {
 
 /** One product under test: a single node, or a cluster in which every node has every partition. */
 export class Nodes {
-  readonly product: Product;
+  readonly contestant: Contestant;
   readonly folder: string;
   /** Node 1 is the first. */
   readonly brokers: Broker[] = [];
-  /** The bytes of records that the load generator has sent or received. */
-  bytesServed = 0;
+  /** The time of `performance.now()` at which all nodes were ready. */
+  startedMs = NaN;
   readonly #ports: readonly Ports[];
   #client: Kafka | undefined;
   #topicCount = 0;
 
-  private constructor(product: Product, folder: string, ports: readonly Ports[]) {
-    this.product = product;
+  private constructor(contestant: Contestant, folder: string, ports: readonly Ports[]) {
+    this.contestant = contestant;
     this.folder = folder;
     this.#ports = ports;
   }
 
-  static async start(product: Product, folder: string, count: number): Promise<Nodes> {
+  static async start(who: Product | Contestant, folder: string, count: number): Promise<Nodes> {
     mkdirSync(folder, { recursive: true });
     const authority = makeAuthority("Moldau benchmark");
     const { key, cert } = authority.issue({ commonName: "broker", names: [HOST] });
@@ -54,9 +56,14 @@ export class Nodes {
         controller: await reservePort(),
       });
     }
-    const nodes = new Nodes(product, folder, ports);
+    const nodes = new Nodes(
+      typeof who === "string" ? { name: who, product: who } : who,
+      folder,
+      ports,
+    );
     await Promise.all(ports.map((_, index) => nodes.startNode(index + 1)));
     nodes.#client = await connect(nodes.#addresses("plain"));
+    nodes.startedMs = performance.now();
     return nodes;
   }
 
@@ -64,8 +71,10 @@ export class Nodes {
     const { plain, tls, controller } = this.#ports[id - 1]!;
     const listeners = `PLAINTEXT://${HOST}:${plain},SSL://${HOST}:${tls},CONTROLLER://${HOST}:${controller}`;
     const voters = this.#addresses("controller").map((address, index) => `${index + 1}@${address}`);
-    const start = this.product === "kafka" ? startKafka : startMoldau;
+    const { product, bin, settings } = this.contestant;
+    const start = product === "kafka" ? startKafka : startMoldau;
     this.brokers[id - 1] = await start({
+      ...(bin === undefined ? {} : { bin }),
       dataDir: join(this.folder, `node-${id}`),
       logPath: join(this.folder, `node-${id}.log`),
       port: plain,
@@ -83,6 +92,9 @@ export class Nodes {
         // The records of a round must be gone before the next one begins.
         "log.segment.delete.delay.ms": "100",
         "log.initial.task.delay.ms": "0",
+        "log.retention.check.interval.ms": "5000",
+        "group.initial.rebalance.delay.ms": "0",
+        ...settings,
       },
     });
   }
@@ -110,8 +122,9 @@ export class Nodes {
     return this.brokers.reduce((sum, { process }) => sum + figureOf(process.pid), 0);
   }
 
+  /** Without the JIT compilers of Apache Kafka, which cost nothing in a broker that has run for long. */
   get cpuSeconds(): number {
-    return this.sum(cpuSeconds);
+    return this.sum(cpuSeconds) - this.sum(compilerCpuSeconds);
   }
 
   newTopicName(): string {
@@ -119,11 +132,14 @@ export class Nodes {
   }
 
   /** Resolves with the name of a new topic when all nodes have the folders of its partitions. */
-  async createTopic(partitions = PARTITIONS): Promise<string> {
+  async createTopic(
+    partitions = PARTITIONS,
+    config: Readonly<Record<string, string>> = {},
+  ): Promise<string> {
     const name = this.newTopicName();
     const replicationFactor = this.brokers.length;
     await this.client.admin.createTopic(
-      { name, partitions, replicationFactor },
+      { name, partitions, replicationFactor, config },
       { timeoutMs: WAIT_MS_MAX },
     );
     await until(
@@ -161,6 +177,15 @@ export class Nodes {
         .filter((name) => name.startsWith(`${topic}-`) && !name.endsWith("-stray"))
         .map((name) => join(dataDir, name)),
     );
+  }
+
+  /** Removes the clean pages of the topic's segments from the page cache. */
+  dropFromPageCache(topic: string): void {
+    for (const folder of this.foldersOf(topic)) {
+      for (const file of readdirSync(folder).filter((name) => name.endsWith(".log"))) {
+        execFileSync("dd", [`if=${join(folder, file)}`, "iflag=nocache", "count=0", "status=none"]);
+      }
+    }
   }
 
   async stop({ keepData }: { readonly keepData: boolean }): Promise<void> {

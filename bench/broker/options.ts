@@ -1,60 +1,98 @@
+import { existsSync } from "node:fs";
+import { totalmem } from "node:os";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import type { Product } from "../../test/interop/broker.ts";
+import type { Contestant } from "./contestant.ts";
 import type { Load } from "./load.ts";
 import type { Suite } from "./suites.ts";
 
-const SAVED_ROUNDS_MIN = 5;
+const ROUNDS = 3;
+/** The sustained load writes this multiple of the machine's memory. */
+const SUSTAINED_MEMORY_FACTOR = 1.15;
 
 export interface Options {
   readonly rounds: number;
   readonly quick: boolean;
   readonly keep: boolean;
-  /** Whether the table goes into `docs/reference/performance.md`. */
+  /** Whether the run is complete enough to count for a saved table. */
+  readonly counts: boolean;
+  /** Whether the table goes into the manual. */
   readonly save: boolean;
+  readonly sustainedBytes: number;
   readonly isChosen: (load: Load) => boolean;
-  readonly products: readonly [Product, ...Product[]];
+  /** Apache Kafka comes first, so that its long warm-up also warms the load generator. */
+  readonly contestants: readonly Contestant[];
+}
+
+const FLAGS = {
+  quick: { type: "boolean", default: false },
+  keep: { type: "boolean", default: false },
+  save: { type: "boolean", default: false },
+  rounds: { type: "string" },
+  gigabytes: { type: "string" },
+  target: { type: "string", default: "both" },
+  baseline: { type: "string" },
+  "baseline-on": { type: "string" },
+  threads: { type: "string" },
+  "threads-on": { type: "string" },
+} as const;
+
+function only(names: string | undefined): Pick<Contestant, "loadNames"> {
+  return names === undefined ? {} : { loadNames: names.split(",") };
 }
 
 export function parseOptions(suite: Suite, args: readonly string[]): Options {
-  const names = new Set([...suite.beforeWarmUp, ...suite.loads].flatMap((load) => load.names));
+  const names = new Set(suite.loads.flatMap((load) => load.names));
   function usage(problem: string): never {
     console.error(`${problem}
-usage: npm run bench [-- [cluster] [--quick] [--keep] [--save] [--rounds N] [--target kafka|moldau|both] NAME…]
+usage: npm run bench [-- [cluster|partitions|sustained] [OPTION…] [NAME…]]
+options: ${Object.keys(FLAGS)
+      .map((flag) => `--${flag}`)
+      .join(" ")}
 names: ${[...names].join(" ")}
-or: npm run bench -- client|console|compaction|starts [OPTION…], as bench/README.md describes them`);
+bench/README.md describes them, and the other benchmarks.`);
     process.exit(2);
   }
   const { values, positionals } = parseArgs({
     args: [...args],
     allowPositionals: true,
-    options: {
-      quick: { type: "boolean", default: false },
-      keep: { type: "boolean", default: false },
-      save: { type: "boolean", default: false },
-      rounds: { type: "string" },
-      target: { type: "string", default: "both" },
-    },
+    options: FLAGS,
   });
-  const { quick, keep, save, target } = values;
-  const rounds = Number(values.rounds ?? (quick ? 1 : SAVED_ROUNDS_MIN));
-  if (!Number.isInteger(rounds) || rounds < 1) usage(`--rounds ${values.rounds} is no count`);
-  const unknown = positionals.find((name) => !names.has(name));
-  if (unknown !== undefined) usage(`there is no load ${unknown}`);
+  const { quick, keep, save, target, baseline, threads, gigabytes } = values;
+  const rounds = Number(values.rounds ?? (quick ? 1 : ROUNDS));
+  if (!Number.isInteger(rounds) || rounds < 1) usage(`--rounds ${values.rounds} is not a count`);
+  const sustainedBytes =
+    gigabytes === undefined ? totalmem() * SUSTAINED_MEMORY_FACTOR : Number(gigabytes) * 1e9;
+  if (!(sustainedBytes > 0)) usage(`--gigabytes ${gigabytes} is not a size`);
   if (target !== "kafka" && target !== "moldau" && target !== "both")
     usage(`there is no target ${target}`);
-  if (save && (quick || rounds < SAVED_ROUNDS_MIN || target !== "both")) {
-    usage(`--save needs both products, ${SAVED_ROUNDS_MIN} rounds or more, and no --quick`);
+  const products = target === "both" ? (["kafka", "moldau"] as const) : ([target] as const);
+  const contestants: Contestant[] = products.map((product) => ({ name: product, product }));
+  if (baseline !== undefined) {
+    const bin = join(resolve(baseline), "dist", "cli", "bin.js");
+    if (!existsSync(bin)) usage(`${bin} does not exist; run "npm run build" in ${baseline}`);
+    contestants.push({ name: "baseline", product: "moldau", bin, ...only(values["baseline-on"]) });
   }
+  if (threads !== undefined) {
+    const settings = { "num.network.threads": threads };
+    contestants.push({
+      name: "threads",
+      product: "moldau",
+      settings,
+      ...only(values["threads-on"]),
+    });
+  }
+  const named = [...positionals, ...contestants.flatMap(({ loadNames }) => loadNames ?? [])];
+  const unknown = named.find((name) => !names.has(name));
+  if (unknown !== undefined) usage(`there is no load ${unknown}`);
+  const counts = !quick && rounds >= ROUNDS && target === "both" && gigabytes === undefined;
+  if (save && !counts)
+    usage(
+      `--save needs both products and ${ROUNDS} rounds or more, without --quick or --gigabytes`,
+    );
   const isChosen = (load: Load): boolean =>
     positionals.length === 0
       ? load.isOptional !== true
       : load.names.some((name) => positionals.includes(name));
-  return {
-    rounds,
-    quick,
-    keep,
-    save,
-    isChosen,
-    products: target === "both" ? ["kafka", "moldau"] : [target],
-  };
+  return { rounds, quick, keep, counts, save, sustainedBytes, isChosen, contestants };
 }

@@ -1,80 +1,101 @@
 /** Loads of Kafka's Java clients, for one node or several. */
 import { execFileSync } from "node:child_process";
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
 import { mainThreadCpuSeconds } from "../processes.ts";
 import type { ClientSettings, Job } from "./load-generator.ts";
-import type { Goal, Load, LoadContext, Metric } from "./load.ts";
+import { NO_WORSE, type Goal, type Load, type LoadContext, type Metric } from "./load.ts";
 import type { Nodes } from "./nodes.ts";
 
-const ROUND_MS = 2000;
+const ROUND_MS = 1500;
 const KILOBYTE = 1000;
-const CONSUMED_RECORDS = 1_500_000;
-const PRODUCER: ClientSettings = { acks: "all", "batch.size": 65_536, "linger.ms": 5 };
-
-/** Goals for the ratio of Moldau to Apache Kafka. */
-export interface Goals {
-  readonly throughputAtLeast: number;
-  readonly cpuAtMost: number;
-}
+/** A consumer with TLS reads half of them, because it is half as fast. */
+const CONSUMED_RECORDS = 800_000;
+export const PRODUCER: ClientSettings = { acks: "all", "batch.size": 65_536, "linger.ms": 5 };
 
 interface ThroughputOptions {
   readonly names: readonly string[];
   readonly label: string;
-  readonly goals?: Goals;
+  readonly goals?: Readonly<Partial<Record<"throughput" | "cpu" | "mainThread", Goal>>>;
   readonly usesTls?: boolean;
-  /** The goal for the CPU seconds per GB of Moldau's event loop. With it the row is saved. */
-  readonly eventLoop?: Goal;
+  /** Whether the row with the CPU time of Moldau's main thread is saved. */
+  readonly savesMainThread?: boolean;
 }
 
-function throughputMetrics({ label, goals, eventLoop }: ThroughputOptions): readonly Metric[] {
+function throughputMetrics({ label, goals = {}, savesMainThread }: ThroughputOptions): Metric[] {
   return [
-    { name: label, unit: "MB/s", goal: goals ? { ratioAtLeast: goals.throughputAtLeast } : {} },
+    { name: label, unit: "MB/s", goal: goals.throughput },
+    { name: `${label}: CPU`, unit: "CPU-s/GB", goal: goals.cpu },
     {
-      name: `${label}: CPU`,
+      name: `${label}: main thread`,
       unit: "CPU-s/GB",
-      goal: goals ? { ratioAtMost: goals.cpuAtMost } : {},
+      goal: goals.mainThread,
+      isDetail: savesMainThread !== true,
     },
-    { name: `${label}: event loop`, unit: "CPU-s/GB", goal: eventLoop ?? {}, isDetail: !eventLoop },
     { name: `${label}: load generator`, unit: "% of a core", isDetail: true },
   ];
 }
 
 /** Runs a job, and resolves with the values of {@link throughputMetrics}. */
 async function throughputOf(job: Job, nodes: Nodes, { generator }: LoadContext): Promise<number[]> {
-  const [cpuBefore, loopBefore] = [nodes.cpuSeconds, nodes.sum(mainThreadCpuSeconds)];
-  const { count, seconds, cpu } = await generator.run(job);
-  const bytes = count * job.recordBytes;
-  nodes.bytesServed += bytes;
-  const loop = nodes.product === "moldau" ? nodes.sum(mainThreadCpuSeconds) - loopBefore : NaN;
+  const isMoldau = nodes.contestant.product === "moldau";
+  const used: { readonly all: number; readonly main: number }[] = [];
+  const sample = (): void => {
+    used.push({ all: nodes.cpuSeconds, main: isMoldau ? nodes.sum(mainThreadCpuSeconds) : NaN });
+  };
+  const { count, seconds, cpu } = await generator.run(job, { start: sample, end: sample });
+  const [before, after] = [used[0]!, used[1]!];
+  const gigabytes = (count * job.recordBytes) / 1e9;
   return [
-    bytes / 1e6 / seconds,
-    (nodes.cpuSeconds - cpuBefore) / (bytes / 1e9),
-    loop / (bytes / 1e9),
+    (gigabytes * 1000) / seconds,
+    (after.all - before.all) / gigabytes,
+    (after.main - before.main) / gigabytes,
     (cpu / seconds) * 100,
   ];
 }
 
-interface ProduceOptions extends ThroughputOptions {
+interface ProduceOptions extends ThroughputOptions, Pick<Job, "consumers" | "usesGroups"> {
   readonly recordBytes?: number;
   readonly producer?: ClientSettings;
-  readonly mode?: "produce" | "both";
+  readonly roundMs?: number;
 }
 
-/** One producer writes to a new topic as fast as it can. */
+/** One producer writes to a new topic as fast as it can. Bytes count once, however many consumers read them. */
 export function produceLoad(options: ProduceOptions): Load {
-  const { names, recordBytes = KILOBYTE, producer, mode = "produce", usesTls } = options;
+  const { names, recordBytes = KILOBYTE, producer, usesTls } = options;
+  const { consumers = 0, usesGroups = false, roundMs = ROUND_MS } = options;
   return {
     names,
     metrics: throughputMetrics(options),
     prepare(nodes, context) {
       const client = { ...nodes.clientSettings(usesTls), ...PRODUCER, ...producer };
-      const job = { mode, recordBytes, durationMs: ROUND_MS * context.factor, client };
+      const durationMs = roundMs * context.factor;
+      const job = {
+        mode: "produce",
+        recordBytes,
+        durationMs,
+        consumers,
+        usesGroups,
+        client,
+      } as const;
       return {
         round: () => nodes.withTopic((topic) => throughputOf({ ...job, topic }, nodes, context)),
       };
     },
   };
+}
+
+/** All loads of consumers read the same topic, which stays until the end of the run. */
+const filledTopics = new WeakMap<Nodes, string>();
+
+async function filledTopic(nodes: Nodes, { generator, factor }: LoadContext): Promise<string> {
+  let topic = filledTopics.get(nodes);
+  if (topic !== undefined) return topic;
+  topic = await nodes.createTopic();
+  const client = { ...nodes.clientSettings(), ...PRODUCER };
+  const records = CONSUMED_RECORDS * factor;
+  await generator.run({ mode: "produce", topic, recordBytes: KILOBYTE, records, client });
+  execFileSync("sync", ["-f", nodes.folder]);
+  filledTopics.set(nodes, topic);
+  return topic;
 }
 
 /** One consumer reads a topic from its beginning. */
@@ -85,36 +106,24 @@ export function consumeLoad(
     names: options.names,
     metrics: throughputMetrics(options),
     async prepare(nodes, context) {
-      const topic = await nodes.createTopic();
-      const records = { topic, recordBytes: KILOBYTE, records: CONSUMED_RECORDS * context.factor };
-      await context.generator.run({
-        ...records,
-        mode: "produce",
-        client: { ...nodes.clientSettings(), ...PRODUCER },
-      });
-      execFileSync("sync", ["-f", nodes.folder]);
+      const topic = await filledTopic(nodes, context);
+      const records = CONSUMED_RECORDS * context.factor * (options.usesTls === true ? 0.5 : 1);
       const client = nodes.clientSettings(options.usesTls);
+      const job = { mode: "consume", topic, recordBytes: KILOBYTE, records, client } as const;
       return {
         round() {
-          if (options.from === "disk") nodes.foldersOf(topic).forEach(dropFromPageCache);
-          return throughputOf({ ...records, mode: "consume", client }, nodes, context);
+          if (options.from === "disk") nodes.dropFromPageCache(topic);
+          return throughputOf(job, nodes, context);
         },
-        finish: () => nodes.deleteTopic(topic),
       };
     },
   };
 }
 
-function dropFromPageCache(folder: string): void {
-  for (const file of readdirSync(folder).filter((name) => name.endsWith(".log"))) {
-    execFileSync("dd", [`if=${join(folder, file)}`, "iflag=nocache", "count=0", "status=none"]);
-  }
-}
-
 export const produceAndConsume: Load = produceLoad({
   names: ["both", "latency"],
-  label: "produce and consume at once",
-  mode: "both",
+  label: "one producer and one consumer",
+  consumers: 1,
 });
 
 /** From the producer to the consumer, at half of the rate that Apache Kafka has reached in {@link produceAndConsume}. */
@@ -122,15 +131,20 @@ export const latency: Load = {
   names: ["latency"],
   metrics: [
     { name: "latency at half of Kafka's rate: p50", unit: "ms" },
-    { name: "latency at half of Kafka's rate: p99", unit: "ms", goal: { ratioAtMost: 0.5 } },
+    { name: "latency at half of Kafka's rate: p99", unit: "ms", goal: NO_WORSE },
   ],
-  // The load before has warmed the same code.
-  warmUpRounds: 2,
   prepare(nodes, { generator, factor, referenceOf }) {
     const rate = Math.round((referenceOf(produceAndConsume.metrics[0]!) * 1e6) / KILOBYTE / 2);
     const records = Math.round((rate * ROUND_MS * factor) / 1000);
     const client = { ...nodes.clientSettings(), ...PRODUCER };
-    const job = { mode: "both", recordBytes: KILOBYTE, rate, records, client } as const;
+    const job = {
+      mode: "produce",
+      consumers: 1,
+      recordBytes: KILOBYTE,
+      rate,
+      records,
+      client,
+    } as const;
     return {
       async round() {
         const { p50Ms, p99Ms } = await nodes.withTopic((topic) => generator.run({ ...job, topic }));
@@ -145,7 +159,8 @@ export function transactionLoad(producers: number): Load {
   const name = `transactions of 100 records, ${producers === 1 ? "1 producer" : `${producers} producers`}`;
   return {
     names: ["transactions"],
-    metrics: [{ name, unit: "per second", goal: { ratioAtLeast: 1.5 } }],
+    metrics: [{ name, unit: "per second" }],
+    isOptional: true,
     prepare(nodes, { generator, factor }) {
       const client = { ...nodes.clientSettings(), "linger.ms": 0 };
       const job = {

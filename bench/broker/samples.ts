@@ -1,57 +1,85 @@
-import type { Product } from "../../test/interop/broker.ts";
-import { median, printTable, saveTable, summary } from "../report.ts";
-import { goalText, reached, type Metric } from "./load.ts";
+import { median, printTable, summary } from "../report.ts";
+import { TITLES, type ContestantName } from "./contestant.ts";
+import type { Goal, Metric } from "./load.ts";
+import type { StoredRow } from "./runs.ts";
 
-const TITLES = ["figure", "unit", "Kafka", "Moldau", "ratio"];
-
-/** The values of all rounds that count, and their table. */
+/** The values of all rounds that count in one run, and their table for the terminal. */
 export class Samples {
-  readonly #values = new Map<Metric, Record<Product, number[]>>();
-  readonly #unsteady: Record<Product, Set<Metric>> = { kafka: new Set(), moldau: new Set() };
+  readonly #values = new Map<Metric, Map<ContestantName, number[]>>();
+  readonly #compiling = new Set<Metric>();
 
-  add(product: Product, metrics: readonly Metric[], values: readonly number[]): void {
+  add(contestant: ContestantName, metrics: readonly Metric[], values: readonly number[]): void {
     for (const [index, metric] of metrics.entries()) {
-      const both = this.#values.get(metric) ?? { kafka: [], moldau: [] };
+      const columns = this.#values.get(metric) ?? new Map<ContestantName, number[]>();
       const value = values[index] ?? NaN;
-      if (!Number.isNaN(value)) both[product].push(value);
-      this.#values.set(metric, both);
+      if (!Number.isNaN(value))
+        columns.set(contestant, [...(columns.get(contestant) ?? []), value]);
+      this.#values.set(metric, columns);
     }
   }
 
-  /** The rounds of the warm-up never agreed in this metric. Its cell gets a star. */
-  markUnsteady(product: Product, metric: Metric): void {
-    this.#unsteady[product].add(metric);
+  /** Apache Kafka was still compiling at the end of the warm-up. Its cell gets a star. */
+  markCompiling(metric: Metric): void {
+    this.#compiling.add(metric);
   }
 
-  medianOf(product: Product, metric: Metric): number {
-    return median(this.#values.get(metric)?.[product] ?? []);
+  medianOf(contestant: ContestantName, metric: Metric): number {
+    return median(this.#valuesOf(contestant, metric));
   }
 
-  print(): void {
-    const rows = [...this.#values.keys()].map((metric) => {
-      const { goal = {}, unit } = metric;
-      const isReached = reached(
-        goal,
-        this.medianOf("kafka", metric),
-        this.medianOf("moldau", metric),
-      );
-      const verdict = isReached === undefined ? "" : isReached ? "reached" : "missed";
-      return this.#row(metric).concat(goalText(goal, unit), verdict);
+  print(contestants: readonly ContestantName[]): void {
+    const others = contestants.filter((name) => name !== "moldau" && name !== "threads");
+    const rows = [...this.#values.keys()].map((metric) => [
+      metric.name,
+      metric.unit,
+      ...contestants.map((name) => {
+        const star = name === "kafka" && this.#compiling.has(metric) ? " *" : "";
+        return summary(this.#valuesOf(name, metric)) + star;
+      }),
+      ...others.map((beside) => ratioText(this.#ratio(metric, { of: "moldau", beside }))),
+      this.#verdict(metric),
+    ]);
+    const titles = contestants.map((name) => TITLES[name]);
+    const ratioTitles = others.map((name) => `Moldau/${TITLES[name]}`);
+    printTable([["figure", "unit", ...titles, ...ratioTitles, "goal"], ...rows]);
+  }
+
+  /** The rows in which Moldau has a value. */
+  medians(build: string): StoredRow[] {
+    return [...this.#values.keys()].flatMap((metric) => {
+      const [kafka, moldau] = [this.medianOf("kafka", metric), this.medianOf("moldau", metric)];
+      if (Number.isNaN(moldau)) return [];
+      const isCompiling = this.#compiling.has(metric);
+      return [
+        {
+          build,
+          name: metric.name,
+          kafka: Number.isNaN(kafka) ? null : kafka,
+          moldau,
+          isCompiling,
+        },
+      ];
     });
-    printTable([[...TITLES, "goal", ""], ...rows]);
   }
 
-  save(section: string): void {
-    const metrics = [...this.#values.keys()].filter(({ isDetail }) => isDetail !== true);
-    saveTable(section, [TITLES, ...metrics.map((metric) => this.#row(metric))]);
+  #valuesOf(contestant: ContestantName, metric: Metric): readonly number[] {
+    return this.#values.get(metric)?.get(contestant) ?? [];
   }
 
-  #row(metric: Metric): string[] {
-    const cell = (product: Product): string =>
-      summary(this.#values.get(metric)![product]) +
-      (this.#unsteady[product].has(metric) ? " *" : "");
-    const ratio = this.medianOf("moldau", metric) / this.medianOf("kafka", metric);
-    const ratioText = Number.isNaN(ratio) ? "–" : `${ratio.toPrecision(2)}×`;
-    return [metric.name, metric.unit, cell("kafka"), cell("moldau"), ratioText];
+  #ratio(metric: Metric, { of, beside }: Pick<Goal, "of" | "beside">): number {
+    return this.medianOf(of, metric) / this.medianOf(beside, metric);
   }
+
+  #verdict(metric: Metric): string {
+    const { goal } = metric;
+    const ratio = goal === undefined ? NaN : this.#ratio(metric, goal);
+    if (goal === undefined || Number.isNaN(ratio)) return "";
+    const isReached = goal.is === "at least" ? ratio >= goal.ratio : ratio <= goal.ratio;
+    const bound = `${TITLES[goal.of]}/${TITLES[goal.beside]} ${goal.is} ${goal.ratio}×`;
+    return `${bound}: ${isReached ? "reached" : "missed"} with ${ratioText(ratio)}`;
+  }
+}
+
+function ratioText(ratio: number): string {
+  return Number.isNaN(ratio) ? "–" : `${ratio.toPrecision(2)}×`;
 }

@@ -2,11 +2,11 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Product } from "../../test/interop/broker.ts";
 import { prepareKafka } from "../../test/interop/kafka.ts";
 import { prepareMoldau } from "../../test/interop/moldau.ts";
 import { reservePort } from "../../test/real-time/ports.fixture.ts";
-import type { Load } from "./load.ts";
+import type { Contestant } from "./contestant.ts";
+import { NO_WORSE, type Load } from "./load.ts";
 import type { Nodes } from "./nodes.ts";
 import { costOf, residentMegabytes } from "../processes.ts";
 import {
@@ -80,7 +80,7 @@ interface Command {
 
 /** Prepares a start, before time counts; formats the directory for Apache Kafka. */
 function prepare(
-  product: Product,
+  { product, bin, settings = {} }: Contestant,
   folder: string,
   ports: readonly [number, number],
 ): Promise<Command> {
@@ -89,6 +89,8 @@ function prepare(
     port: ports[0],
     controllerPort: ports[1],
     logPath: join(folder, "log"),
+    settings,
+    ...(bin === undefined ? {} : { bin }),
   };
   return product === "kafka" ? prepareKafka(options) : prepareMoldau(options);
 }
@@ -114,11 +116,11 @@ async function kill(child: ChildProcess): Promise<void> {
 
 /** Starts a node on an empty directory, and gives `use` the time until it acknowledged its first record. */
 async function withNewNode(
-  { product, folder }: Nodes,
+  { contestant, folder }: Nodes,
   use: (startMs: number, pid: number) => Promise<number[]>,
 ): Promise<number[]> {
   const own = mkdtempSync(join(folder, "start-"));
-  const command = await prepare(product, own, [await reservePort(), await reservePort()]);
+  const command = await prepare(contestant, own, [await reservePort(), await reservePort()]);
   const before = performance.now();
   const child = launch(command, own);
   try {
@@ -133,34 +135,44 @@ async function withNewNode(
 export const start: Load = {
   names: ["start"],
   metrics: [
-    {
-      name: "start until the first record is acknowledged",
-      unit: "ms",
-      goal: { atMost: 150, ratioAtMost: 0.025 },
-    },
-    { name: "memory after the start", unit: "MB" },
+    { name: "start until the first record is acknowledged", unit: "ms", goal: NO_WORSE },
+    { name: "memory after the start", unit: "MB", goal: NO_WORSE, isDetail: true },
   ],
-  warmUpRounds: 0,
+  isCold: true,
+  singleRoundFor: ["kafka"],
   prepare: (nodes) => ({
     round: () =>
       withNewNode(nodes, (startMs, pid) => Promise.resolve([startMs, residentMegabytes(pid)])),
   }),
 };
 
-export const idle: Load = {
+/** V8 returns the memory of the start after about ten idle seconds. */
+const SETTLED_MS = 15_000;
+
+/** The suite's own node, before its first load. */
+export const idleMemory: Load = {
+  names: ["start"],
+  metrics: [{ name: "memory of an idle node", unit: "MB", goal: NO_WORSE }],
+  isCold: true,
+  prepare: (nodes, { factor }) => ({
+    async round() {
+      await sleep(Math.max(0, nodes.startedMs + SETTLED_MS * factor - performance.now()));
+      return [nodes.sum(residentMegabytes)];
+    },
+  }),
+};
+
+export const idleCpu: Load = {
   names: ["idle"],
-  metrics: [
-    { name: "idle: memory", unit: "MB", goal: { atMost: 80 } },
-    { name: "idle: CPU", unit: "% of a core", goal: { ratioAtMost: 0.1 } },
-  ],
-  warmUpRounds: 0,
+  metrics: [{ name: "CPU of an idle node", unit: "% of a core" }],
+  isCold: true,
   isOptional: true,
   prepare: (nodes, { factor }) => ({
     round: () =>
       withNewNode(nodes, async (_startMs, pid) => {
-        await sleep(15_000 * factor);
+        await sleep(SETTLED_MS * factor);
         const { cpu, seconds } = await costOf(pid, () => sleep(30_000 * factor));
-        return [residentMegabytes(pid), (cpu / seconds) * 100];
+        return [(cpu / seconds) * 100];
       }),
   }),
 };
@@ -194,16 +206,16 @@ async function fill(port: number, topic: string, bytes: number): Promise<void> {
 export const restart: Load = {
   names: ["restart"],
   metrics: [
-    { name: "restart after kill -9, 2 GB", unit: "ms", goal: { ratioAtMost: 0.33 } },
+    { name: "restart after kill -9, 2 GB", unit: "ms" },
     { name: "restart after kill -9: first ack", unit: "ms" },
   ],
-  warmUpRounds: 0,
+  isCold: true,
   isOptional: true,
-  prepare: ({ product, folder }, { factor }) => ({
+  prepare: ({ contestant, folder }, { factor }) => ({
     async round() {
       const own = join(folder, "restart");
       mkdirSync(own, { recursive: true });
-      const command = await prepare(product, own, [await reservePort(), await reservePort()]);
+      const command = await prepare(contestant, own, [await reservePort(), await reservePort()]);
       let child = launch(command, own);
       try {
         await until(command.port, (connection) => produceOnce(connection, "first", 1));

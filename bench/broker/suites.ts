@@ -1,84 +1,140 @@
 import { residentMegabytes } from "../processes.ts";
 import { createPartitions, failover, manyPartitions } from "./cluster-loads.ts";
-import type { Load } from "./load.ts";
+import { besideKafka, type Goal, type Load } from "./load.ts";
 import {
   consumeLoad,
   latency,
   produceAndConsume,
   produceLoad,
   transactionLoad,
-  type Goals,
 } from "./record-loads.ts";
-import { idle, restart, start } from "./start-loads.ts";
-import { create, wire, wireLatency } from "./wire-loads.ts";
+import { idleCpu, idleMemory, restart, start } from "./start-loads.ts";
+import { sustained } from "./sustained-load.ts";
+import { create, smallRequest, wire, wireLatency } from "./wire-loads.ts";
 
 /** The loads of one table. */
 export interface Suite {
-  /** Its section in `docs/reference/performance.md`. */
+  /** The name of its table in the manual. */
   readonly section: string;
   readonly nodeCount: number;
-  /** These loads need no warm nodes, and may restart them. */
-  readonly beforeWarmUp: readonly Load[];
-  /** In the order in which they run. The first one also warms the nodes. */
-  readonly loads: readonly [Load, ...Load[]];
+  /** The number of separate runs whose range is saved. */
+  readonly runs: number;
+  /** Each contestant is stopped before the next one starts. Otherwise they take turns. */
+  readonly needsWholeMachine?: boolean;
+  /** Runs before the first load that is not cold. */
+  readonly warmUp?: Load;
+  /** In the order in which they run. Cold loads come first, because they may restart nodes. */
+  readonly loads: readonly Load[];
 }
 
-const PLAIN: Goals = { throughputAtLeast: 1.2, cpuAtMost: 0.6 };
-const ENCODED: Goals = { throughputAtLeast: 1.2, cpuAtMost: 0.8 };
-const REPLICATED: Goals = { throughputAtLeast: 1.5, cpuAtMost: 0.5 };
-const eventLoop = { atMost: 1.5 };
+const PRODUCING = { cpu: besideKafka("at most", 0.7) };
+const AS_FAST = besideKafka("at least", 1);
+
+function withThreads(ratio: number): Goal {
+  return { of: "threads", beside: "baseline", is: "at most", ratio };
+}
+
+/** A JVM compiles code after a number of calls, and small batches make many calls in a short time. */
+const warmUp = produceLoad({
+  names: [],
+  label: "warm-up",
+  consumers: 1,
+  roundMs: 4000,
+  producer: { "batch.size": 4096, "buffer.memory": 1024 * 1024 },
+});
 
 const resident: Load = {
   names: ["resident"],
-  metrics: [{ name: "memory after these loads", unit: "MB", goal: { ratioAtMost: 0.3 } }],
-  warmUpRounds: 0,
+  metrics: [{ name: "memory after these loads", unit: "MB" }],
+  isCold: true,
   prepare: (nodes) => ({ round: () => Promise.resolve([nodes.sum(residentMegabytes)]) }),
 };
 
 const produceSingle = produceLoad({
   names: ["produce-single"],
   label: "produce 200 B, one record per batch",
-  goals: { throughputAtLeast: 1.2, cpuAtMost: 0.5 },
   recordBytes: 200,
   producer: { "batch.size": 0, "linger.ms": 0, "buffer.memory": 1024 * 1024 },
 });
 
-export const oneNode: Suite = {
+const oneNode: Suite = {
   section: "broker",
   nodeCount: 1,
-  beforeWarmUp: [start, restart, idle],
+  runs: 3,
+  warmUp,
   loads: [
-    produceLoad({ names: ["produce-1k"], label: "produce 1 KB", goals: PLAIN, eventLoop }),
+    start,
+    idleMemory,
+    idleCpu,
+    restart,
+    produceLoad({
+      names: ["produce-1k"],
+      label: "produce 1 KB",
+      goals: PRODUCING,
+      savesMainThread: true,
+    }),
     produceLoad({
       names: ["produce-100b"],
       label: "produce 100 B",
-      goals: PLAIN,
+      goals: PRODUCING,
       recordBytes: 100,
       producer: { "batch.size": 16_384 },
     }),
     { ...produceSingle, isOptional: true },
-    ...["lz4", "zstd"].map((codec) =>
-      produceLoad({
-        names: [codec],
-        label: `produce with ${codec}`,
-        goals: ENCODED,
-        eventLoop,
-        producer: { "compression.type": codec },
-      }),
-    ),
-    produceLoad({ names: ["tls"], label: "produce with TLS", goals: ENCODED, usesTls: true }),
-    consumeLoad({ names: ["consume"], label: "consume from memory", goals: PLAIN, from: "memory" }),
-    consumeLoad({ names: ["consume"], label: "consume from disk", goals: PLAIN, from: "disk" }),
+    produceLoad({
+      names: ["lz4"],
+      label: "produce with lz4",
+      goals: PRODUCING,
+      producer: { "compression.type": "lz4" },
+    }),
+    produceLoad({
+      names: ["zstd"],
+      label: "produce with zstd",
+      producer: { "compression.type": "zstd" },
+    }),
+    produceLoad({
+      names: ["tls"],
+      label: "produce with TLS",
+      goals: { ...PRODUCING, mainThread: withThreads(0.55) },
+      savesMainThread: true,
+      usesTls: true,
+    }),
+    consumeLoad({
+      names: ["consume"],
+      label: "consume from memory",
+      goals: {
+        throughput: AS_FAST,
+        cpu: besideKafka("at most", 0.9),
+        mainThread: withThreads(0.3),
+      },
+      savesMainThread: true,
+      from: "memory",
+    }),
+    consumeLoad({
+      names: ["consume"],
+      label: "consume from disk",
+      goals: { throughput: AS_FAST, cpu: besideKafka("at most", 1) },
+      from: "disk",
+    }),
     consumeLoad({
       names: ["tls"],
       label: "consume with TLS",
-      goals: ENCODED,
+      goals: { mainThread: withThreads(0.2) },
+      savesMainThread: true,
       from: "memory",
       usesTls: true,
     }),
+    produceLoad({
+      names: ["groups"],
+      label: "one producer and three groups",
+      goals: { cpu: besideKafka("at most", 0.7) },
+      consumers: 3,
+      usesGroups: true,
+    }),
     produceAndConsume,
     latency,
-    { ...transactionLoad(1), isOptional: true },
+    smallRequest,
+    transactionLoad(1),
     transactionLoad(10),
     create,
     wire,
@@ -87,15 +143,31 @@ export const oneNode: Suite = {
   ],
 };
 
-export const threeNodes: Suite = {
+const cluster: Suite = {
   section: "cluster",
   nodeCount: 3,
-  beforeWarmUp: [failover],
+  runs: 3,
+  warmUp,
   loads: [
-    produceLoad({ names: ["produce-1k"], label: "produce 1 KB", goals: REPLICATED }),
+    failover,
+    produceLoad({
+      names: ["produce-1k"],
+      label: "produce 1 KB",
+      goals: { throughput: besideKafka("at least", 1.5), cpu: besideKafka("at most", 0.42) },
+    }),
     produceAndConsume,
     latency,
     createPartitions,
-    manyPartitions,
   ],
 };
+
+/** Chooses a suite by the first argument of the command, and returns it with the other arguments. */
+export function chooseSuite(args: readonly string[]): readonly [Suite, readonly string[]] {
+  const named: readonly Suite[] = [
+    cluster,
+    { ...cluster, section: "partitions", needsWholeMachine: true, loads: [manyPartitions] },
+    { section: "sustained", nodeCount: 1, runs: 1, needsWholeMachine: true, loads: [sustained] },
+  ];
+  const suite = named.find(({ section }) => section === args[0]);
+  return suite === undefined ? [oneNode, args] : [suite, args.slice(1)];
+}

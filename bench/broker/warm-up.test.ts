@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { untilSteady } from "./warm-up.ts";
+import { untilCompiled } from "./warm-up.ts";
 
-for (const [behaviour, values, rounds, isSteady] of [
-  ["a product that is steady at once still runs three rounds", [60], 3, true],
-  ["the warm-up goes on while a product gets faster", [16, 30, 50, 54, 58, 61, 60], 7, true],
-  ["the three rounds must follow each other", [60, 60, 40, 60, 60, 60], 6, true],
-  ["rounds that never agree end the warm-up, and are reported", [40, 60], 30, false],
-  ["rounds without a figure do not agree", [NaN], 30, false],
-] as const) {
-  test(behaviour, async () => {
-    let count = 0;
-    const result = await untilSteady(() => Promise.resolve(values[count++ % values.length]!));
-    assert.deepEqual([count, result], [rounds, isSteady]);
-  });
-}
+test("the warm-up ends after two rounds in a row in which the compilers were nearly idle", async () => {
+  const shares = [0.6, 0.05, 0.3, 0.1, 0.02, 0.01];
+  const round = () => Promise.resolve({ tookMs: 1000, compilerShare: shares.shift()! });
+  assert.equal(await untilCompiled(round, 60_000), true);
+  assert.deepEqual(shares, [0.01]);
+});
+
+test("the warm-up fails if the compilers are still busy at its time limit", async () => {
+  let rounds = 0;
+  const round = () => Promise.resolve({ tookMs: 1000, compilerShare: 0.2 + rounds++ });
+  assert.equal(await untilCompiled(round, 5000), false);
+  assert.equal(rounds, 5);
+});

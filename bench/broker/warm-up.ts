@@ -1,18 +1,25 @@
-/** Before a round counts, a product serves at least so many bytes for each of its nodes, because JVMs that share the cores compile late. */
-export const WARM_UP_BYTES = 5e9;
-/** On a noisy machine the rounds may never agree. The rows of such a load are marked. */
-const WARM_UP_ROUNDS_MAX = 30;
-const AGREEING_ROUNDS = 3;
-const SPREAD_MAX = 0.1;
+/** A JVM is warm when its JIT compilers take at most this share of its CPU time. */
+const COMPILER_SHARE_MAX = 0.1;
+/** One calm round can be a pause between two waves of compilations. */
+const CALM_ROUNDS = 2;
 
-/** Repeats a round until three in a row agree within 10 %. Resolves with `false` if they never did. */
-export async function untilSteady(round: () => Promise<number>): Promise<boolean> {
-  const values: number[] = [];
-  while (values.length < WARM_UP_ROUNDS_MAX) {
-    values.push(await round());
-    const last = values.slice(-AGREEING_ROUNDS);
-    const agree = Math.max(...last) <= Math.min(...last) * (1 + SPREAD_MAX);
-    if (last.length === AGREEING_ROUNDS && agree) return true;
+/** What one round of the warm-up took. */
+export interface WarmUpRound {
+  readonly tookMs: number;
+  readonly compilerShare: number;
+}
+
+/** Repeats a round until the compilers are nearly idle. Resolves with `false` if they are still busy after `limitMs`. */
+export async function untilCompiled(
+  round: () => Promise<WarmUpRound>,
+  limitMs: number,
+): Promise<boolean> {
+  let calmRounds = 0;
+  for (let spentMs = 0; spentMs < limitMs;) {
+    const { tookMs, compilerShare } = await round();
+    spentMs += tookMs;
+    calmRounds = compilerShare <= COMPILER_SHARE_MAX ? calmRounds + 1 : 0;
+    if (calmRounds === CALM_ROUNDS) return true;
   }
   return false;
 }

@@ -12,11 +12,13 @@ import {
   recordBatch,
   WireConnection,
 } from "../wire.ts";
-import type { Load } from "./load.ts";
+import { NO_WORSE, type Load } from "./load.ts";
 import { PARTITIONS } from "./nodes.ts";
+import { produceOnce, until } from "./start-loads.ts";
 
 const program = fileURLToPath(new URL("../wire-load.ts", import.meta.url));
 const CREATIONS = 10;
+const SMALL_REQUESTS_MS = 1000;
 
 type Arguments = Readonly<Record<string, string | number>>;
 
@@ -37,12 +39,12 @@ async function load(
 export const wire: Load = {
   names: ["wire"],
   metrics: [
-    { name: "wire produce, 64 KB batches", unit: "MB/s", goal: { ratioAtLeast: 1 } },
-    { name: "wire produce, 64 KB: CPU", unit: "CPU-s/GB", goal: { ratioAtMost: 0.5 } },
-    { name: "wire produce, 200 B requests", unit: "requests/s", goal: { ratioAtLeast: 1.2 } },
-    { name: "wire produce, 200 B: CPU", unit: "µs", goal: { ratioAtMost: 0.5 } },
-    { name: "wire consume", unit: "MB/s", goal: { ratioAtLeast: 1 } },
-    { name: "wire consume: CPU", unit: "CPU-s/GB", goal: { ratioAtMost: 0.6 } },
+    { name: "wire produce, 64 KB batches", unit: "MB/s" },
+    { name: "wire produce, 64 KB: CPU", unit: "CPU-s/GB" },
+    { name: "wire produce, 200 B requests", unit: "requests/s" },
+    { name: "wire produce, 200 B: CPU", unit: "µs" },
+    { name: "wire consume", unit: "MB/s" },
+    { name: "wire consume: CPU", unit: "CPU-s/GB" },
   ],
   isOptional: true,
   prepare: (nodes, { factor }) => ({
@@ -76,8 +78,8 @@ export const wire: Load = {
 export const wireLatency: Load = {
   names: ["wire-latency"],
   metrics: [
-    { name: "wire latency at 1,000 records/s: p50", unit: "ms", goal: { ratioAtMost: 0.6 } },
-    { name: "wire latency at 1,000 records/s: p99", unit: "ms", goal: { ratioAtMost: 0.6 } },
+    { name: "wire latency at 1,000 records/s: p50", unit: "ms" },
+    { name: "wire latency at 1,000 records/s: p99", unit: "ms" },
   ],
   isOptional: true,
   prepare: (nodes, { factor }) => ({
@@ -90,11 +92,40 @@ export const wireLatency: Load = {
   }),
 };
 
+/** Produce requests with one record of 200 bytes, one at a time. */
+export const smallRequest: Load = {
+  names: ["small"],
+  metrics: [
+    { name: "one small request: round trip", unit: "µs", goal: NO_WORSE },
+    { name: "one small request: CPU", unit: "µs", goal: NO_WORSE, isDetail: true },
+  ],
+  async prepare(nodes, { factor }) {
+    const topic = await nodes.createTopic(1);
+    const { port } = nodes.brokers[0]!;
+    await until(port, (connection) => produceOnce(connection, topic, 1));
+    const frame = produceRequest(topic, 1, [[0, recordBatch([Buffer.alloc(200, "x")])]]);
+    const connection = await WireConnection.open(port);
+    return {
+      async round() {
+        const timesMs: number[] = [];
+        const cpuBefore = nodes.cpuSeconds;
+        const endMs = performance.now() + SMALL_REQUESTS_MS * factor;
+        for (let sentMs; (sentMs = performance.now()) < endMs;) {
+          const { errors } = produceErrors(await connection.send(frame));
+          timesMs.push(performance.now() - sentMs);
+          if (errors[0] !== 0) throw new Error(`producing to ${topic}: error ${errors[0]}`);
+        }
+        return [median(timesMs) * 1000, ((nodes.cpuSeconds - cpuBefore) / timesMs.length) * 1e6];
+      },
+      finish: () => Promise.resolve(connection.close()),
+    };
+  },
+};
+
 export const create: Load = {
   names: ["create"],
-  metrics: [
-    { name: "create a topic and write its first record", unit: "ms", goal: { ratioAtMost: 0.3 } },
-  ],
+  metrics: [{ name: "create a topic and write its first record", unit: "ms" }],
+  isOptional: true,
   prepare: (nodes) => ({
     async round() {
       const timesMs: number[] = [];

@@ -35,7 +35,7 @@ export class ComparisonTable {
     const measured = rows.flatMap((row) => row.measures).map((measure) => this.#line(measure));
     printTable([[...titles, "goal", ""], ...measured]);
     const saved = [titles, ...measured.map((row) => row.slice(0, titles.length))];
-    if (save) saveTable("client", saved, "reference/client-performance.md");
+    if (save) saveTable("client", saved, { page: "reference/client-performance.md" });
   }
 
   #line(measure: Measure): string[] {

@@ -51,6 +51,11 @@ const PARTS: Readonly<Record<string, (isQuick: boolean) => Columns | Promise<Col
   }),
 };
 
+/** Counts have no decimals. */
+function figureText(value: number): string {
+  return Number.isInteger(value) ? value.toLocaleString("en") : valueText(value);
+}
+
 export async function measureSizing(args: string[]): Promise<void> {
   const { values, positionals } = parseArgs({
     args,
@@ -70,10 +75,10 @@ export async function measureSizing(args: string[]): Promise<void> {
     const columns = Object.values(measured);
     const rows = Object.keys(columns[0]!).map((row) => [
       row,
-      ...columns.map((one) => valueText(one[row]!)),
+      ...columns.map((one) => figureText(one[row]!)),
     ]);
     const table = [["measured", ...Object.keys(measured)], ...rows];
     printTable(table);
-    if (values.save) saveTable(name, table, "operate/sizing.md");
+    if (values.save) saveTable(name, table, { page: "operate/sizing.md", addsNoRows: true });
   }
 }

@@ -83,7 +83,7 @@ async function measure(nodes: Nodes, devices: SlowDevice[], trial: Trial): Promi
   const log = readFileSync(join(nodes.folder, `node-${before.leaderId}.log`), "utf8");
   for (const line of log.match(/writes to .* throttled.*/g) ?? []) console.log(`# ${line}`);
   console.log(
-    `${nodes.product}: busy topic ${speed.toFixed(1)} MB/s; other topic p50 ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, ` +
+    `${nodes.contestant.product}: busy topic ${speed.toFixed(1)} MB/s; other topic p50 ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, ` +
       `max ${at(1)} ms; ${elections} elections, ${(await leaderEpochs()) - epochsBefore} changes of leader`,
   );
 }

@@ -112,6 +112,7 @@ export async function compareStreams(args: readonly string[]): Promise<void> {
     saveTable(
       "streams",
       tableOf(measured).map((row) => row.slice(0, -1)),
+      { addsNoRows: true },
     );
 }
 

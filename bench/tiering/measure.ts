@@ -108,7 +108,7 @@ async function measureWrites(
   return {
     "producer without a bucket, MB/s": of(without),
     "producer with a bucket, MB/s": of(acknowledged),
-    "producer: share of the rate, % (goal 85)": (100 * of(acknowledged)) / of(without),
+    "producer: share of the rate, %": (100 * of(acknowledged)) / of(without),
     "while the producer sends: broker, cores": cores("brokerCpu"),
     "while the producer sends: store, cores": cores("storeCpu"),
     "while the producer sends: producer, cores": cores("clientCpu"),
@@ -148,7 +148,7 @@ async function measureReads(tiered: TopicNode, { store }: Trial): Promise<Figure
       "memory in the replay, MB": replayed.megabytes,
       "plain download, MB/s": plain.megabytesPerSecond,
       "replay, MB/s": replayed.megabytesPerSecond,
-      "replay: share of the download, % (goal 70)":
+      "replay: share of the download, %":
         (100 * replayed.megabytesPerSecond) / plain.megabytesPerSecond,
       "replay if all cores were busy, MB/s": rateOfAllCores(replayed),
       "the same consumer on local segments, MB/s": local.megabytesPerSecond,

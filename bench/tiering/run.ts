@@ -54,5 +54,5 @@ export async function measureTiering(args: string[]): Promise<void> {
   ]);
   const table = [["figure", ...stores.map(([name]) => name)], ...rows];
   printTable(table);
-  if (values.save) saveTable("tiering", table);
+  if (values.save) saveTable("tiering", table, { addsNoRows: true });
 }

@@ -7,6 +7,8 @@ import { start } from "./processes.ts";
 export interface MoldauOptions extends BrokerOptions {
   /** More arguments of `moldau start`. */
   readonly args?: readonly string[];
+  /** The `bin.js` of the build to start. Default: `MOLDAU_BIN`, or else the sources. */
+  readonly bin?: string;
 }
 
 /** The command that starts Moldau. */
@@ -22,7 +24,7 @@ function moldauBin(): string {
 }
 
 export async function prepareMoldau(options: MoldauOptions): Promise<MoldauCommand> {
-  const bin = moldauBin();
+  const bin = options.bin ?? moldauBin();
   if (!existsSync(bin)) throw new Missing(`${bin} does not exist`);
   const port = options.port ?? 0;
   mkdirSync(options.dataDir, { recursive: true });

@@ -13,6 +13,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -26,7 +27,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /**
  * The loads of the benchmark, with Kafka's producer and consumer. One process serves all rounds, so that the load is as
  * warm as the brokers. A line of input is a job: NAME=VALUE, separated by tabs. Names that begin with "client." are
- * settings of the clients. The answer is a line "result COUNT SECONDS P50 P99", with latencies in milliseconds.
+ * settings of the clients. After each of the lines "start", "backlog" and "end" the program waits for a line of input.
+ * The last line of a job is "result COUNT SECONDS P50 P99 CATCH_UP", with latencies in milliseconds.
  */
 public class LoadGenerator {
     /** More than fit into a batch, so that compression finds no whole record twice. */
@@ -34,6 +36,7 @@ public class LoadGenerator {
     private static final int TRANSACTION_RECORDS = 100;
     private static final Duration POLL = Duration.ofMillis(10);
     private static final ExecutorService THREADS = Executors.newCachedThreadPool();
+    private static final BufferedReader INPUT = new BufferedReader(new InputStreamReader(System.in));
 
     private final Map<String, String> job = new HashMap<>();
     private final Map<String, Object> settings = new HashMap<>();
@@ -45,8 +48,8 @@ public class LoadGenerator {
     private volatile Exception failure;
 
     public static void main(String[] args) {
-        try (BufferedReader input = new BufferedReader(new InputStreamReader(System.in))) {
-            for (String line; (line = input.readLine()) != null; ) new LoadGenerator(line).run();
+        try {
+            for (String line; (line = INPUT.readLine()) != null; ) System.out.println(new LoadGenerator(line).run());
             System.exit(0);
         } catch (Throwable error) {
             error.printStackTrace();
@@ -84,43 +87,64 @@ public class LoadGenerator {
         return values;
     }
 
-    private void run() throws Exception {
-        switch (job.get("mode")) {
-            case "produce" -> {
-                try (var producer = connectedProducer()) {
-                    startNs = System.nanoTime();
-                    report(produce(producer));
-                }
-            }
+    /** Returns the line with the result, after the clients are closed. */
+    private String run() throws Exception {
+        return switch (job.get("mode")) {
+            case "produce" -> produceForConsumers();
             case "consume" -> {
-                try (var consumer = connectedConsumer("earliest")) {
+                try (var consumer = connectedConsumer("earliest", null)) {
                     expected = number("records", 0);
-                    startNs = System.nanoTime();
-                    report(consume(consumer));
-                }
-            }
-            case "both" -> {
-                try (var producer = connectedProducer(); var consumer = connectedConsumer("latest")) {
-                    if (job.containsKey("rate")) latencies = new long[(int) number("records", 0)];
-                    Future<Long> consumed = THREADS.submit(() -> consume(consumer));
-                    startNs = System.nanoTime();
-                    expected = produce(producer);
-                    report(consumed.get());
+                    start();
+                    yield end(consume(consumer));
                 }
             }
             case "transactions" -> commitTransactions();
+            case "sustained" -> new Sustained().run();
             default -> throw new IllegalArgumentException("there is no mode " + job.get("mode"));
-        }
+        };
     }
 
-    private void report(long count) {
+    private static synchronized void announce(String event) throws Exception {
+        System.out.println(event);
+        INPUT.readLine();
+    }
+
+    private void start() throws Exception {
+        announce("start");
+        startNs = System.nanoTime();
+    }
+
+    private String end(long count) throws Exception {
         double seconds = (System.nanoTime() - startNs) / 1e9;
+        announce("end");
         Arrays.sort(latencies);
-        System.out.println("result " + count + " " + seconds + " " + latencyMs(0.5) + " " + latencyMs(0.99));
+        return "result " + count + " " + seconds + " " + latencyMs(0.5) + " " + latencyMs(0.99);
     }
 
     private double latencyMs(double quantile) {
         return latencies.length == 0 ? Double.NaN : latencies[(int) (latencies.length * quantile)] / 1e6;
+    }
+
+    /** The time ends when each consumer has all records. */
+    private String produceForConsumers() throws Exception {
+        List<KafkaConsumer<byte[], byte[]>> consumers = new ArrayList<>();
+        try (var producer = connectedProducer()) {
+            boolean usesGroups = Boolean.parseBoolean(job.get("usesGroups"));
+            for (int i = 0; i < number("consumers", 0); i++) consumers.add(connectedConsumer("latest", usesGroups ? topic + "-" + i : null));
+            if (job.containsKey("rate")) latencies = new long[(int) number("records", 0)];
+            List<Future<Long>> counts = consumers.stream().map(consumer -> THREADS.submit(() -> consume(consumer))).toList();
+            start();
+            expected = produce(producer);
+            for (Future<Long> count : counts) check(count.get() == expected, "a consumer got more records than were sent");
+            return end(expected);
+        } finally {
+            // A consumer waits for its last fetch when it closes, so all of them close at once.
+            THREADS.invokeAll(consumers.stream().map(consumer -> Executors.callable((Runnable) consumer::close)).toList());
+        }
+    }
+
+    private static void check(boolean holds, String problem) {
+        if (!holds) throw new IllegalStateException(problem);
     }
 
     private KafkaProducer<byte[], byte[]> newProducer() {
@@ -136,13 +160,21 @@ public class LoadGenerator {
         return producer;
     }
 
-    private KafkaConsumer<byte[], byte[]> connectedConsumer(String from) throws Exception {
-        settings.put("auto.offset.reset", from);
+    /** The consumer has all partitions. Without a group, it assigns them to itself. */
+    private KafkaConsumer<byte[], byte[]> connectedConsumer(String from, String group) throws Exception {
+        Map<String, Object> own = new HashMap<>(settings);
+        own.put("auto.offset.reset", from);
         // As in Kafka's ConsumerPerformance.
-        settings.put("receive.buffer.bytes", 2 * 1024 * 1024);
-        settings.put("check.crcs", false);
-        var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
-        consumer.assign(consumer.partitionsFor(topic).stream().map(p -> new TopicPartition(topic, p.partition())).toList());
+        own.put("receive.buffer.bytes", 2 * 1024 * 1024);
+        own.put("check.crcs", job.get("mode").equals("sustained"));
+        if (group != null) own.putAll(Map.of("group.id", group, "auto.commit.interval.ms", 500));
+        var consumer = new KafkaConsumer<>(own, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        if (group == null) {
+            consumer.assign(consumer.partitionsFor(topic).stream().map(p -> new TopicPartition(topic, p.partition())).toList());
+        } else {
+            consumer.subscribe(List.of(topic));
+            while (consumer.assignment().isEmpty()) consumer.poll(POLL);
+        }
         for (TopicPartition partition : consumer.assignment()) consumer.position(partition);
         return consumer;
     }
@@ -182,7 +214,7 @@ public class LoadGenerator {
         return count;
     }
 
-    private void commitTransactions() throws Exception {
+    private String commitTransactions() throws Exception {
         List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
         List<Callable<Long>> loads = new ArrayList<>();
         long durationNs = number("durationMs", 0) * 1_000_000;
@@ -201,10 +233,119 @@ public class LoadGenerator {
                 return committed;
             });
         }
-        startNs = System.nanoTime();
+        start();
         long committed = 0;
         for (Future<Long> load : THREADS.invokeAll(loads)) committed += load.get();
-        report(committed);
+        String result = end(committed);
         for (var producer : producers) producer.close();
+        return result;
+    }
+
+    /**
+     * Many producers write records with keys, and a consumer that starts late checks each of them. A value begins with its
+     * position among the records of its key, and the rest follows from key and position. The first tenth of the records
+     * warms the broker and does not count.
+     */
+    private class Sustained {
+        private static final int KEYS_PER_PRODUCER = 1000;
+        /** The producers take turns, and each sends about one full batch for each partition. */
+        private static final int RECORDS_PER_TURN = 360;
+        private static final int STEPS_PER_MS = 10;
+
+        private final long records = number("records", 0);
+        private final int producerCount = (int) number("producers", 1);
+        /** The number of acknowledgements by their latency, up to five minutes. */
+        private final AtomicIntegerArray histogram = new AtomicIntegerArray(300_000 * STEPS_PER_MS);
+        private volatile long sent;
+        private volatile long consumed;
+        private Future<Double> catchUp;
+
+        String run() throws Exception {
+            List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
+            while (producers.size() < producerCount) producers.add(newProducer());
+            int[] positions = new int[producerCount * KEYS_PER_PRODUCER];
+            send(producers, positions, records / 10, false);
+            start();
+            send(producers, positions, records / 3, true);
+            catchUp = THREADS.submit(this::verify);
+            for (int tenths = 4; tenths <= 10; tenths++) {
+                send(producers, positions, records * tenths / 10, true);
+                System.out.printf("%d %% are sent after %.0f s%n", tenths * 10, (System.nanoTime() - startNs) / 1e9);
+            }
+            for (var producer : producers) producer.flush();
+            if (failure != null) throw failure;
+            double seconds = (System.nanoTime() - startNs) / 1e9;
+            for (var producer : producers) producer.close();
+            long counted = records - records / 10;
+            return "result " + counted + " " + seconds + " " + quantileMs(counted, 0.5) + " " + quantileMs(counted, 0.99) + " " + catchUp.get();
+        }
+
+        private void send(List<KafkaProducer<byte[], byte[]>> producers, int[] positions, long end, boolean counts) throws Exception {
+            byte[] value = new byte[values[0].length];
+            for (long n = sent; n < end; sent = ++n) {
+                if (catchUp != null && n % RECORDS_PER_TURN == 0) waitForConsumer();
+                long turn = n / RECORDS_PER_TURN;
+                int producer = (int) (turn % producerCount);
+                long ownCount = turn / producerCount * RECORDS_PER_TURN + n % RECORDS_PER_TURN;
+                int key = producer * KEYS_PER_PRODUCER + (int) (ownCount % KEYS_PER_PRODUCER);
+                fill(value, key, positions[key]++);
+                long sentNs = System.nanoTime();
+                producers.get(producer).send(new ProducerRecord<>(topic, ByteBuffer.allocate(4).putInt(key).array(), value), (metadata, error) -> {
+                    if (error != null) failure = error;
+                    long step = (System.nanoTime() - sentNs) * STEPS_PER_MS / 1_000_000;
+                    if (counts) histogram.incrementAndGet((int) Math.min(step, histogram.length() - 1));
+                });
+            }
+        }
+
+        /** Retention keeps three quarters of the records, and must not overtake a slow consumer. */
+        private void waitForConsumer() throws Exception {
+            while (sent - consumed > records / 2 && !catchUp.isDone()) Thread.sleep(1);
+            // The consumer ends early only if it has failed.
+            if (catchUp.isDone()) catchUp.get();
+        }
+
+        private void fill(byte[] value, int key, int position) {
+            System.arraycopy(values[(key + position) % VALUES], 0, value, 0, value.length);
+            ByteBuffer.wrap(value).putInt(position);
+        }
+
+        /** Returns the records per second that the consumer read until it had caught up. */
+        private double verify() throws Exception {
+            announce("backlog");
+            int[] positions = new int[producerCount * KEYS_PER_PRODUCER];
+            byte[] wanted = new byte[values[0].length];
+            double perSecond = Double.NaN;
+            try (var consumer = connectedConsumer("earliest", null)) {
+                long beginNs = System.nanoTime();
+                for (long count = 0; count < records; ) {
+                    for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
+                        int key = ByteBuffer.wrap(record.key()).getInt();
+                        fill(wanted, key, positions[key]++);
+                        if (!Arrays.equals(wanted, record.value())) {
+                            throw new IllegalStateException("wrong record at offset " + record.offset() + " of partition " + record.partition());
+                        }
+                        count++;
+                    }
+                    consumed = count;
+                    // The consumer has caught up when it lacks less than a hundredth of the records.
+                    if (Double.isNaN(perSecond) && sent - count < records / 100) perSecond = count / ((System.nanoTime() - beginNs) / 1e9);
+                }
+                long stored = consumer.endOffsets(consumer.assignment()).values().stream().mapToLong(Long::longValue).sum();
+                check(stored == records, "the topic has " + stored + " records instead of " + records);
+                // The broker applies retention every five seconds.
+                for (int tries = 0; consumer.beginningOffsets(consumer.assignment()).containsValue(0L); tries++) {
+                    check(tries < 100, "retention has deleted nothing from a partition");
+                    Thread.sleep(200);
+                }
+            }
+            return perSecond;
+        }
+
+        private double quantileMs(long count, double quantile) {
+            int step = 0;
+            for (long seen = histogram.get(0); seen < count * quantile; ) seen += histogram.get(++step);
+            return (step + 1.0) / STEPS_PER_MS;
+        }
     }
 }

@@ -1,0 +1,63 @@
+/** The load that writes more than the machine has memory. */
+import type { Load } from "./load.ts";
+import { PARTITIONS } from "./nodes.ts";
+import { PRODUCER } from "./record-loads.ts";
+
+const PRODUCERS = 50;
+/** The longer linger time gives a producer the time to fill a batch for each partition. */
+const SUSTAINED_PRODUCER = { ...PRODUCER, "linger.ms": 20, "buffer.memory": 2 * 1024 * 1024 };
+const RECORD_BYTES = 1000;
+/** Retention keeps this share of all bytes. The consumer starts earlier, so that it can check every record. */
+const RETAINED_SHARE = 0.75;
+const SEGMENTS_PER_PARTITION = 32;
+const SEGMENT_BYTES_MIN = 1024 * 1024;
+
+export const sustained: Load = {
+  names: [],
+  metrics: [
+    { name: "written", unit: "GB" },
+    { name: "throughput of the producers", unit: "MB/s" },
+    { name: "acknowledgement: p50", unit: "ms" },
+    { name: "acknowledgement: p99", unit: "ms" },
+    { name: "the consumer, until it has caught up", unit: "MB/s" },
+    { name: "CPU for writing and reading", unit: "CPU-s/GB" },
+  ],
+  isCold: true,
+  singleRoundFor: ["kafka", "moldau", "baseline", "threads"],
+  prepare: (nodes, { generator, sustainedBytes }) => ({
+    async round() {
+      const partitionBytes = sustainedBytes / PARTITIONS;
+      const segmentBytes = Math.max(SEGMENT_BYTES_MIN, partitionBytes / SEGMENTS_PER_PARTITION);
+      const topic = await nodes.createTopic(PARTITIONS, {
+        "retention.bytes": String(Math.round(partitionBytes * RETAINED_SHARE)),
+        "segment.bytes": String(Math.round(segmentBytes)),
+      });
+      const records = Math.round(sustainedBytes / RECORD_BYTES);
+      const client = { ...nodes.clientSettings(), ...SUSTAINED_PRODUCER };
+      let cpuBefore = NaN;
+      const { count, seconds, p50Ms, p99Ms, catchUpPerSecond } = await generator.run(
+        {
+          mode: "sustained",
+          topic,
+          recordBytes: RECORD_BYTES,
+          records,
+          producers: PRODUCERS,
+          client,
+        },
+        {
+          start: () => (cpuBefore = nodes.cpuSeconds),
+          backlog: () => nodes.dropFromPageCache(topic),
+        },
+      );
+      const countedBytes = count * RECORD_BYTES;
+      return [
+        sustainedBytes / 1e9,
+        countedBytes / 1e6 / seconds,
+        p50Ms,
+        p99Ms,
+        (catchUpPerSecond * RECORD_BYTES) / 1e6,
+        (nodes.cpuSeconds - cpuBefore) / (countedBytes / 1e9),
+      ];
+    },
+  }),
+};
